@@ -7,9 +7,9 @@ extension MeshNode.Message {
     /// Numbered continuously over the protocols.
     public var kind: MessageKind { traits.kind }
 
-    /// Every message of today has had its bytes since commit c5b3f83.
+    /// All but the comparisons of the tree have had their bytes since commit c5b3f83.
     @inlinable
-    public var wire: UInt64 { WireVersion.released }
+    public var wire: UInt64 { if case .plumtree(.compare) = self { WireVersion.own } else { WireVersion.released } }
 
     /// Whether the message may travel as a datagram, which overtakes large messages and can be lost.
     package var usesDatagrams: Bool { traits.usesDatagrams }

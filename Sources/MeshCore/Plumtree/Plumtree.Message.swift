@@ -11,8 +11,10 @@ extension Plumtree {
         case prune
         /// The sender's recent messages; `wantsAnswer` requests the same from the receiver.
         case summary([Run], wantsAnswer: Bool)
+        /// Compares the messages for which a summary has no room.
+        indirect case compare(Comparison)
 
-        public static var kinds: [StaticString] { ["payload", "have", "graft", "prune", "summary"] }
+        public static var kinds: [StaticString] { ["payload", "have", "graft", "prune", "summary", "compare"] }
 
         public var description: String {
             switch self {
@@ -24,6 +26,7 @@ extension Plumtree {
             case .summary(let runs, let wantsAnswer):
                 (runs.count == 1 ? "summary \(runs[0])" : "summary of \(runs.count) runs")
                     + (wantsAnswer ? ", and you?" : "")
+            case .compare(let step): "compare \(step)"
             }
         }
 
@@ -37,6 +40,7 @@ extension Plumtree {
             case .graft(let id): sink.tag(2, id)
             case .prune: sink.tag(3)
             case .summary(let runs, let wantsAnswer): sink.tag(4, wantsAnswer, runs)
+            case .compare(let step): sink.tag(5, step)
             }
         }
 
@@ -52,6 +56,7 @@ extension Plumtree {
             case 4:
                 let wantsAnswer = try reader.flag()
                 self = .summary(try reader.list(each: 3, limit: Self.wireListLimit), wantsAnswer: wantsAnswer)
+            case 5: self = .compare(try Comparison(from: &reader))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }

@@ -1,4 +1,4 @@
-/// Requests for missing messages, and comparisons.
+/// Requests for missing messages.
 extension Plumtree.Node {
     mutating func handleHave(
         _ notices: [Plumtree.Notice], from peer: NodeID, at now: Instant, into outbox: inout Effects
@@ -29,6 +29,13 @@ extension Plumtree.Node {
         setEager(false, parent)
         outbox.send(.graft(nil), to: peer)
         outbox.send(.prune, to: parent)
+    }
+
+    /// A comparison shows that a peer has a message.
+    mutating func hear(of message: Broadcast.MessageID, from peer: NodeID, at now: Instant, into outbox: inout Effects)
+    {
+        guard let index = recent.index(of: message) else { return miss(message, teller: peer, at: now, into: &outbox) }
+        if recent[index].value.isMissing { hearAgain(of: index, from: peer, at: now, into: &outbox) }
     }
 
     /// Remembers that a peer has a message which this node lacks.
@@ -229,96 +236,5 @@ extension Plumtree.Node {
         guard age <= Plumtree.Settings.sweeps else { return }
         outbox.send(
             .payload(message, hops: recent[index].value.hops + 1, age: UInt8(clamping: age), payload), to: peer)
-    }
-
-    mutating func handleCompare(at now: Instant, into outbox: inout Effects) {
-        let runs = summary()
-        timers.compare = recent.count > bare
-        if timers.compare { outbox.setTimer(.compare, at: now + settings.compareInterval) }
-        guard !runs.isEmpty, !links.isEmpty else { return }
-        #if MUTANTS
-        if Mutant.treeWithoutLazyRepair.isPlanted { return }
-        #endif
-        turn = (turn + 1) % links.count
-        outbox.send(.summary(runs, wantsAnswer: true), to: links[turn].peer)
-    }
-
-    mutating func handleSummary(
-        _ runs: [Plumtree.Run], _ wantsAnswer: Bool, from peer: NodeID, at now: Instant, into outbox: inout Effects
-    ) {
-        for run in runs where missing.count < settings.payloadLimit {
-            for offset in 0..<UInt64(UInt(run.count)) {
-                let message = Broadcast.MessageID(origin: run.first.origin, number: run.first.number &+ offset)
-                guard let index = recent.index(of: message) else {
-                    miss(message, teller: peer, at: now, into: &outbox)
-                    continue
-                }
-                if recent[index].value.isMissing { hearAgain(of: index, from: peer, at: now, into: &outbox) }
-            }
-        }
-        forgetLost(unless: runs, from: peer)
-        guard wantsAnswer else { return }
-        let own = summary()
-        if !own.isEmpty { outbox.send(.summary(own, wantsAnswer: false), to: peer) }
-    }
-
-    /// Requests nothing more from a peer that has lost it, such as by a restart: its summary lacks the message.
-    ///
-    /// A peer that does not answer gets one request at a time. Requests in vain would keep back what it has.
-    ///
-    /// - Complexity: O(m log n) for m missing messages and n runs.
-    private mutating func forgetLost(unless runs: [Plumtree.Run], from peer: NodeID) {
-        #if MUTANTS
-        if Mutant.lostMessagesAskedFor.isPlanted { return }
-        #endif
-        var count = 0
-        for run in runs { count += run.count }
-        // A full summary leaves out the oldest messages.
-        guard count < Plumtree.Run.limit, runs.count < Plumtree.Message.wireListLimit else { return }
-        missing.removeAll { message in
-            guard let index = recent.index(of: message), recent[index].value.tellers.contains(peer) else {
-                return false
-            }
-            let next = runs.indices.partitionPoint { !(message < runs[$0].first) }
-            if next > 0, runs[next - 1].first.origin == message.origin,
-                message.number &- runs[next - 1].first.number < UInt64(UInt(runs[next - 1].count))
-            {
-                return false
-            }
-            if recent[index].value.tellers.count > 1 {
-                recent[index].value.tellers.removeAll { $0 == peer }
-                return false
-            }
-            // Until somebody announces it again.
-            recent[index].value.due = UInt32.max
-            return true
-        }
-    }
-
-    /// The messages that this node can pass on, the newest first if they do not fit one message.
-    ///
-    /// An origin numbers its messages, so a few runs state them all. ``Reconciliation`` is for sets that become equal;
-    /// these never do, because each node forgets at its own time.
-    ///
-    /// - Complexity: O(n log n) for n messages.
-    func summary() -> [Plumtree.Run] {
-        var names: [Broadcast.MessageID] = []
-        for index in recent.indices.dropFirst(bare).reversed() {
-            guard recent[index].value.payload != nil, age(at: index) <= Plumtree.Settings.sweeps else { continue }
-            names.append(recent[index].id)
-            if names.count == Plumtree.Run.limit { break }
-        }
-        names.sort()
-        var runs: [Plumtree.Run] = []
-        for name in names {
-            if let last = runs.last, last.first.origin == name.origin,
-                last.first.number &+ UInt64(UInt(last.count)) == name.number
-            {
-                runs[runs.count - 1] = Plumtree.Run(first: last.first, count: last.count + 1)
-            } else if runs.count < Plumtree.Message.wireListLimit {
-                runs.append(Plumtree.Run(first: name, count: 1))
-            }
-        }
-        return runs
     }
 }

@@ -36,6 +36,8 @@ extension Plumtree {
         var notices: [Notice] = []
         /// The link for the next comparison.
         var turn = 0
+        /// One while comparisons go beyond summaries, otherwise none: most nodes never need its memory.
+        var comparers: [Reconciliation.Comparer<Plumtree.Message>] = []
         var timers = Timers()
 
         /// A link.
@@ -98,6 +100,7 @@ extension Plumtree {
             case .receive(.prune, let peer): setEager(false, peer)
             case .receive(.summary(let runs, let wantsAnswer), let peer):
                 handleSummary(runs, wantsAnswer, from: peer, at: now, into: &outbox)
+            case .receive(.compare(let step), let peer): handleComparison(step, from: peer, at: now, into: &outbox)
             case .timer(.lazy): handleLazy(into: &outbox)
             case .timer(.graft): handleGraftTimer(at: now, into: &outbox)
             case .timer(.compare): handleCompare(at: now, into: &outbox)
@@ -113,8 +116,7 @@ extension Plumtree {
             guard !isLinked(to: peer) else { return }
             links.append(Link(peer: peer, isEager: true))
             // A node that joined late or was cut off learns of missed messages.
-            let runs = summary()
-            if !runs.isEmpty { outbox.send(.summary(runs, wantsAnswer: false), to: peer) }
+            offer(summary(), to: peer, wantsAnswer: false, into: &outbox)
         }
 
         mutating func setEager(_ isEager: Bool, _ peer: NodeID) {

@@ -132,12 +132,37 @@ struct PlumtreeNodeTests {
         #expect(sent.map { $0.peer } == [NodeID(3), NodeID(2)])
     }
 
+    @Test("messages of more origins than a summary lists are repaired", arguments: [0, 600, 1_450, 1_499] as [UInt64])
+    func manyOrigins(known: UInt64) throws {
+        var pair = [node(links: 2...2), node(links: 2...2)]
+        for origin in 0..<1_500 as Range<UInt64> {
+            for side in 0...(origin < known ? 1 : 0) {
+                pair[side].receive(.payload(name(1, of: 10 + origin), hops: 1, age: 0, "x"), from: 9)
+            }
+        }
+        var delivered: UInt64 = 0
+        var letters = pair[0].fire(.compare).sent.map { (message: $0.message, to: 1) }
+        for _ in 0..<30 {
+            while !letters.isEmpty {
+                let (message, side) = letters.removeFirst()
+                let effects = pair[side].receive(
+                    try Frame.decode(Frame.encode(message), as: Plumtree.Message.self), from: 2)
+                delivered += UInt64(effects.outputs.count)
+                letters += effects.sent.map { ($0.message, 1 - side) }
+            }
+            letters = pair[1].fire(.graft).sent.map { ($0.message, 0) }
+        }
+        #expect(delivered == 1_500 - known)
+        #expect(MeshNode.Message.plumtree(.compare(.want([]))).wire > WireVersion.released)
+    }
+
     @Test("every message survives the wire, and broken bytes never trap")
     func wire() throws {
         let messages: [Plumtree.Message] = [
             .payload(name(1 << 50), hops: 300, age: 9, "payload"), .prune, .graft(nil), .graft(name(2)),
             .have([Plumtree.Notice(id: name(1), hops: 0), Plumtree.Notice(id: name(5), hops: 70)]),
             .summary([Plumtree.Run(first: name(1), count: 4_096)], wantsAnswer: true), .summary([], wantsAnswer: false),
+            .compare(.digest(hash: .max, ask: 3)), .compare(.want([1, .max])), .compare(.names([name(1), name(7)])),
         ]
         for message in messages {
             let frame = Frame.encode(message)

@@ -1,0 +1,76 @@
+extension Plumtree {
+    /// A step of a ``Reconciliation`` of recent messages, between neighbours with more than a summary can list.
+    public enum Comparison: Hashable, Traceable, Listed, WireCodable {
+        /// Opens it with the hash of the sender's messages, and the number of symbols for the answer.
+        case digest(hash: UInt64, ask: Int)
+        /// The ranges in which the messages differ.
+        case ranges([Reconciliation.Span])
+        /// Coded symbols of the sender's messages.
+        case symbols(Reconciliation.Symbols)
+        /// Asks for further symbols.
+        case more(Reconciliation.More)
+        /// Asks for names by their hashes.
+        case want([UInt64])
+        /// Messages that the receiver lacks.
+        case names([Broadcast.MessageID])
+
+        public static var kinds: [StaticString] { ["digest", "ranges", "symbols", "more", "want", "names"] }
+
+        public func list<Sink: FieldSink>(into sink: inout Sink) {
+            switch self {
+            case .digest(let hash, let ask): sink.tag(0, hash, ask)
+            case .ranges(let spans): sink.tag(1, Reconciliation.Chain(spans: spans))
+            case .symbols(let piece): sink.tag(2, piece)
+            case .more(let wish): sink.tag(3, wish)
+            case .want(let hashes):
+                sink.tag(4)
+                sink.hashes(hashes)
+            case .names(let names): sink.tag(5, names)
+            }
+        }
+
+        public init(from reader: inout WireReader) throws(WireError) {
+            switch try reader.byte() {
+            case 0: self = .digest(hash: try reader.number(), ask: try reader.smallNumber())
+            case 1: self = .ranges(try Reconciliation.Chain(from: &reader).spans)
+            case 2: self = .symbols(try Reconciliation.Symbols(from: &reader))
+            case 3: self = .more(try Reconciliation.More(from: &reader))
+            case 4: self = .want(try reader.hashes())
+            case 5: self = .names(try reader.list(each: 2, limit: Message.wireListLimit))
+            case let tag: throw .unknownTag(UInt64(tag))
+            }
+        }
+    }
+
+    /// A message that a node can pass on, as an item of comparisons.
+    struct Offer: Reconciliation.Named {
+        let id: Broadcast.MessageID
+        let name: Bytes
+
+        init(_ id: Broadcast.MessageID) {
+            self.id = id
+            self.name = id.encoded
+        }
+
+        /// At most.
+        var wireCount: Int { 20 }
+
+        func identity(under secret: KeyedHash.Key) -> UInt64 {
+            var hash = KeyedHash(secret)
+            hash.mix(id.origin.rawValue)
+            hash.mix(id.number)
+            return hash.finish()
+        }
+    }
+}
+
+extension Plumtree.Message: Reconciliation.Carrier {
+    typealias Machine = Plumtree.Node
+
+    static func digest(hash: UInt64, ask: Int) -> Self { .compare(.digest(hash: hash, ask: ask)) }
+    static func summary(_ spans: [Reconciliation.Span]) -> Self { .compare(.ranges(spans)) }
+    static func symbols(_ piece: Reconciliation.Symbols) -> Self { .compare(.symbols(piece)) }
+    static func more(_ wish: Reconciliation.More) -> Self { .compare(.more(wish)) }
+    static func want(_ hashes: [UInt64]) -> Self { .compare(.want(hashes)) }
+    static func entries(_ items: [Plumtree.Offer]) -> Self { .compare(.names(items.map { $0.id })) }
+}
