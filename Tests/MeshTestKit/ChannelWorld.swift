@@ -3,7 +3,7 @@ import MeshCore
 /// Copies of a channel that edit at random and exchange batches over a bad network, and a history that judges them.
 ///
 /// Batches are lost, doubled and reordered. Copies pass on some of what they have, and are rebuilt from their disks in
-/// another order.
+/// another order. Their whole states obey the laws of a join.
 public struct ChannelWorld {
     /// How a run went wrong; `nil` if all copies are equal in the end, and equal to the history.
     public static func run(seed: UInt64, forks: Bool = false) -> String? {
@@ -44,6 +44,7 @@ public struct ChannelWorld {
                 if let fault = restart(place) { return fault }
             }
         }
+        if let fault = brokenLaw() { return fault }
         for _ in 0..<2 {
             for from in copies.indices { for to in copies.indices { for batch in held[from] { take(batch, at: to) } } }
         }
@@ -125,6 +126,33 @@ public struct ChannelWorld {
         guard copy.image == image else { return "copy \(place) differs after a restart" }
         copies[place] = copy
         return nil
+    }
+
+    /// Joins the states of copies that are still apart.
+    private func brokenLaw() -> String? {
+        func join(_ left: Channel.Copy, _ right: Channel.Copy) -> Channel.Copy {
+            var both = left
+            both.merge(right)
+            return both
+        }
+        var states: [Channel.Copy] = []
+        var byBatches = Channel.Copy()
+        for place in [0, 1, copies.count - 1] {
+            // Without the batches that wait.
+            var state = Channel.Copy()
+            for batch in held[place] {
+                guard case .applied(let applied) = state.take(batch) else { continue }
+                for next in applied { _ = byBatches.take(next.batch) }
+            }
+            states.append(join(Channel.Copy(), state))
+        }
+        let two = join(states[0], states[1])
+        let image = two.image
+        if join(states[1], states[0]).image != image { return "joining is not commutative" }
+        if join(two, states[1]).image != image { return "joining is not idempotent" }
+        let three = join(two, states[2]).image
+        if join(states[0], join(states[1], states[2])).image != three { return "joining is not associative" }
+        return byBatches.image == three ? nil : "whole states give something else than their batches"
     }
 
     private func judge() -> String? {

@@ -43,32 +43,8 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
         case .fullDisk: return .log(.fullDisk)
         case .crashedGroup: return .group
         case .rottenGroup: return .rottenGroup
-        case .channels: return .channel(try Scenario.parse(Self.edits, knowing: ChannelMember.vocabulary))
+        case .channels: return .channels
         }
     }
-
-    /// Edits on a bad network, by members that crash and soon forget.
-    private static let edits = Array(
-        """
-        scenario "Edits on a bad network"
-        format 2
-        duration 25s
-        cluster
-          nodes 4
-          run journal
-          journal forget 2KiB  others 1
-        network
-          latency uniform 1ms..10ms
-        workload journal
-          clients 4  rate 30/s  keys 5
-          from 1s until 8s
-        timeline
-          at 0s  loss 20% for 9s
-          at 4s  crash n3 for 1s
-          at 9s  crash n2 for 1s
-        expect
-          always journal-safety
-          always journal-convergence
-        """.utf8)
 }
 #endif

@@ -184,8 +184,14 @@ struct Plant {
         Plant(
             .causesNotAwaited, "heckj/CRDT, akka #22188", .channels,
             ["journal-causality", "journal-equality", "journal-convergence"]),
-        Plant(.batchForgottenEarly, "", .channels, ["journal-convergence"]),
+        Plant(.batchForgottenEarly, "", .channels, ["journal-stability"]),
         Plant(.sentCountedAsHeld, "", .channels, ["journal-holding"]),
+        Plant(.verdictIgnored, "", .channels, ["journal-authenticity"]),
+        Plant(.forkRefused, "", .channels, ["journal-convergence"]),
+        Plant(.lastArrivalWins, "", .channels, ["journal-equality", "journal-convergence"]),
+        Plant(.logTruncated, "", .channels, ["journal-no-loss"]),
+        Plant(.statesUnited, "", .channels, ["journal-no-resurrection", "journal-equality"]),
+        Plant(.largerSumTaken, "", .channels, ["journal-no-loss"]),
     ]
 }
 #endif

@@ -22,13 +22,11 @@ struct FuzzWorlds: Sendable {
         }
         return own
             + profiles.map { profile in
-                FuzzWorlds(name: profile.name) { try Scenario.fuzzed(seed: $0, profile: profile) }
-            } + [channels]
-    }
-
-    /// The worlds of channels, in which nobody leads.
-    private static let channels = FuzzWorlds(name: "journal") { seed in
-        try ChannelMember.fuzzed(seed: seed) { false }
+                FuzzWorlds(name: profile.name) { seed in
+                    if profile == .all, ChannelMember.isDrawn(by: seed) { return try ChannelMember.world(seed: seed) }
+                    return try Scenario.fuzzed(seed: seed, profile: profile)
+                }
+            } + [FuzzWorlds(name: "journal") { try ChannelMember.world(seed: $0) }]
     }
 
     /// The name of the worlds that ``program(_:)`` draws, in front of the command.

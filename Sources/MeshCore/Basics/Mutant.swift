@@ -246,6 +246,18 @@ public enum Mutant: UInt8, CaseIterable, Sendable {
     case batchForgottenEarly
     /// A member counts as a holder before it has stated that it is one.
     case sentCountedAsHeld
+    /// A batch is taken whatever the verdict about its signature is.
+    case verdictIgnored
+    /// The second of two batches with one number is dropped, so that each node keeps the one that came first.
+    case forkRefused
+    /// Of concurrent values of a register, the one that arrives last counts.
+    case lastArrivalWins
+    /// A log keeps its latest 100 entries.
+    case logTruncated
+    /// A returning member unites its set with that of a state, so that removed elements come back.
+    case statesUnited
+    /// Of two states the one that knows more of an author counts, although they have different sides of a fork.
+    case largerSumTaken
 
     /// The planted bug, for the whole process.
     public nonisolated(unsafe) static var planted: Mutant?

@@ -40,7 +40,7 @@ extension Array where Element: Comparable {
         return (index, index < count && !(element < self[index]))
     }
 
-    mutating func insertInOrder(_ element: Element) {
+    package mutating func insertInOrder(_ element: Element) {
         let (index, isPresent) = position(of: element)
         if !isPresent { insert(element, at: index) }
     }

@@ -31,7 +31,7 @@ extension Channel {
             switch change {
             case .pass: break
             case .write(let value, let old): register.write(value, over: old, site)
-            case .add(let amount): counter.add(amount, site)
+            case .add(let amount): counter.add(amount, site, graph)
             case .reset(let shares): counter.reset(shares)
             case .insert(let value, let old): set.insert(value, over: old, site)
             case .remove(let value, let old): set.remove(value, old)

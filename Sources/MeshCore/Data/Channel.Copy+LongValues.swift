@@ -2,6 +2,8 @@
 ///
 /// Their pieces are registers of a stream of their own, whose name is that of a ``KeyValueStore/Manifest``. The
 /// manifest stands in the place of the value, in a later batch. So whoever sees it has every piece.
+///
+/// The key of a piece is its number in two bytes. A third byte marks a block of ``LZ4``.
 extension Channel.Copy {
     /// The views of a stream with whole values.
     ///
@@ -29,21 +31,33 @@ extension Channel.Copy {
                 content.register.entries[place].value = value
             }
         }
-        for place in content.log.entries.indices {
-            if let value = whole(content.log.entries[place].value) { content.log.entries[place].value = value }
-        }
+        content.log.entries = whole(content.log.entries)
         for place in 0..<content.map.count { content.map[at: place] = whole(content.map[at: place]) }
         return content
     }
 
+    func whole(_ entries: [Channel.Log.Entry]) -> [Channel.Log.Entry] {
+        guard hasLongValues else { return entries }
+        var entries = entries
+        for place in entries.indices { if let value = whole(entries[place].value) { entries[place].value = value } }
+        return entries
+    }
+
     /// The value that a manifest stands for; `nil` for other values.
     private func whole(_ value: Bytes) -> Bytes? {
-        guard let manifest = KeyValueStore.Manifest(value), let pieces = contents[manifest.family]?.map.values else {
+        guard let manifest = KeyValueStore.Manifest(value), let pieces = contents[manifest.family]?.map else {
             return nil
         }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(manifest.valueByteCount)
-        for piece in pieces { if let part = piece.register.value { bytes += part.slice } }
+        for (key, piece) in zip(pieces.keys, pieces.values) {
+            guard let part = piece.register.value else { continue }
+            if key.count == 2 {
+                bytes += part.slice
+            } else if (try? LZ4.expand(part, onto: &bytes, limit: manifest.valueByteCount)) == nil {
+                return nil
+            }
+        }
         // Anybody can write a false manifest.
         return bytes.count == manifest.valueByteCount ? Bytes(bytes) : nil
     }
@@ -68,8 +82,10 @@ extension Channel.Copy {
                     milliseconds: UInt64(clamping: now.nanoseconds / 1_000_000), number: random(parts.count),
                     valueByteCount: value.count)
                 for (number, (_, part)) in Self.pieces(of: value, limit).enumerated() {
-                    let key = Bytes([UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)])
-                    parts.append([Channel.Wish(manifest.family, .at(key, .write(part)))])
+                    let block = LZ4.compress(part)
+                    var key = [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
+                    if block != nil { key.append(1) }
+                    parts.append([Channel.Wish(manifest.family, .at(Bytes(key), .write(block ?? part)))])
                 }
                 return manifest.bytes
             }

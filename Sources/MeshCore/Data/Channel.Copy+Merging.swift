@@ -5,7 +5,7 @@ extension Channel.Copy {
     /// Adds everything that another copy has applied; neither may have batches that wait.
     ///
     /// - Complexity: O(batches and contents of the other copy), and O(log contents) for each of them that is new.
-    mutating func merge(_ other: Channel.Copy) {
+    package mutating func merge(_ other: Channel.Copy) {
         guard !graph.vertices.isEmpty else {
             (graph, contents) = (other.graph, other.contents)
             return
@@ -60,6 +60,16 @@ extension Channel {
         /// Whether the other copy has applied an operation.
         func isTheirs(_ dot: Dot) -> Bool { theirs.place(of: graph.vertices[graph.place(of: dot)].mark) != nil }
 
+        func author(of dot: Dot) -> NodeID { graph.branches[Int(dot.branch)].author }
+
+        /// Whether an author has forked, perhaps with one side in each copy.
+        func hasForked(_ author: NodeID) -> Bool {
+            #if MUTANTS
+            if Mutant.largerSumTaken.isPlanted { return false }
+            #endif
+            return graph.hasForked(author)
+        }
+
         /// Operations of several batches, cut where one ends.
         func pieces(of first: Dot, count: Int) -> [(dot: Dot, offset: Int, count: Int, place: Int32)] {
             var pieces: [(dot: Dot, offset: Int, count: Int, place: Int32)] = []
@@ -91,7 +101,7 @@ extension Channel {
 extension Channel.Content {
     fileprivate mutating func merge(_ other: Channel.Content, _ joint: Channel.Joint) {
         register.merge(other.register, joint)
-        counter.merge(other.counter)
+        counter.merge(other.counter, joint)
         set.merge(other.set, joint)
         log.merge(other.log, joint)
         text.merge(other.text, joint)
@@ -111,12 +121,20 @@ extension Channel.Register {
 }
 
 extension Channel.Counter {
-    /// The side that knows more of an author has all its additions.
-    fileprivate mutating func merge(_ other: Channel.Counter) {
+    /// The side that knows more of an author has all its additions, unless that author has forked.
+    fileprivate mutating func merge(_ other: Channel.Counter, _ joint: Channel.Joint) {
+        for part in other.parts {
+            let dot = joint.here(part.dot)
+            guard joint.isNew(dot) else { continue }
+            parts.append((dot, part.amount))
+            let author = joint.author(of: dot)
+            if joint.hasForked(author) { sums[author, default: Sum()].total &+= part.amount }
+        }
         for (author, theirs) in zip(other.sums.keys, other.sums.values) {
             var sum = sums[author] ?? Sum()
-            if sum.last == theirs.last ? sum.total < theirs.total : sum.last < theirs.last {
-                (sum.last, sum.total) = (theirs.last, theirs.total)
+            if sum.last < theirs.last {
+                sum.last = theirs.last
+                if !joint.hasForked(author) { sum.total = theirs.total }
             }
             if sum.baseNumber == theirs.baseNumber ? sum.base < theirs.base : sum.baseNumber < theirs.baseNumber {
                 (sum.baseNumber, sum.base) = (theirs.baseNumber, theirs.base)
@@ -129,6 +147,9 @@ extension Channel.Counter {
 extension Channel.ValueSet {
     fileprivate mutating func merge(_ other: Channel.ValueSet, _ joint: Channel.Joint) {
         for value in additions.keys {
+            #if MUTANTS
+            if Mutant.statesUnited.isPlanted { break }
+            #endif
             let theirs = (other.additions[value] ?? []).map { joint.here($0) }
             let left = additions[value]?.filter { !joint.isTheirs($0) || theirs.contains($0) } ?? []
             additions[value] = left.isEmpty ? nil : left

@@ -33,6 +33,7 @@ extension Channel {
         ///
         /// - Complexity: O(sizes of the edited streams) for several wishes, because each sees the ones before.
         package func batch(_ wishes: [Wish], by author: NodeID, time: Stamp) -> Batch? {
+            let wishes = wishes.count > 1 ? Wish.joined(wishes) : wishes
             let previous = graph.latest(of: author)
             let first = previous.map { graph.vertices[$0].last + 1 } ?? 1
             let branch = Int32(graph.nextBranch(after: previous))
@@ -78,6 +79,11 @@ extension Channel {
             guard graph.place(of: batch.mark) == nil else { return .known }
             #if MUTANTS
             if Mutant.causesNotAwaited.isPlanted { return .applied([apply(batch)]) }
+            if Mutant.forkRefused.isPlanted, let last = graph.latest(of: batch.author),
+                graph.vertices[last].last >= batch.first
+            {
+                return .invalid
+            }
             #endif
             if let missing = graph.missing(for: batch) {
                 if let present = waiting[missing], present.contains(where: { $0.mark == batch.mark }) { return .known }

@@ -14,6 +14,11 @@ extension Channel {
 
         var sums = SortedMap<NodeID, Sum>()
 
+        /// What each batch added, under the name of its first addition.
+        ///
+        /// Two states may have different sides of a fork. Their sums do not show what they have in common.
+        var parts: [(dot: Dot, amount: Int64)] = []
+
         /// The sum of all additions since the last reset, modulo 2^64.
         public var value: Int64 {
             var value: Int64 = 0
@@ -31,12 +36,21 @@ extension Channel {
             }
         }
 
-        mutating func add(_ amount: Int64, _ site: Site) {
+        mutating func add(_ amount: Int64, _ site: Site, _ graph: Graph) {
             let author = site.version.author
             var sum = sums[author] ?? Sum()
             sum.total = sum.total &+ amount
             if sum.last < site.version.number { sum.last = site.version.number }
             sums[author] = sum
+            // A draft is never joined with another state.
+            guard site.place < graph.vertices.count else { return }
+            if let last = parts.last?.dot, last.branch == site.dot.branch,
+                last.number >= graph.vertices[site.place].first
+            {
+                parts[parts.count - 1].amount &+= amount
+            } else {
+                parts.append((site.dot, amount))
+            }
         }
 
         /// Takes the named additions back; of two resets the one that saw more counts.

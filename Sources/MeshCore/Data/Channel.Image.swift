@@ -39,6 +39,22 @@ extension Channel {
                 }
             }
             write(map: contents)
+            writeParts(of: contents)
+        }
+
+        /// The parts of all counters that were used; they stand last, so that a state may lack them.
+        private mutating func writeParts(of map: SortedMap<Bytes, Content>) {
+            for content in map.values {
+                if content.counter.sums.count > 0 {
+                    let parts = content.counter.parts.map { (name: name($0.dot), amount: $0.amount) }
+                    writer.number(parts.count)
+                    for part in parts.sorted(by: { $0.name < $1.name }) {
+                        write(name: part.name)
+                        writer.signed(part.amount)
+                    }
+                }
+                writeParts(of: content.map)
+            }
         }
 
         private mutating func write(map: SortedMap<Bytes, Content>) {
@@ -140,8 +156,9 @@ extension Channel {
             return UInt64(ranks[place]) << 32 | UInt64(dot.number - graph.vertices[place].first)
         }
 
-        private mutating func write(_ dot: Dot) {
-            let name = name(dot)
+        private mutating func write(_ dot: Dot) { write(name: name(dot)) }
+
+        private mutating func write(name: UInt64) {
             writer.number(name >> 32)
             writer.number(name & 0xffff_ffff)
         }

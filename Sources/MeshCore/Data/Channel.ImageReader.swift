@@ -8,9 +8,22 @@ extension Channel {
 
         mutating func contents() throws(WireError) -> SortedMap<Bytes, Content> {
             try readGraph()
-            let contents = try map(depth: 0)
+            var contents = try map(depth: 0)
+            if reader.remaining > 0 { try readParts(of: &contents) }
             try reader.finish()
             return contents
+        }
+
+        private mutating func readParts(of map: inout SortedMap<Bytes, Content>) throws(WireError) {
+            for place in 0..<map.count {
+                if map[at: place].counter.sums.count > 0 {
+                    for _ in 0..<(try reader.count(each: 3, limit: Int(Int32.max))) {
+                        let part = (try dot(), try reader.signed())
+                        map[at: place].counter.parts.append(part)
+                    }
+                }
+                try readParts(of: &map[at: place].map)
+            }
         }
 
         private mutating func readGraph() throws(WireError) {

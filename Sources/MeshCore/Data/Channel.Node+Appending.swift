@@ -11,11 +11,11 @@ extension Channel.Node {
     public func entries(
         of stream: Bytes, after position: Channel.Log.Position
     ) -> (entries: [Channel.Log.Entry], position: Channel.Log.Position) {
-        let all = copy.content(of: stream)?.log.entries ?? []
+        let all = copy.contents[stream]?.log.entries ?? []
         var next = position
         next.batches = copy.graph.vertices.count
         next.entries = all.count
-        if position.entries == 0 { return (all, next) }
+        if position.entries == 0 { return (copy.whole(all), next) }
         var found: [Channel.Log.Entry] = []
         var place = all.count
         while found.count < all.count - position.entries, place > 0 {
@@ -23,7 +23,7 @@ extension Channel.Node {
             let arrival = copy.graph.arrival(of: copy.graph.place(of: all[place].dot))
             if arrival >= position.batches { found.append(all[place]) }
         }
-        return (found.reversed(), next)
+        return (copy.whole(found.reversed()), next)
     }
 
     /// Ascending.
@@ -56,6 +56,10 @@ extension Channel.Node {
         _ wishes: [Channel.Wish], id request: UInt64, others: Int, at now: Instant, into outbox: inout Effects
     ) {
         guard members.position(of: id).isPresent else { return outbox.output(.refused(id: request, .notMember)) }
+        // A member that is alone can still write for itself.
+        guard unsigned.count < settings.maxWaiting, others == 0 || holders.open.count < settings.maxWaiting else {
+            return outbox.output(.refused(id: request, .crowded))
+        }
         joinHeads(at: now, into: &outbox)
         let leftovers = copy.leftovers(of: wishes)
         if let refusal = append(wishes, id: request, others: others, at: now, into: &outbox) {

@@ -77,6 +77,9 @@ extension Channel.Node {
         let parcel = parcels.waiting.remove(at: place)
         var taken: [Channel.Item] = []
         for (item, isGenuine) in zip(parcel.news, verdicts) {
+            #if MUTANTS
+            let isGenuine = isGenuine || Mutant.verdictIgnored.isPlanted
+            #endif
             guard isGenuine else {
                 outbox.output(.ignored(.forged, from: parcel.sender))
                 continue

@@ -72,12 +72,15 @@ extension Channel {
         case tooLarge
         /// The node is no member of the channel.
         case notMember
+        /// Too many appends wait for signatures or for other holders; try again when some are reported.
+        case crowded
 
         public var description: String {
             switch self {
             case .noSuchPlace: "an edit names a place that does not exist"
             case .tooLarge: "the edits are larger than a message"
             case .notMember: "this node is no member of the channel"
+            case .crowded: "too many appends wait for other members; try again later, or wait for none"
             }
         }
     }

@@ -28,8 +28,11 @@ extension Channel {
         mutating func write(_ value: Bytes?, over old: [Dot], _ site: Site) {
             entries.removeAll { old.contains($0.dot) }
             guard let value else { return }
-            let place = entries.lowerBound { $0.version < site.version }
-            entries.insert(Entry(dot: site.dot, version: site.version, value: value), at: place)
+            let entry = Entry(dot: site.dot, version: site.version, value: value)
+            #if MUTANTS
+            if Mutant.lastArrivalWins.isPlanted { return entries.append(entry) }
+            #endif
+            entries.insert(entry, at: entries.lowerBound { $0.version < site.version })
         }
     }
 

@@ -64,6 +64,9 @@ extension Channel {
             self.ends = ends
         }
 
+        /// The batches that leave the disk.
+        package var droppedMarks: [Mark] { dropped.map { $0.mark } }
+
         public func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(state, dropped, ends) }
 
         public init(from reader: inout WireReader) throws(WireError) {

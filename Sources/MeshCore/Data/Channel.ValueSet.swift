@@ -56,6 +56,9 @@ extension Channel {
             } else {
                 entries.append(entry)
             }
+            #if MUTANTS
+            if Mutant.logTruncated.isPlanted, entries.count > 100 { entries.removeFirst() }
+            #endif
         }
     }
 }

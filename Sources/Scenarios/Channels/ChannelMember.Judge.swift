@@ -15,18 +15,30 @@ extension ChannelMember {
         public static var holding: Promise {
             Promise("journal-holding", "an append that is reported is durable at as many members as the report says")
         }
+        public static var noLoss: Promise {
+            Promise("journal-no-loss", "the views show every applied edit that no later one has replaced")
+        }
+        public static var noResurrection: Promise {
+            Promise("journal-no-resurrection", "a value that was removed or replaced does not come back")
+        }
+        public static var stability: Promise {
+            Promise("journal-stability", "a batch is forgotten only when it is durable at all members but silent ones")
+        }
+        public static var authenticity: Promise {
+            Promise("journal-authenticity", "a batch is stored only with the signature of its author")
+        }
         public static var convergence: Promise {
             Promise("journal-convergence", "after a quiet time all running nodes have every reported append")
         }
 
-        public static var promises: [Promise] { [equality, causality, holding] }
+        public static var promises: [Promise] {
+            [equality, causality, holding, noLoss, noResurrection, stability, authenticity]
+        }
         public static var eventualPromises: [Promise] { [convergence] }
 
         public private(set) var violations: [Violation] = []
-        /// Applied batches by their marks.
-        private var batches = SortedMap<Channel.Mark, Channel.Batch>()
-        /// Each node's applied batches since its last start.
-        private var applied = SortedMap<NodeID, SortedMap<Channel.Mark, Bool>>()
+        private var ledger = ChannelLedger()
+        private var accounts = SortedMap<NodeID, ChannelLedger.Account>()
         /// The contents after sets of batches, by the hashes of the sets.
         private var images = SortedMap<UInt64, (image: UInt64, evidence: Evidence)>()
         /// The reported appends, and how many members held each at least.
@@ -39,16 +51,25 @@ extension ChannelMember {
             _ effects: borrowing Outbox<Effect<ChannelMember>>, at node: NodeID,
             in simulation: borrowing Simulation<ChannelMember>
         ) {
-            var news: [Channel.Batch] = []
+            let occasion = Occasion(event: simulation.eventCount, time: simulation.now, node: node)
+            var changed: [Bytes] = []
+            var forgotten: [Channel.Mark] = []
             var isRecalled = false
             effects.forEach { effect in
-                if case .output(.applied(let batch)) = effect { news.append(batch) }
+                if case .output(.applied(let batch)) = effect {
+                    noteApplied(batch, occasion)
+                    for operation in batch.operations { changed.insertInOrder(operation.stream) }
+                }
+                if case .persist(.keep(let item), _) = effect, case .batch(let batch) = item.kind {
+                    noteStored(batch, occasion)
+                }
+                if case .persist(.floor(let floor), _) = effect { forgotten += floor.droppedMarks }
                 if case .output(.recalled) = effect { isRecalled = true }
             }
-            if isRecalled { notePresent(at: node, simulation[node].node) }
-            guard !news.isEmpty else { return }
-            let occasion = Occasion(event: simulation.eventCount, time: simulation.now, node: node)
-            for batch in news { note(batch, occasion) }
+            if isRecalled { return notePresent(simulation[node].node, occasion) }
+            if !forgotten.isEmpty { checkStability(of: forgotten, occasion, simulation) }
+            guard !changed.isEmpty else { return }
+            checkViews(changed, of: simulation[node].node, occasion)
             compare(simulation[node].node, occasion)
         }
 
@@ -56,9 +77,9 @@ extension ChannelMember {
             _ effect: borrowing Effect<ChannelMember>, at node: NodeID,
             in simulation: borrowing Simulation<ChannelMember>
         ) {
-            guard case .output(.held(let id, let mark, let count)) = copy effect, let batch = batches[mark] else {
-                return
-            }
+            guard case .output(.held(let id, let mark, let count)) = copy effect, let place = ledger.places[mark]
+            else { return }
+            let batch = ledger.batches[place]
             let evidence = Occasion(event: simulation.eventCount, time: simulation.now, node: node)
                 .evidence("#\(id) is reported")
             reported.append((mark, count + 1, evidence))
@@ -76,28 +97,67 @@ extension ChannelMember {
             switch change {
             case .started:
                 // A node applies what its disk holds before its first step.
-                notePresent(at: node, simulation[node].node)
+                notePresent(
+                    simulation[node].node, Occasion(event: simulation.eventCount, time: simulation.now, node: node))
             case .crashed(.wiped): wipes += 1
             case .crashed, .paused, .resumed, .storageFailed, .refused, .salvaged: break
             }
         }
 
-        private mutating func notePresent(at node: NodeID, _ machine: Channel.Node) {
-            var present = SortedMap<Channel.Mark, Bool>()
-            for mark in batches.keys where machine.hasApplied(mark) { present[mark] = true }
-            applied[node] = present
+        private mutating func notePresent(_ machine: Channel.Node, _ occasion: Occasion) {
+            let account = ledger.account(of: machine)
+            accounts[occasion.node] = account
+            checkViews(account.streams.keys, of: machine, occasion)
         }
 
-        private mutating func note(_ batch: Channel.Batch, _ occasion: Occasion) {
-            batches[batch.mark] = batch
-            let evidence = occasion.evidence("applied \(batch)")
-            var present = applied[occasion.node] ?? SortedMap()
-            if present.contains(batch.mark) { report(Self.causality, "\(batch) is applied twice", [evidence]) }
-            for cause in batch.seen + [batch.previous] where cause != .none && !present.contains(cause) {
-                report(Self.causality, "\(batch) is applied without \(cause), which its author had seen", [evidence])
+        private mutating func noteStored(_ batch: Channel.Batch, _ occasion: Occasion) {
+            ledger.note(batch)
+            guard batch.signature != ChannelMember.signature(of: batch.mark, by: batch.author) else { return }
+            report(Self.authenticity, "\(batch.author) never signed \(batch)", [occasion.evidence("stores \(batch)")])
+        }
+
+        private mutating func noteApplied(_ batch: Channel.Batch, _ occasion: Occasion) {
+            let place = ledger.note(batch)
+            let present = accounts[occasion.node]?.applied ?? BitSet()
+            var fault = present.contains(place) ? "twice" : nil
+            for cause in batch.seen + [batch.previous]
+            where cause != .none && !present.contains(ledger.places[cause] ?? -1) {
+                fault = "without \(cause), which its author had seen"
             }
-            present[batch.mark] = true
-            applied[occasion.node] = present
+            if let fault {
+                report(Self.causality, "\(batch) is applied \(fault)", [occasion.evidence("applied \(batch)")])
+            }
+            ledger.book(place, in: &accounts[occasion.node, default: ChannelLedger.Account()])
+        }
+
+        private mutating func checkViews(_ streams: [Bytes], of machine: Channel.Node, _ occasion: Occasion) {
+            for stream in streams {
+                let expected = accounts[occasion.node]?.streams[stream]
+                guard let (text, isBack) = expected?.difference(from: machine.content(of: stream) ?? .empty) else {
+                    continue
+                }
+                report(
+                    isBack ? Self.noResurrection : Self.noLoss, "\"\(stream)\" on \(occasion.node) \(text)",
+                    [occasion.evidence("has applied \(machine.batchCount) batches")])
+            }
+        }
+
+        /// Once members can have been silent for long enough, up to half of them may lack what is forgotten.
+        private mutating func checkStability(
+            of marks: [Channel.Mark], _ occasion: Occasion, _ simulation: borrowing Simulation<ChannelMember>
+        ) {
+            let mayBeSilent = occasion.time - .zero > simulation[occasion.node].node.settings.silence / 2
+            let excused = wipes + (mayBeSilent ? simulation.nodeCount / 2 : 0)
+            var disks: [Channel.Stable] = []
+            for id in simulation.nodes where id != occasion.node { disks.append(simulation.stable(of: id)) }
+            for mark in marks {
+                guard let place = ledger.places[mark] else { continue }
+                let batch = ledger.batches[place]
+                let lacking = disks.count { !$0.holds(batch) }
+                guard lacking > excused else { continue }
+                let text = "\(batch) is forgotten, and missing on \(lacking) of the other disks"
+                return report(Self.stability, text, [occasion.evidence("forgets \(marks.count) batches")])
+            }
         }
 
         /// Compares the contents with those of nodes that have applied the same; an eighth of all states is enough.
@@ -119,9 +179,14 @@ extension ChannelMember {
             of promise: Promise, atEndOf simulation: borrowing Simulation<ChannelMember>
         ) -> Violation? {
             var first: (node: NodeID, image: [UInt8])?
-            for id in simulation.nodes where simulation.status(of: id) == .running {
+            var running: [NodeID] = []
+            for id in simulation.nodes where simulation.status(of: id) == .running { running.append(id) }
+            // Nobody can get what only lost disks and absent nodes hold.
+            let gone = wipes + simulation.nodeCount - running.count
+            let owed = reported.filter { $0.holders > gone || (wipes == 0 && running.contains($0.evidence.node)) }
+            for id in running {
                 let node = simulation[id].node
-                for (mark, holders, evidence) in reported where holders > wipes && !node.hasApplied(mark) {
+                for (mark, _, evidence) in owed where !node.hasApplied(mark) {
                     return Violation(promise, "\(id) lacks \(mark)", evidence: [evidence])
                 }
                 let evidence = Occasion(event: simulation.eventCount, time: simulation.now, node: id)

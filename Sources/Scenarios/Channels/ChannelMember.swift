@@ -67,7 +67,7 @@ public struct ChannelMember: StateMachine {
     /// A keyed hash.
     ///
     /// Machines in a simulation use their own key only, so none can forge.
-    private static func signature(of mark: Channel.Mark, by author: NodeID) -> Bytes {
+    static func signature(of mark: Channel.Mark, by author: NodeID) -> Bytes {
         var hash = KeyedHash(KeyedHash.Key(author.rawValue, 0x6a6f_7572_6e61_6c))
         var digest = Digest()
         digest.field(mark)

@@ -62,6 +62,76 @@ struct ChannelNodeTests {
         #expect(cluster.reported == [1, 2, 3])
     }
 
+    @Test("refuse to wait for other holders of too many appends, and still write for themselves")
+    func backPressure() {
+        var settings = Channel.Settings()
+        settings.maxWaiting = 3
+        var cluster = ChannelCluster(2, seed: 1, settings: settings)
+        cluster.isolated = [1]
+        for id in 1...5 as ClosedRange<UInt64> {
+            cluster.append([Channel.Wish("count", .add(1))], at: 0, id: id, others: id == 5 ? 0 : 1)
+        }
+        #expect(cluster.outputs.contains { $0.output == .refused(id: 4, .crowded) })
+        cluster.isolated = []
+        cluster.run(for: .seconds(5))
+        #expect(cluster.reported == [5, 1, 2, 3])
+        #expect(cluster.nodes[1].content(of: "count")?.counter.value == 4)
+    }
+
+    @Test("compress the pieces of a long value where that pays")
+    func compression() {
+        var dice = Dice(seed: 1)
+        let noise = (0..<100_000).map { _ in UInt8(truncatingIfNeeded: dice.bits()) }
+        let text = (0..<10_000).flatMap { Array("{\"number\":\($0),\"status\":\"shipped\"}\n".utf8) }
+        var cluster = ChannelCluster(2, seed: 1)
+        cluster.append([Channel.Wish("file", .write(Bytes(noise + text)))], at: 0)
+        #expect((noise.count..<noise.count + text.count / 4).contains(cluster.nodes[0].heldBytes))
+        cluster.run(for: .seconds(5))
+        #expect(cluster.nodes[1].content(of: "file")?.register.value == Bytes(noise + text))
+    }
+
+    @Test("make the same text of keystrokes in one call as of one after the other, or refuse all of them")
+    func keystrokes() throws {
+        var dice = Dice(seed: 1)
+        var (strokes, operations) = (0, 0)
+        for _ in 0..<500 {
+            var text = Array("the quick brown fox".utf8)
+            var wishes = [Channel.Wish("t", .type(Bytes(text), at: 0))]
+            var (cursor, isValid) = (text.count, true)
+            for _ in 0..<12 where isValid {
+                if dice.number(below: 5) == 0 { cursor = dice.number(below: text.count + 1) }
+                if dice.number(below: 2) == 0 {
+                    text.insert(UInt8(65 + wishes.count), at: cursor)
+                    wishes.append(Channel.Wish("t", .type(Bytes([text[cursor]]), at: cursor)))
+                    cursor += 1
+                } else {
+                    let count = 1 + dice.number(below: 2)
+                    cursor -= dice.number(below: 4)
+                    wishes.append(Channel.Wish("t", .erase(at: cursor, count: count)))
+                    isValid = cursor >= 0 && cursor + count <= text.count
+                    if isValid { text.removeSubrange(cursor..<cursor + count) }
+                }
+            }
+            var copy = Channel.Copy()
+            let batch = copy.batch(wishes, by: NodeID(1), time: .zero)
+            #expect((batch != nil) == isValid)
+            guard let batch else { continue }
+            _ = copy.take(batch)
+            #expect(copy.contents["t"]?.text.elements == text)
+            (strokes, operations) = (strokes + wishes.count, operations + batch.operations.count)
+        }
+        #expect(operations < strokes * 3 / 4)
+    }
+
+    @Test("read a state that lacks the parts of its counters")
+    func stateWithoutParts() throws {
+        var cluster = ChannelCluster(1, seed: 1)
+        cluster.append([Channel.Wish("count", .add(5))], at: 0)
+        // Their number, a name of two bytes, and the amount.
+        let copy = try Channel.Copy(image: Bytes(Array(cluster.nodes[0].image.dropLast(4))))
+        #expect(copy.contents["count"]?.counter.value == 5)
+    }
+
     @Test("show a stream as it was")
     func earlier() throws {
         var cluster = ChannelCluster(2, seed: 1)

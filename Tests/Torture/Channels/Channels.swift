@@ -14,6 +14,7 @@ enum Channels {
         options.end()
         var faults = 0
         for seed in first..<first + count {
+            if seed > first, (seed - first) % 100_000 == 0 { print("\(seed - first) channels so far") }
             guard let fault = ChannelWorld.run(seed: seed, forks: forks) else { continue }
             faults += 1
             if faults <= 10 { print("seed \(seed): \(fault)") }

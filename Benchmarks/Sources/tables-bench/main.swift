@@ -1,0 +1,70 @@
+import Arguments
+import CSQLite
+import Foundation
+import MeshTables
+
+var arguments = Arguments(
+    usage: """
+        Measures what it costs to notice the changes of a shared table.
+
+          tables-bench [--rows N] [--rounds N]
+
+        Inserts 200,000 rows in one transaction, into a table that is shared and into one that is not, in turns. Prints the
+        least processor time for a row in 5 rounds, and that for making the batches later.
+        """)
+let (rows, rounds) = (arguments.number("--rows", or: 200_000), arguments.number("--rounds", or: 5))
+arguments.finish()
+let insert = "INSERT INTO notes VALUES (?1, 'a note with the number ' || ?1, ?1 * 0.5)"
+
+/// The processor time for a row in microseconds.
+@MainActor func measure(_ body: () throws -> Void) rethrows -> Double {
+    let start = clock()
+    try body()
+    return Double(clock() - start) / Double(CLOCKS_PER_SEC) * 1e6 / Double(rows)
+}
+
+/// Inserts as a program that knows nothing of sharing.
+@MainActor func insertPlainly(into path: String) {
+    var file: OpaquePointer?
+    var statement: OpaquePointer?
+    var isDone =
+        unsafe sqlite3_open(path, &file) == SQLITE_OK && sqlite3_exec(file, "BEGIN", nil, nil, nil) == SQLITE_OK
+        && sqlite3_prepare_v2(file, insert, -1, &statement, nil) == SQLITE_OK
+    for row in 0..<rows where isDone {
+        unsafe sqlite3_bind_int64(statement, 1, Int64(row))
+        isDone = unsafe sqlite3_step(statement) == SQLITE_DONE && sqlite3_reset(statement) == SQLITE_OK
+    }
+    unsafe sqlite3_finalize(statement)
+    guard isDone, unsafe sqlite3_exec(file, "COMMIT", nil, nil, nil) == SQLITE_OK else { fatalError("SQLite refuses") }
+    unsafe sqlite3_close(file)
+}
+
+@MainActor func round(isShared: Bool, isOwn: Bool) throws -> (writing: Double, collecting: Double) {
+    let folder = FileManager.default.temporaryDirectory.appending(path: "tables-bench-\(getpid())")
+    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: folder) }
+    let path = folder.appending(path: "notes.db").path
+    let database = try SharedDatabase(path)
+    try database.run("CREATE TABLE notes (id INTEGER PRIMARY KEY, title TEXT, score REAL)")
+    if isShared { try database.share(["notes"]) }
+    let writing = try measure {
+        guard isOwn else { return insertPlainly(into: path) }
+        try database.write { for row in 0..<rows { try $0.run(insert, .integer(Int64(row))) } }
+    }
+    let collecting = try measure {
+        guard try database.batches(after: MeshTables.Progress()).isEmpty != isShared else { fatalError("no batch") }
+    }
+    return (writing, collecting)
+}
+
+print("noticed by  plain us  shared us  ratio  batch us")
+for isOwn in [true, false] {
+    var (plain, shared, batch) = (Double.infinity, Double.infinity, Double.infinity)
+    for _ in 0..<rounds {
+        plain = min(plain, try round(isShared: false, isOwn: isOwn).writing)
+        let (writing, collecting) = try round(isShared: true, isOwn: isOwn)
+        (shared, batch) = (min(shared, writing), min(batch, collecting))
+    }
+    let figures = String(format: "%11.2f %10.2f %6.2f %9.2f", plain, shared, shared / plain, batch)
+    print(isOwn ? "the hook" : "triggers", figures)
+}

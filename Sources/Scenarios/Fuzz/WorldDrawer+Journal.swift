@@ -1,0 +1,59 @@
+import MeshCore
+package import ScenarioLanguage
+
+extension ChannelMember {
+    /// A world of a channel, drawn from a seed: members that lie, forget soon and are away for long must end equal.
+    package static func world(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
+        var drawer = WorldDrawer(seed: seed)
+        drawer.drawJournal()
+        return try Scenario.parse(Array(drawer.text.utf8), knowing: vocabulary).drawn(seed: seed)
+    }
+
+    /// Whether a campaign over everything gives this seed to channels.
+    package static func isDrawn(by seed: UInt64) -> Bool { Dice(seed: seed).isSo(8, "is a channel") }
+}
+
+extension WorldDrawer {
+    fileprivate mutating func drawJournal() {
+        drawNodes([2, 3, 3, 3, 4, 4, 5, 7])
+        begin("A channel", running: "journal")
+        title = "A channel of \(nodes)"
+        dawn = 1_000
+        storm = dawn + dice.number(4, 12, "storm") * 1_000
+        // Members choose their partners by chance, those that are gone too.
+        calm = 120_000
+        drawJournalSettings()
+        drawNetwork(roundTrip: 50, patience: 200)
+        drawDisk(slowest: 20)
+        let mixes = [
+            "", "", "mix log 80% add 20%", "mix insert 35% remove 35% add 30%", "mix write 40% note 40% clear 20%",
+            "mix type 40% erase 20% place 25% drop 15%",
+        ]
+        workloads.append(
+            "workload journal\n  clients \(nodes * 2)  rate \(dice.one(of: [10, 20, 40] as [Int64], "rate"))/s"
+                + "  keys \(dice.one(of: ["2", "10"], "keys"))  until \(storm)ms  \(dice.one(of: mixes, "mix"))\n")
+        drawSwarm(share: strategy == .uniform ? 100 : 25, hasDisk: dice.isSo(50, "disk faults"))
+        if dice.isSo(50, "long absence") {
+            let start = dice.number(dawn, storm / 2, "absent from")
+            timeline.append("at \(start)ms  isolate random 1 for \(storm - start)ms")
+        }
+        for lie in ["forks", "withholds", "forges", "replays"] where dice.isSo(40, lie) {
+            let liars = dice.number(1, nodes - 1, lie + " liars")
+            timeline.append("every \(pace(lie)) \(window)  byzantine random \(liars) \(lie) for \(lasting(lie))")
+        }
+        timeline.append("at \(storm)ms  heal everything")
+        drawLeftBehind([("crash", " losing unsynced")])
+        expect += ["always journal-safety", "always journal-convergence"]
+    }
+
+    private mutating func drawJournalSettings() {
+        let choices: [(share: UInt64, name: String, values: [String])] = [
+            (70, "forget", ["256B", "1KiB", "4KiB"]), (60, "silence", ["500ms", "1s", "3s"]),
+            (50, "others", ["1", "\(nodes - 1)"]), (30, "fanout", ["1", "2"]), (30, "interval", ["250ms", "500ms"]),
+            (20, "receipt", ["1ms", "500ms"]), (20, "message-limit", ["8KiB"]), (10, "waiting", ["16", "64"]),
+        ]
+        for (share, name, values) in choices where dice.isSo(share, "has " + name) {
+            cluster.append("journal \(name) \(dice.one(of: values, name))")
+        }
+    }
+}
