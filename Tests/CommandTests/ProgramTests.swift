@@ -44,6 +44,79 @@ struct ProgramTests {
         #expect(result.output.contains("exited with status 2"), "\(result.output)")
     }
 
+    /// A store on one node that remembers the answers of sessions, and counts the messages of its peers by their type.
+    private static let keeper = """
+        #!/usr/bin/env python3
+        import json, sys
+        def tell(**effect): print(json.dumps(effect))
+        store, answers, got = {}, {}, {"ping": 0, "pong": 0, "writes": 0}
+        for line in map(json.loads, sys.stdin):
+            if line["input"] == "start":
+                tell(timer="greet", after=100)
+            elif line["input"] == "timer":
+                for kind in ("ping", "pong"): tell(send={"type": kind}, to="n1")
+            elif line["input"] == "message":
+                got[line["message"]["type"]] += 1
+            elif line["op"] == "open":
+                answers[len(answers) + 1] = set()
+                tell(answer=line["id"], session=len(answers))
+            elif line["op"] == "get":
+                tell(answer=line["id"], value=store.get(line["key"]))
+                if "twice" in sys.argv: tell(answer=line["id"], value="another")
+            elif "session" not in line:
+                tell(answer=line["id"], refused=True)
+            elif line["sequence"] in answers[line["session"]]:
+                tell(answer=line["id"])
+            else:
+                # Only the repetition gets an answer.
+                answers[line["session"]].add(line["sequence"])
+                store[line["key"]] = line["value"]
+                got["writes"] += 1
+            tell(state=got)
+            print('{"done":true}', flush=True)
+        """
+
+    @Test(
+        "Scenarios name the kinds and the values of a program, and its clients have sessions",
+        arguments: [
+            ("ping", "at end: n1 state.ping == 1\n  at end: n1 state.pong == 2\n  max state.writes >= 8", 0, "held"),
+            ("pong", "at end: n1 state.pong == 2", 1, "n1 has state.pong 1"),
+            ("pnig", "at end: n1 state.ping == 2", 3, "program.pnig"),
+            ("ping", "never n1 state.pnig == 2", 3, "no node has state.pnig"),
+        ] as [(String, String, Int32, String)])
+    func words(lost: String, expectation: String, status: Int32, text: String) throws {
+        try withProgram(Self.keeper) { program in
+            let scenario = """
+                scenario "t"
+                format 2
+                seed 1
+                duration 2s
+                cluster
+                  nodes 2
+                  run program "\(program)"
+                workload kv
+                  clients 4  rate 20/s  mix put 60% get 40%  sessions on  retry 50ms  on n1
+                timeline
+                  at 0s  loss 100% on n2 -> n1 of program.\(lost)
+                expect
+                  always linearizable
+                  \(expectation)
+                """
+            try MeshCommand.withFile(scenario) { path in
+                let result = try MeshCommand.run("replay", path)
+                #expect(result.status == status && result.output.contains(text), "\(result.output)\(result.error)")
+            }
+        }
+    }
+
+    @Test("Two answers to one request break the contract")
+    func twoAnswers() throws {
+        try withProgram(Self.keeper) { program in
+            let result = try MeshCommand.run("check", "--program", "\(program) twice")
+            #expect(result.status == 5 && result.output.contains("gave two answers"), "\(result.output)")
+        }
+    }
+
     @Test("A stepped program serves the workloads of Maelstrom, and lonely nodes are told")
     func calls() throws {
         let program = """

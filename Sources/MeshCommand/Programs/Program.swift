@@ -1,3 +1,4 @@
+import Foundation
 import MeshCore
 import Scenarios
 import Simulator
@@ -11,6 +12,8 @@ enum Program: Subject {
 
     static var name: StaticString { "program" }
     static var operand: StaticString? { "the command that starts a node, such as \"python3 node.py\"," }
+
+    static let openKinds: OpenKinds? = OpenKinds(names: { ProgramKinds.names }, kind: { ProgramKinds.kind(named: $0) })
 
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> ProgramNode { ProgramNode(plan) }
 
@@ -42,17 +45,22 @@ enum Program: Subject {
 }
 
 /// Any JSON value, as the program wrote it to a peer.
-struct ProgramMessage: NetworkMessage, Listed {
+struct ProgramMessage: Equatable, NetworkMessage, Listed {
     /// With the keys of objects in order, so that equal messages are equal.
     var text: Bytes
     /// The client whose request a node passes on as it is; empty for a message of the node itself.
     var source = Bytes()
+    var kind = MessageKind(0)
 
     var byteCount: Int { text.count }
     var description: String { text.count > 100 ? "\(text.part(0..<100))..." : text.description }
     func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(text, source) }
 
-    init(_ text: Bytes, from source: Bytes = Bytes()) { (self.text, self.source) = (text, source) }
+    init(_ text: Bytes) { self.text = text }
+
+    init(json value: Any, from source: Bytes = Bytes()) {
+        (text, self.source, kind) = (Bytes(Array(JSONValue.text(value))), source, ProgramKinds.kind(of: value))
+    }
 }
 
 /// A timer by the name that the program gave it.

@@ -6,7 +6,7 @@ import Scenarios
 struct ProgramAnswer: Sendable {
     /// An effect, with the time of a timer still relative.
     enum Deed: Sendable, Equatable {
-        case send(Bytes, to: NodeID)
+        case send(ProgramMessage, to: NodeID)
         case timer(Bytes, after: Interval?)
         case persist(Bytes, isWhole: Bool, ticket: Int64?)
         case answer(UInt64, KeyValueStore.Result?)
@@ -69,7 +69,8 @@ private struct ProgramEffectReader {
     /// The members of an effect, the one that names it first.
     private static let members = [
         ["send", "to"], ["timer", "after"], ["save", "ticket"], ["append", "ticket"],
-        ["answer", "value", "mismatch", "refused", "body"], ["agree", "on"], ["broken"], ["leads"], ["state"], ["note"],
+        ["answer", "value", "mismatch", "refused", "body", "session", "expired"],
+        ["agree", "on"], ["broken"], ["leads"], ["state"], ["note"],
     ]
 
     func deed() throws(ProgramFault) -> ProgramAnswer.Deed {
@@ -78,7 +79,7 @@ private struct ProgramEffectReader {
         {
             throw complaint("has a member \"\(strange)\"; \"\(members[0])\" takes \(Self.list(members.dropFirst()))")
         }
-        if let message = object["send"] { return .send(Self.text(message), to: try peer()) }
+        if let message = object["send"] { return .send(ProgramMessage(json: message), to: try peer()) }
         if let name = object["timer"] { return try timer(name) }
         for (word, isWhole) in [("save", true), ("append", false)] {
             guard let record = object[word] else { continue }
@@ -130,6 +131,13 @@ private struct ProgramEffectReader {
         }
         if let body = object["body"] { return .reply(id, Self.text(body)) }
         if object["refused"] as? Bool == true { return .answer(id, nil) }
+        if object["expired"] as? Bool == true { return .answer(id, .refused(.expired)) }
+        if let session = object["session"] {
+            guard let number = (session as? NSNumber).flatMap({ UInt64(exactly: $0) }) else {
+                throw complaint("needs a whole number as \"session\"")
+            }
+            return .answer(id, .session(number))
+        }
         if let found = object["mismatch"] { return .answer(id, .mismatch(try value(found))) }
         if let found = object["value"] { return .answer(id, .value(try value(found))) }
         return .answer(id, .done)

@@ -123,7 +123,7 @@ extension ProgramNode {
         let body = Bytes(Array(JSONValue.text(line.body)))
         if let node = node(line.destination) {
             let source = line.source == "\(id)" ? Bytes() : Bytes(line.source)
-            return outbox.send(ProgramMessage(body, from: source), to: node)
+            return outbox.send(ProgramMessage(json: line.body, from: source), to: node)
         }
         if TestServices.names.contains(line.destination) { return outbox.output(.outside(text)) }
         guard line.isForClient else {

@@ -30,8 +30,9 @@ struct ProgramNode: StateMachine {
     var workloads: [String: any TestWorkload] = [:]
     /// The open calls of clients.
     var calls: [UInt64: ProgramCall] = [:]
-    /// The reads of `workload kv`, whose answers need a value.
-    private var reads: Set<UInt64> = []
+    /// The requests of `workload kv` that this node got, and its answer to those that it got once.
+    private var requests: [UInt64: (operation: KeyValueStore.Operation, isRepeated: Bool)] = [:]
+    private var results: [UInt64: KeyValueStore.Result?] = [:]
 
     /// The program, if it was written for Maelstrom.
     private(set) var program: FreeProgram?
@@ -51,7 +52,7 @@ struct ProgramNode: StateMachine {
 
     mutating func step(_ input: consuming Input<ProgramNode>, at now: Instant, into outbox: inout Effects) {
         guard !isDead else { return }
-        if case .command(.request(let request)) = copy input, request.isAboutSession {
+        if program != nil, case .command(.request(let request)) = copy input, request.isAboutSession {
             return outbox.output(.answer(KeyValueStore.Reply(to: request, nil)))
         }
         guard program == nil else { return converse(input, &outbox) }
@@ -89,7 +90,7 @@ struct ProgramNode: StateMachine {
             return "\"message\",\"from\":\"\(peer)\",\"message\":\(Self.text(message.text))"
         case .timer(let timer): return "\"timer\",\"timer\":\(Self.quoted(timer.name))"
         case .command(.request(let request)):
-            if case .get = request.operation { reads.insert(request.id) }
+            requests[request.id] = (request.operation, requests[request.id] != nil)
             return Self.text(of: request)
         case .command(.operation(let operation)): return text(of: call(for: operation), &outbox)
         case .command(.call(let call)): return text(of: call, &outbox)
@@ -109,7 +110,8 @@ struct ProgramNode: StateMachine {
     }
 
     private static func text(of request: KeyValueStore.Request) -> String {
-        let head = "\"request\",\"id\":\"\(request.id)\",\"op\""
+        let stamp = request.stamp.map { "\"session\":\($0.session),\"sequence\":\($0.sequence)," } ?? ""
+        let head = "\"request\",\"id\":\"\(request.id)\",\(stamp)\"op\""
         switch request.operation {
         case .get(let key): return "\(head):\"get\",\"key\":\(quoted(key))"
         case .put(let key, let value): return "\(head):\"put\",\"key\":\(quoted(key)),\"value\":\(quoted(value))"
@@ -117,13 +119,14 @@ struct ProgramNode: StateMachine {
         case .compareAndSwap(let key, let expected, let value):
             let old = expected.map { quoted($0) } ?? "null"
             return "\(head):\"cas\",\"key\":\(quoted(key)),\"expected\":\(old),\"value\":\(quoted(value))"
-        case .openSession, .closeSession: return "\(head):\"none\""
+        case .openSession: return "\(head):\"open\""
+        case .closeSession(let session): return "\(head):\"close\",\"session\":\(session)"
         }
     }
 
     private mutating func perform(_ deed: ProgramAnswer.Deed, at now: Instant, _ outbox: inout Effects) {
         switch deed {
-        case .send(let text, to: let peer): outbox.send(ProgramMessage(text), to: peer)
+        case .send(let message, to: let peer): outbox.send(message, to: peer)
         case .timer(let name, after: let delay?): outbox.setTimer(ProgramTimer(name: name), at: now + delay)
         case .timer(let name, after: nil): outbox.cancelTimer(ProgramTimer(name: name))
         case .persist(let text, let isWhole, let name):
@@ -131,17 +134,30 @@ struct ProgramNode: StateMachine {
             if let name { awaited.append((ticket, name)) }
             outbox.persist(ProgramRecord(text, isWhole: isWhole), Ticket(ticket))
         case .answer(let id, let result):
-            if case .done? = result, reads.contains(id) {
-                let text = "answered the \"get\" \(id) without \"value\", which is null for an absent key"
-                return fail(ProgramFault(.unknown, text), &outbox)
-            }
-            outbox.output(.answer(KeyValueStore.Reply(to: KeyValueStore.Request(id: id, .get(key: Bytes())), result)))
+            if let text = objection(to: result, for: id) { return fail(ProgramFault(.unknown, text), &outbox) }
+            results[id] = result
+            outbox.output(.answer(KeyValueStore.Reply(to: id, result)))
         case .reply(let id, let body): answer(id, body, &outbox)
         case .note(let text): outbox.output(.note(text))
         case .agree(let subject, let value): outbox.output(.agree(subject: subject, value: value))
         case .broken(let text): outbox.output(.broken(text))
         case .leads(let term): self.term = term
         case .facts(let facts): self.facts = facts
+        }
+    }
+
+    /// Why something is no answer to a request; `nil` if it is one.
+    private func objection(to result: KeyValueStore.Result?, for id: UInt64) -> String? {
+        guard let request = requests[id] else { return nil }
+        if let earlier = results[id], earlier != result, !request.isRepeated {
+            let texts = [earlier, result].map { $0.map { "\($0)" } ?? "refused" }
+            return "gave two answers to the request \(id): \(texts[0]), and then \(texts[1])"
+        }
+        guard result == .done else { return nil }
+        return switch request.operation {
+        case .get: "answered the \"get\" \(id) without \"value\", which is null for an absent key"
+        case .openSession: "answered the \"open\" \(id) without \"session\""
+        case .put, .delete, .compareAndSwap, .closeSession: nil
         }
     }
 
@@ -162,7 +178,7 @@ struct ProgramNode: StateMachine {
 }
 
 extension KeyValueStore.Request {
-    /// Programs have no sessions.
+    /// Programs for Maelstrom have no sessions.
     fileprivate var isAboutSession: Bool {
         switch operation {
         case .openSession, .closeSession: true

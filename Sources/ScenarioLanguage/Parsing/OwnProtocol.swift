@@ -21,6 +21,12 @@ extension Scenario {
         /// The meaning of the text in quotes behind `run NAME`; `nil` without one.
         public var operand: StaticString?
 
+        /// Whether a file may name any kind of messages, and any value as `state.NAME`.
+        package var hasOpenWords = false
+
+        /// The beginning of such names of values.
+        package static var factPrefix: Bytes { "state." }
+
         /// Its settings; the place of the first is ``KnownSetting/ownPlace``.
         package let settings: [KnownSetting]
 
@@ -97,6 +103,25 @@ extension Scenario.OwnProtocol {
                 if let token { parser.mention(.setting(place), at: token) }
             }
         }
+    }
+}
+
+extension Scenario.Vocabulary {
+    /// The same with the words that a file uses for a protocol whose words only a run shows.
+    func learning(from source: [UInt8]) -> Scenario.Vocabulary {
+        guard let own, own.hasOpenWords else { return self }
+        let (kindPrefix, factPrefix) = (Bytes("\(own.name)."), Scenario.OwnProtocol.factPrefix)
+        let signs = Bytes(stringLiteral: "=!<>,:#\"").storage
+        var words: [Bytes] = []
+        for word in source.split(whereSeparator: { $0 <= 0x20 || $0 >= 0x80 || signs.contains($0) }) {
+            words.insertInOrder(Bytes(Array(word)))
+        }
+        let facts = words.filter { $0.hasPrefix(factPrefix) }
+        var vocabulary = self
+        vocabulary.kinds += words.filter { $0.hasPrefix(kindPrefix) }
+        vocabulary.own?.facts += facts
+        vocabulary.metrics += facts.map { .init($0, .count, isSampled: true) }
+        return vocabulary
     }
 }
 

@@ -97,7 +97,7 @@ struct Parser {
     init(_ text: FileText, vocabulary: Scenario.Vocabulary) {
         self.source = text.bytes
         self.encoding = text.encoding
-        self.vocabulary = vocabulary
+        self.vocabulary = vocabulary.learning(from: source)
     }
 
     /// The greatest file in bytes.

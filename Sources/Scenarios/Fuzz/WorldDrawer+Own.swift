@@ -1,11 +1,12 @@
 import MeshCore
 public import ScenarioLanguage
+import Simulator
 
 extension Subject {
     /// A world drawn from a seed for the machines of this subject; see `Scenario.fuzzed(seed:profile:)`.
     ///
     /// It has clients if the subject answers any, the faults in the code of the machines, and random settings. Its only
-    /// demands are those of ``Judge`` and the assertions in the code: nothing is known of how such machines recover.
+    /// demands are those of ``Judge`` and the assertions in the code; eventual ones only if the subject ``recovers``.
     ///
     /// - Throws: An error in the drawn text; tests ensure that there is none.
     /// - Complexity: O(length of the text).
@@ -24,6 +25,7 @@ extension Subject {
         let asksLeader = own.isStore && drawer.dice.isSo(60, "clients ask the leader")
         let hasLeader = (asksLeader || drawer.strategy == .leaders) && findLeaders()
         drawer.drawWorld(of: own, striking: hasLeader ? "leader" : "random 1", asking: asksLeader && hasLeader)
+        if recovers { drawer.demand(Judge.eventualPromises, after: Judge.settlingTime) }
         var world = try Scenario.parse(Array(drawer.text.utf8), knowing: vocabulary)
         if drawer.dice.isSo(50, "own settings") { world.drawSettings(drawer.dice, of: own) }
         return world.drawn(seed: seed)
@@ -77,6 +79,13 @@ extension WorldDrawer {
         }
         timeline.append("at \(storm)ms  heal everything")
         expect.append("always \(own.name)-safety")
+    }
+
+    /// Ends the clients with the faults, and adds the quiet time after which these promises must hold.
+    fileprivate mutating func demand(_ promises: [Promise], after quiet: Interval) {
+        workloads = workloads.map { $0 + "  until \(storm)ms\n" }
+        calm += quiet.nanoseconds / 1_000_000
+        expect += promises.map { "always \($0.key)" }
     }
 
     private mutating func drawClients(of own: Scenario.OwnProtocol, _ asksLeader: Bool) {

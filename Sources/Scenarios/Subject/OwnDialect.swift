@@ -135,7 +135,7 @@ extension OwnDialect {
             return !nodes.isEmpty
                 && nodes.allSatisfy { node in
                     Tested.facts(of: run.simulation[node]).contains {
-                        $0.name == name && $0.value.holds(relation, value)
+                        $0.isCalled(name) && $0.value.holds(relation, value)
                     }
                 }
         case .leader, .progress, .caughtUp, .converged, .knows, .nobodyKnows, .membership, .nobodySuspects, .voters,
@@ -150,7 +150,7 @@ extension OwnDialect {
     ) -> Int64? {
         var values: [Int64] = []
         for node in run.upNodes {
-            for case .number(let number) in Tested.facts(of: run.simulation[node]).filter({ $0.name == metric })
+            for case .number(let number) in Tested.facts(of: run.simulation[node]).filter({ $0.isCalled(metric) })
                 .map({ $0.value })
             {
                 values.append(number)
@@ -159,7 +159,14 @@ extension OwnDialect {
         return values.isEmpty ? nil : Samples(nanoseconds: values).statistic(statistic ?? .p50).nanoseconds
     }
 
-    public static func obstacle(to condition: Scenario.Condition, in run: BasicRun<Tested>) -> Obstacle? { nil }
+    public static func obstacle(to condition: Scenario.Condition, in run: BasicRun<Tested>) -> Obstacle? {
+        guard Tested.openKinds != nil, case .fact(_, let name, _, _) = condition else { return nil }
+        for node in run.simulation.nodes
+        where Tested.facts(of: run.simulation[node]).contains(where: { $0.isCalled(name) }) {
+            return nil
+        }
+        return Obstacle("no node has \(name)", "name a value that the program writes with \"state\"")
+    }
 
     public static func obstacle(to promise: Promise, in run: BasicRun<Tested>) -> Obstacle? {
         guard promise == LinearizabilityPromises.linearizable, run.watcher.metrics.committed == 0 else { return nil }
@@ -178,10 +185,11 @@ extension OwnDialect {
             guard !leaders.isEmpty else { return [Circumstance(.leader, "no node leads")] }
             return [Circumstance(.leader, leaders, Phrase.say(leaders, "leads", "lead"))]
         case .fact(let target, let name, let relation, let value):
+            if let absence = obstacle(to: condition, in: run) { return [Circumstance(.lag, absence.reason)] }
             var others: [(node: NodeID, fact: String)] = []
             for node in run.nodes(target) where run.simulation.status(of: node) == .running {
                 for fact in Tested.facts(of: run.simulation[node])
-                where fact.name == name && !fact.value.holds(relation, value) {
+                where fact.isCalled(name) && !fact.value.holds(relation, value) {
                     others.append((node, "\(name) \(fact.value.text)"))
                 }
             }

@@ -22,6 +22,7 @@ extension SubjectDialect {
         own.operations = Tested.operations.map { Bytes(stringLiteral: $0) }
         own.faults = Tested.faults.map { Bytes(stringLiteral: $0) }
         own.operand = Tested.operand
+        own.hasOpenWords = Tested.openKinds != nil
         own.isStore = Tested.command(for: KeyValueStore.Request(id: 0, .get(key: Bytes()))) != nil
         var vocabulary = Scenario.Vocabulary.standard
         vocabulary.own = own
@@ -40,6 +41,9 @@ extension SubjectDialect {
     /// The kinds of the subject's messages, behind its name.
     public static func kinds(of filter: Bytes) -> MessageKinds {
         guard filter != Bytes(stringLiteral: Tested.name) else { return .every }
+        if let open = Tested.openKinds {
+            return MessageKinds([open.kind(Bytes(Array(filter.slice.dropFirst(Tested.name.utf8CodeUnitCount + 1))))])
+        }
         var kinds = MessageKinds()
         for place in Tested.Machine.Message.kinds.indices {
             let kind = MessageKind(UInt8(place))
@@ -49,6 +53,11 @@ extension SubjectDialect {
     }
 
     public static func filter(of kind: MessageKind) -> Bytes {
-        Bytes("\(Tested.name).\(Tested.Machine.Message.kinds[Int(kind.rawValue)])")
+        Bytes("\(Tested.name).\(kindNames[Int(kind.rawValue)])")
+    }
+
+    /// In the order of their numbers.
+    static var kindNames: [Bytes] {
+        Tested.openKinds?.names() ?? Tested.Machine.Message.kinds.map { Bytes(stringLiteral: $0) }
     }
 }

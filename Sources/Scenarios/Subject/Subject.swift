@@ -60,6 +60,13 @@ public protocol Subject: Sendable {
     /// The names that the machines' code passes to `outbox.fault(_:)`, for campaigns.
     static var faults: [StaticString] { get }
 
+    /// The kinds of messages of machines whose words only a run shows, such as programs; leave it to the default.
+    static var openKinds: OpenKinds? { get }
+
+    /// Whether the machines recover from all faults with any settings, so that campaigns demand the
+    /// ``PromiseJudge/eventualPromises`` too.
+    static var recovers: Bool { get }
+
     /// Gives a machine another generator, with which a campaign tries another future of a run.
     static func reseed(_ machine: inout Machine, _ random: Random)
 
@@ -97,6 +104,8 @@ extension Subject {
     public static func leads(_ machine: borrowing Machine) -> UInt64? { nil }
     public static func facts(of machine: borrowing Machine) -> [Fact] { [] }
     public static var faults: [StaticString] { [] }
+    public static var openKinds: OpenKinds? { nil }
+    public static var recovers: Bool { false }
     /// Does nothing, for machines without random decisions.
     public static func reseed(_ machine: inout Machine, _ random: Random) {}
     /// None.
@@ -121,6 +130,18 @@ extension Subject where Machine.Output == KeyValueStore.Reply {
     public static func answer(
         in output: KeyValueStore.Reply
     ) -> (request: UInt64, result: KeyValueStore.Result?)? { (output.request, output.result) }
+}
+
+/// Kinds of messages that get their numbers when they first appear, in a scenario or in a run.
+public struct OpenKinds: Sendable {
+    /// The names so far, in the order of their numbers.
+    let names: @Sendable () -> [Bytes]
+    let kind: @Sendable (_ name: Bytes) -> MessageKind
+
+    package init(names: @escaping @Sendable () -> [Bytes], kind: @escaping @Sendable (Bytes) -> MessageKind) {
+        self.names = names
+        self.kind = kind
+    }
 }
 
 /// The data for the machine of a node.
@@ -186,6 +207,12 @@ public struct Fact: Equatable, Sendable {
 
     /// `yes` or `no`.
     public init(_ name: StaticString, _ isTrue: Bool) { self.init(name, isTrue ? "yes" as Bytes : "no") }
+
+    /// Whether a scenario means this value, as `epoch` or as `state.epoch`.
+    func isCalled(_ word: Bytes) -> Bool {
+        guard word.count > name.count else { return word == name }
+        return word.storage == Scenario.OwnProtocol.factPrefix.storage + name.slice
+    }
 }
 
 /// An operation of a client of one's own protocol.
