@@ -7,6 +7,7 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +32,7 @@ static void *original(const char *name) {
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
     static int (*real)(clockid_t, struct timespec *);
-    if (!present.kernel) {
+    if (!present.kernel && !present.process) {
         if (!real) real = original("clock_gettime");
         return real(clock, time);
     }
@@ -48,6 +49,14 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 
 // Random bytes: `Int.random(in:)`, `shuffled()` and `UUID()` come from here.
 
+// Source: Steele, Lea, Flood, "Fast Splittable Pseudorandom Number Generators", 2014.
+static uint64_t next_chance(void) {
+    uint64_t bits = present.chance += 0x9e3779b97f4a7c15;
+    bits = (bits ^ bits >> 30) * 0xbf58476d1ce4e5b9;
+    bits = (bits ^ bits >> 27) * 0x94d049bb133111eb;
+    return bits ^ bits >> 31;
+}
+
 long syscall(long number, ...) {
     static long (*real)(long, ...);
     long a[6];
@@ -55,16 +64,47 @@ long syscall(long number, ...) {
     va_start(list, number);
     for (int i = 0; i < 6; i++) a[i] = va_arg(list, long);
     va_end(list);
-    if (number == SYS_getrandom && present.kernel) {
+    if (number == SYS_getrandom && (present.kernel || present.process)) {
         char *buffer = (char *)a[0];
         for (long done = 0; done < a[1]; done += 8) {
-            uint64_t bits = calls.draw(present.kernel);
+            uint64_t bits = present.kernel ? calls.draw(present.kernel) : next_chance();
             memcpy(buffer + done, &bits, a[1] - done < 8 ? a[1] - done : 8);
         }
         return a[1];
     }
     if (!real) real = original("syscall");
     return real(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+}
+
+// Threads, timers and sockets of the system. When they act is a matter of real time, perhaps after the last run, so a node
+// is told of when it starts one.
+
+// Whether the calling thread is inside of Dispatch, which starts threads for work that is watched anyway.
+static _Thread_local int is_dispatching;
+
+static void leave(const char *deed) {
+    if (present.kernel && !present.process && !is_dispatching) calls.leave(deed);
+}
+
+int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*body)(void *), void *argument) {
+    leave("starts a thread");
+    return ((__typeof__(&pthread_create))original("pthread_create"))(thread, attributes, body, argument);
+}
+
+void dispatch_after(uint64_t time, void *queue, void *block) {
+    leave("sets a timer of Dispatch");
+    ((__typeof__(&dispatch_after))original("dispatch_after"))(time, queue, block);
+}
+
+void *dispatch_source_create(const void *type, uintptr_t handle, uintptr_t mask, void *queue) {
+    leave("waits for a source of Dispatch");
+    return ((__typeof__(&dispatch_source_create))original("dispatch_source_create"))(type, handle, mask, queue);
+}
+
+// Weak: a program with simulated sockets has its own.
+__attribute__((weak)) int socket(int family, int type, int protocol) {
+    leave("opens a socket");
+    return ((__typeof__(&socket))original("socket"))(family, type, protocol);
 }
 
 // Work for Dispatch. It begins after the turn of the node that gives it: before that, it could resume a task that does not
@@ -89,6 +129,10 @@ void node_turn(void) {
     if (turns) __atomic_add_fetch(turns, 1, __ATOMIC_RELEASE);
 }
 
+static long work_count;
+
+long node_work_count(void) { return __atomic_load_n(&work_count, __ATOMIC_ACQUIRE); }
+
 static void begin_work(void *context) {
     struct work work = *(struct work *)context;
     free(context);
@@ -96,12 +140,15 @@ static void begin_work(void *context) {
     for (int i = 0; i < 500 && __atomic_load_n(work.turns, __ATOMIC_ACQUIRE) == work.turn; i++) usleep(100);
     work.block->invoke(work.block);
     ((void (*)(const void *))original("_Block_release"))(work.block);
+    __atomic_sub_fetch(&work_count, 1, __ATOMIC_RELEASE);
 }
 
 // The work that stands for a block; null if it may begin at once.
 static struct work *later(void *block) {
     struct work *work = present.kernel && turns ? malloc(sizeof *work) : NULL;
-    if (work) *work = (struct work){((void *(*)(const void *))original("_Block_copy"))(block), turns, *turns};
+    if (!work) return NULL;
+    __atomic_add_fetch(&work_count, 1, __ATOMIC_RELEASE);
+    *work = (struct work){((void *(*)(const void *))original("_Block_copy"))(block), turns, *turns};
     return work;
 }
 
@@ -114,7 +161,9 @@ void dispatch_async(void *queue, void *block) {
         return real(queue, block);
     }
     if (!real_call) real_call = original("dispatch_async_f");
+    is_dispatching++;
     real_call(queue, work, begin_work);
+    is_dispatching--;
 }
 
 void dispatch_group_async(void *group, void *queue, void *block) {
@@ -126,7 +175,9 @@ void dispatch_group_async(void *group, void *queue, void *block) {
         return real(group, queue, block);
     }
     if (!real_call) real_call = original("dispatch_group_async_f");
+    is_dispatching++;
     real_call(group, queue, work, begin_work);
+    is_dispatching--;
 }
 
 // New tasks. `Task { }` does not inherit the executor of its creator, so it gets that of the node here. The option that

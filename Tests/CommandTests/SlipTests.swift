@@ -29,6 +29,18 @@ struct SlipTests {
         #expect(result.error.contains(/n[123]: a thread .* writes an output, in the run of: .*--seed 7/))
     }
 
+    @Test(
+        "What lives in real time is named, however early or late it acts",
+        arguments: [
+            ("spawns", "n1: a task starts a thread"), ("waits", "n1: a task sets a timer of Dispatch"),
+            ("lingers", "goes on after the last run"), ("listens", "n1: a task opens a socket"),
+        ])
+    func leaves(_ mistake: String, _ text: String) throws {
+        let result = try replay(mistake)
+        #expect(result.status == 4, "\(result.output)\(result.error)")
+        #expect(result.error.contains(text))
+    }
+
     @Test("A trap and an endless recursion name the command that repeats the run", arguments: ["traps", "recurses"])
     func crashes(_ mistake: String) throws {
         let result = try replay(mistake)

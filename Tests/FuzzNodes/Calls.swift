@@ -1,81 +1,60 @@
+import AsyncSimulation
 import CLinux
-import CNodeThread
 import CSystemCalls
 import Glibc
+import MeshCore
 
 /// Answers the calls of the nodes; see `CSystemCalls.c`.
 enum Calls {
+    typealias Arguments = (Int, Int, Int, Int, Int)
+
     static func attach() {
-        let isReady =
-            unsafe node_thread_attach(
-                node_calls(
-                    enqueue: { _, _ in fatalError("a node has no tasks") },
-                    draw: { _ in unsafe World.current.map { $0.dice.bits() } ?? 0 },
-                    adopt: { _, _ in }, give_up: {})) == nil
-        precondition(isReady, "this Swift runtime lacks a hook")
         system_calls_attach { call, a, b, c, d, e in
-            guard let world = unsafe World.current else { return -Int(EIO) }
-            let process = unsafe node_thread().pointee.kernel.map {
-                unsafe Unmanaged<Process>.fromOpaque($0).takeUnretainedValue()
-            }
-            let result = Calls.answer(call, (a, b, c, d, e), process, world)
-            world.mix(Int(call.rawValue), result)
-            if world.tellsCalls {
-                world.note(
-                    "\(process.map { "\($0.computer)" } ?? "-") call \(call.rawValue) on \(a & 0xfff_ffff): \(result)")
-            }
-            return result
+            guard let process = Process.current else { return -Int(EBADF) }
+            let arguments = (a, b, c, d, e)
+            if process.isDead { return Calls.answerDead(call, arguments, process) }
+            return Calls.make(call, arguments, process) ?? Calls.answerFile(call, arguments, process)
+                ?? Calls.answer(call, arguments, process)
         }
     }
 
-    typealias Arguments = (Int, Int, Int, Int, Int)
-
-    private static func answer(
-        _ call: system_call, _ arguments: Arguments, _ process: Process?, _ world: World
-    ) -> Int {
-        if let process {
-            if process.isDead { return answerDead(call, arguments, process, world) }
-            if let made = make(call, arguments, process, world) { return made }
-            if let found = answerFile(call, arguments, process, world) {
-                return process.isDead ? -Int(EIO) : found
-            }
-        }
-        guard let descriptor = world[arguments.0] else {
-            world.object("a call (\(call.rawValue)) on a closed descriptor")
+    private static func answer(_ call: system_call, _ arguments: Arguments, _ process: Process) -> Int {
+        let computer = process.computer
+        switch process.descriptors[arguments.0] {
+        case nil:
+            computer.object("makes a call (\(call.rawValue)) on a closed descriptor")
             return -Int(EBADF)
-        }
-        switch descriptor {
-        case let counter as Counter where call == system_raise || call == system_quiet:
+        case _ where call == system_own_place: return computer.place(of: computer.node.id)
+        case let counter as Counter:
             counter.isRaised = call == system_raise
             return 0
         case let watch as WatchList where call == system_control:
             return watch.control(
                 Int32(arguments.1), arguments.2, UInt32(arguments.3), UInt64(bitPattern: Int64(arguments.4)))
-        case let watch as WatchList where call == system_wait:
-            let ready = watch.wait(arguments.2, arguments.3)
+        case let watch as WatchList:
+            let ready = watch.wait(arguments.3, process).prefix(arguments.2)
             let place = unsafe UnsafeMutablePointer<epoll_event>(bitPattern: arguments.1)
             for (index, entry) in ready.enumerated() {
                 unsafe place?[index].events = entry.events
                 unsafe place?[index].data.u64 = entry.mark
             }
             return ready.count
-        case let socket as Socket: return answer(call, arguments, socket, world)
-        case let socket as DatagramSocket: return answer(call, arguments, socket)
-        case _: fatalError("no answer to the call \(call.rawValue) on \(descriptor.name)")
+        case let socket as Listener: return answer(call, arguments, socket, process)
+        case let socket as Connection: return answer(call, arguments, socket)
+        case let socket as DatagramSocket: return answer(call, arguments, socket, computer)
+        case let other?: fatalError("no answer to the call \(call.rawValue) on \(other.name)")
         }
     }
 
     /// Makes and closes descriptors.
-    private static func make(
-        _ call: system_call, _ arguments: Arguments, _ process: Process, _ world: World
-    ) -> Int? {
+    private static func make(_ call: system_call, _ arguments: Arguments, _ process: Process) -> Int? {
         switch call {
-        case system_socket: return Int(world.add(arguments.0 == 0 ? Socket(process) : DatagramSocket(process)))
-        case system_watch: return Int(world.add(WatchList(process)))
-        case system_counter: return Int(world.add(Counter(process)))
+        case system_socket: return process.open(arguments.0 == 0 ? Listener() : DatagramSocket())
+        case system_watch: return process.open(WatchList())
+        case system_counter: return process.open(Counter())
         case system_close:
-            guard let closed = world.remove(arguments.0) else {
-                world.object("\(process.computer) closes a descriptor twice")
+            guard let closed = process.descriptors.removeValue(forKey: arguments.0) else {
+                process.computer.object("closes a descriptor twice")
                 return -Int(EBADF)
             }
             closed.close()
@@ -85,58 +64,67 @@ enum Calls {
     }
 
     /// Nothing that a dead process does has an effect.
-    private static func answerDead(
-        _ call: system_call, _ arguments: Arguments, _ process: Process, _ world: World
-    ) -> Int {
+    private static func answerDead(_ call: system_call, _ arguments: Arguments, _ process: Process) -> Int {
         switch call {
         case system_close, system_control, system_raise, system_quiet, system_shutdown: return 0
-        case system_watch, system_counter: return make(call, arguments, process, world) ?? -1
-        case system_wait:
-            process.pause(until: world.now + Int64(max(arguments.3, 0)) * 1_000_000)
-            return 0
+        case system_watch, system_counter: return make(call, arguments, process) ?? -1
+        case system_wait: return WatchList().wait(arguments.3, process).count
         case _: return -Int(EIO)
         }
     }
 
     private static func answer(
-        _ call: system_call, _ arguments: Arguments, _ socket: Socket, _ world: World
+        _ call: system_call, _ arguments: Arguments, _ socket: Listener, _ process: Process
     ) -> Int {
+        let computer = process.computer
         switch call {
-        case system_bind:
-            let port = arguments.1 & 0xffff
-            if socket.process.computer.ports[port] != nil { return -Int(EADDRINUSE) }
-            socket.place = socket.process.computer.address << 16 | port
+        case system_bind: return computer.listener == nil ? 0 : -Int(EADDRINUSE)
+        case system_listen:
+            computer.listener = socket
             return 0
-        case system_listen: return socket.listen()
-        case system_own_place: return socket.place
         case system_accept:
-            guard let end = socket.accept() else { return -Int(EAGAIN) }
-            unsafe UnsafeMutablePointer<Int>(bitPattern: arguments.1)?.pointee = end.remote
-            return Int(world.add(end))
-        case system_connect: return socket.connect(to: arguments.1)
+            guard !socket.waiting.isEmpty else { return -Int(EAGAIN) }
+            let connection = socket.waiting.removeFirst()
+            // Callers use another port than the one on which they listen.
+            let place = computer.place(of: connection.peer) + 30_000 + computer.dice.number(below: 20_000)
+            unsafe UnsafeMutablePointer<Int>(bitPattern: arguments.1)?.pointee = place
+            return process.open(connection)
+        case system_connect:
+            guard let peer = computer.peer(at: arguments.1) else { return -Int(ENETUNREACH) }
+            process.descriptors[arguments.0] = Connection(computer, to: peer)
+            return -Int(EINPROGRESS)
+        case _: return -Int(ENOTCONN)
+        }
+    }
+
+    private static func answer(_ call: system_call, _ arguments: Arguments, _ socket: Connection) -> Int {
+        switch call {
         case system_pending_error: return Int(socket.takeError())
         case system_send: return unsafe socket.send(bytes(arguments))
         case system_read: return unsafe socket.read(into: room(arguments))
-        case system_shutdown: return socket.shut()
+        case system_shutdown:
+            socket.shut()
+            return 0
         case _: fatalError("no answer to the call \(call.rawValue) on a socket")
         }
     }
 
-    private static func answer(_ call: system_call, _ arguments: Arguments, _ socket: DatagramSocket) -> Int {
+    private static func answer(
+        _ call: system_call, _ arguments: Arguments, _ socket: DatagramSocket, _ computer: Computer
+    ) -> Int {
         switch call {
         case system_bind:
-            let computer = socket.process.computer
-            let port = arguments.1 & 0xffff
-            if computer.ports[port | 1 << 16] != nil { return -Int(EADDRINUSE) }
-            socket.place = computer.address << 16 | port
-            computer.ports[port | 1 << 16] = socket
+            guard computer.datagrams == nil else { return -Int(EADDRINUSE) }
+            computer.datagrams = socket
             return 0
-        case system_own_place: return socket.place
-        case system_send_to: return unsafe socket.send(Array(bytes(arguments)), to: arguments.3)
+        case system_send_to:
+            guard let peer = computer.peer(at: arguments.3) else { return -Int(ENETUNREACH) }
+            computer.send(.datagram(Bytes(unsafe Array(bytes(arguments)))), to: peer)
+            return arguments.2
         case system_receive_from:
             guard let (content, sender) = socket.receive() else { return -Int(EAGAIN) }
             let count = min(content.count, arguments.2)
-            unsafe room(arguments).copyBytes(from: content[..<count])
+            unsafe room(arguments).copyBytes(from: content.slice.prefix(count))
             unsafe UnsafeMutablePointer<Int>(bitPattern: arguments.3)?.pointee = sender
             return count
         case _: fatalError("no answer to the call \(call.rawValue) on a socket for datagrams")

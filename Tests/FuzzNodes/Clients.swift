@@ -1,73 +1,48 @@
 import MeshCore
 import MeshRuntime
-import Simulator
 
-/// Clients that write and read a few keys, each through any node, one operation after the other.
-final class Clients: @unchecked Sendable {
-    private let world: World
-    private let end: Int64
-    private var history: [Linearizability.Operation] = []
-    private var valueCount = 0
-    private(set) var answeredCount = 0
+/// Hands the requests of a scenario's clients to the process of a computer.
+struct Clients: Sendable {
+    let computer: Computer
 
-    init(_ world: World, count: Int, until end: Int64) {
-        (self.world, self.end) = (world, end)
-        for client in 0..<count { world.after(world.time(0, 2_000_000_000)) { [self] in next(client) } }
-    }
-
-    private func next(_ client: Int) {
-        guard world.now < end else { return }
-        let again = { [self] in world.after(world.time(1_000_000, 300_000_000)) { [self] in next(client) } }
-        guard let process = world.dice.pick(world.computers).process, let node = process.mesh else { return again() }
-        let key = world.dice.pick(["a", "b", "c"] as [Bytes])
-        let called = world.now
-        // An answer of a dead process reaches nobody.
-        let note = { @Sendable [self] (action: Linearizability.Action?, isAnswered: Bool) in
-            let returned = isAnswered && !process.isDead ? world.now : nil
-            if returned != nil { answeredCount += 1 }
-            if let action {
-                history.append(
-                    .init(client: UInt64(client), key: key, action, called: called, returned: returned))
+    func ask(_ request: KeyValueStore.Request) {
+        let reply: Reply<KeyValueStore.Result> = { outcome in
+            switch outcome {
+            case .success(let result): computer.output(.reply(.init(to: request, Self.stripped(result))))
+            case .failure(let error): if error.isDefinite { computer.output(.reply(.init(to: request, nil))) }
             }
-            world.after(world.time(1_000_000, 300_000_000)) { [self] in next(client) }
         }
-        if world.chance(50) {
-            valueCount += 1
-            let length = world.chance(25) ? world.conditions.valueLength : 0
-            let value = Bytes("\(valueCount) " + String(repeating: "x", count: length))
-            node.post(
-                .propose(.put(key: key, value: value)) { result in
-                    switch result {
-                    case .success: note(.write(Self.brief(value)), true)
-                    case .failure(let error) where error.isDefinite && !process.isDead: note(nil, false)
-                    case .failure: note(.write(Self.brief(value)), false)
-                    }
-                })
-        } else {
-            node.post(
-                .read(key) { result in
-                    switch result {
-                    case .success(let value) where !process.isDead: note(.read(value.map { Self.brief($0) }), true)
-                    case .success, .failure: note(nil, false)
-                    }
-                })
+        guard let process = computer.process else { return reply(.failure(.notRunning)) }
+        switch request.operation {
+        case .get(let key): process.post(.read(key) { reply($0.map { .value($0) }) })
+        case .put(let key, let value): process.post(.propose(.put(key: key, value: Self.padded(value)), reply))
+        case .compareAndSwap(let key, let old, let new):
+            let old = old.map { Self.padded($0) }
+            process.post(.propose(.compareAndSwap(key: key, expected: old, value: Self.padded(new)), reply))
+        case .delete: process.post(.propose(request.operation, reply))
+        // A real node keeps sessions of its own.
+        case .openSession, .closeSession: reply(.failure(.notRunning))
         }
     }
 
-    /// The number of a value and its length, for the history.
-    private static func brief(_ value: Bytes) -> Linearizability.Value {
-        let number = value.slice.prefix { $0 != UInt8(ascii: " ") }
-        return .text(Bytes("\(String(decoding: Array(number), as: UTF8.self)), \(value.count) bytes"))
+    /// One value of ten is made long: some do not fit into one buffer.
+    private static func padded(_ value: Bytes) -> Bytes {
+        var digest = Digest()
+        digest.mix(value)
+        let lengths = [700, 700, 5_000, 5_000, 40_000, 100_000]
+        let place = Int(digest.value % 60)
+        return Bytes(value.storage + [UInt8](repeating: 0xff, count: place < lengths.count ? lengths[place] : 0))
     }
 
-    /// Looks for an order that explains all answers.
-    func judge() {
-        let result = Linearizability.check(history, model: .keyValue, budget: 2_000_000)
-        guard case .broken(let example) = result.verdict else { return }
-        let offender = history[example.offender]
-        world.object(
-            "not linearizable: \(World.text(offender.called)) \(offender.key): "
-                + "\(String("\(offender.action)".prefix(40))), but it was "
-                + String((example.state.map { "\($0)" } ?? "absent").prefix(20)))
+    private static func stripped(_ result: KeyValueStore.Result) -> KeyValueStore.Result {
+        func strip(_ value: Bytes) -> Bytes {
+            let short = Bytes(Array(value.slice.prefix { $0 != 0xff }))
+            return padded(short) == value ? short : "damaged"
+        }
+        return switch result {
+        case .value(let value): .value(value.map(strip))
+        case .mismatch(let value): .mismatch(value.map(strip))
+        case .done, .session, .refused: result
+        }
     }
 }

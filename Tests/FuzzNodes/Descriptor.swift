@@ -1,24 +1,35 @@
-import CSystemCalls
 import CLinux
 import Glibc
+import MeshCore
 
 /// Something that a process has opened.
 class Descriptor {
-    let process: Process
-    var world: World { process.world }
     var name: String { "\(type(of: self))" }
     /// Whether it can be read or written, or is broken, in the terms of epoll.
     var events: UInt32 { 0 }
 
-    init(_ process: Process) { self.process = process }
-
-    /// The process closes it.
+    /// The process closes it, or is gone.
     func close() {}
+}
 
-    /// The process is gone.
-    ///
-    /// - Parameter isTold: Whether its system still runs and tells the peer.
-    func abandon(isTold: Bool) {}
+/// A socket for streams that listens, or has not connected yet.
+final class Listener: Descriptor {
+    /// Connections that nobody has accepted.
+    var waiting: [Connection] = []
+
+    override var events: UInt32 { waiting.isEmpty ? 0 : EPOLLIN.rawValue }
+    override func close() { for connection in waiting { connection.reset() } }
+}
+
+/// A socket for datagrams.
+final class DatagramSocket: Descriptor {
+    private var arrived: [(bytes: Bytes, sender: Int)] = []
+
+    override var events: UInt32 { EPOLLOUT.rawValue | (arrived.isEmpty ? 0 : EPOLLIN.rawValue) }
+
+    func arrive(_ bytes: Bytes, from sender: Int) { if arrived.count < 100 { arrived.append((bytes, sender)) } }
+
+    func receive() -> (bytes: Bytes, sender: Int)? { arrived.isEmpty ? nil : arrived.removeFirst() }
 }
 
 /// An open file or folder.
@@ -29,18 +40,15 @@ final class OpenFile: Descriptor {
     var position = 0
     override var name: String { path }
 
-    init(_ process: Process, _ inode: FileSystem.Inode, _ path: String) {
+    init(_ inode: FileSystem.Inode, _ path: String) {
         self.inode = inode
         self.path = path
-        super.init(process)
     }
 }
 
 /// A counter that wakes a loop.
 final class Counter: Descriptor {
-    var isRaised = false {
-        didSet { if isRaised { process.notice() } }
-    }
+    var isRaised = false
     override var events: UInt32 { isRaised ? EPOLLIN.rawValue : 0 }
 }
 
@@ -61,33 +69,19 @@ final class WatchList: Descriptor {
         }
     }
 
-    /// What happens now, in an order of chance.
-    private func ready(limit: Int) -> [Entry] {
-        var found: [Entry] = []
-        for (number, entry) in entries.sorted(by: { $0.key < $1.key }) {
-            guard let descriptor = world[number] else {
-                // The system forgets what is closed.
-                entries[number] = nil
-                continue
-            }
-            let always = EPOLLERR.rawValue | EPOLLHUP.rawValue
-            let events = descriptor.events & (entry.events | always)
-            guard events != 0 else { continue }
-            found.insert((events, entry.mark), at: world.dice.number(below: found.count + 1))
+    /// What happens now; the system forgets what is closed.
+    private func ready(_ process: Process) -> [Entry] {
+        entries.compactMap { number, entry in
+            let wanted = entry.events | EPOLLERR.rawValue | EPOLLHUP.rawValue
+            let events = (process.descriptors[number]?.events ?? 0) & wanted
+            return events == 0 ? nil : (events, entry.mark)
         }
-        return Array(found.prefix(limit))
     }
 
-    /// Waits until something happens; `milliseconds` below 0 have no end.
-    func wait(_ limit: Int, _ milliseconds: Int) -> [Entry] {
-        let end = milliseconds < 0 ? nil : world.now + Int64(milliseconds) * 1_000_000
-        // The code between two waits takes time.
-        process.pause(until: world.now + world.time(1_000, 50_000))
-        while true {
-            let found = process.isDead ? [] : ready(limit: limit)
-            if !found.isEmpty || process.isDead { return found }
-            if let end, world.now >= end { return [] }
-            process.poll(until: end)
-        }
+    /// Waits until something happens, and returns it in an order of chance; `milliseconds` below 0 have no end.
+    func wait(_ milliseconds: Int, _ process: Process) -> [Entry] {
+        let end = milliseconds < 0 ? nil : process.computer.now + Int64(milliseconds) * 1_000_000
+        process.wait(until: end) { !self.ready(process).isEmpty }
+        return process.isDead ? [] : ready(process).sorted { $0.mark < $1.mark }.shuffled(using: &process.computer.dice)
     }
 }

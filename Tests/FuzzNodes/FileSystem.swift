@@ -1,90 +1,88 @@
 import Glibc
+import MeshCore
 
-/// Folders and files, with what a power failure leaves of them.
+/// Folders and files in the memory of a computer; a power failure leaves what has reached its disk.
 ///
 /// A file and its name become durable separately, each by its own sync.
-struct FileSystem {
-    let root = Inode(isFolder: true)
+final class FileSystem {
+    private let root = Inode(0)
+    private var lastNumber = 0
 
     /// A file or a folder.
     final class Inode {
-        let isFolder: Bool
-        /// As running processes see it.
-        var content: [UInt8] = []
-        private var durable: [UInt8] = []
-        private var writes: [(offset: Int, bytes: [UInt8])] = []
+        let number: Int
+        private(set) var content: [UInt8] = []
         private(set) var names: [String: Inode] = [:]
-        private var durableNames: [String: Inode] = [:]
-        private var changes: [(old: String?, new: String?, inode: Inode?)] = []
-        weak var parent: Inode?
+        private(set) weak var parent: Inode?
+        /// What the disk lacks: sizes and names in their order, and sectors.
+        private var changes: [FileChange] = []
+        private var sectors = BitSet()
 
-        init(isFolder: Bool) { self.isFolder = isFolder }
+        init(_ number: Int) { self.number = number }
+
+        var isFolder: Bool { number % 2 == 0 }
 
         func write(_ bytes: [UInt8], at offset: Int) {
-            Self.put(bytes, at: offset, in: &content)
-            writes.append((offset, bytes))
-        }
-
-        private static func put(_ bytes: [UInt8], at offset: Int, in content: inout [UInt8]) {
             let end = offset + bytes.count
             if content.count < end { content += [UInt8](repeating: 0, count: end - content.count) }
             content.replaceSubrange(offset..<end, with: bytes)
+            for sector in offset / 512..<(end + 511) / 512 { sectors.insert(sector) }
         }
 
-        /// Sets the size, at once and durably, as nothing here depends on its order.
         func resize(_ size: Int) {
-            Self.resize(&content, size)
-            Self.resize(&durable, size)
-            writes.removeAll { $0.offset + $0.bytes.count > size }
-        }
-
-        private static func resize(_ content: inout [UInt8], _ size: Int) {
-            if content.count > size { content.removeLast(content.count - size) }
-            if content.count < size { content += [UInt8](repeating: 0, count: size - content.count) }
+            content = content.prefix(size) + [UInt8](repeating: 0, count: max(size - content.count, 0))
+            changes.append(.resize(file: number, size))
         }
 
         /// Removes a name, gives one to a file, or both at once.
-        func change(_ old: String?, _ new: String?, _ inode: Inode?) {
-            Self.apply((old, new, inode), to: &names)
-            changes.append((old, new, inode))
-            inode?.parent = self
+        func change(_ old: String, _ new: String, _ inode: Inode) {
+            names[old] = nil
+            if !new.isEmpty { (names[new], inode.parent) = (inode, self) }
+            changes.append(.name(folder: number, old: Bytes(old), new: Bytes(new), file: inode.number))
         }
 
-        private static func apply(
-            _ change: (old: String?, new: String?, inode: Inode?), to names: inout [String: Inode]
-        ) {
-            if let old = change.old { names[old] = nil }
-            if let new = change.new { names[new] = change.inode }
-        }
-
-        func sync() {
-            for write in writes { Self.put(write.bytes, at: write.offset, in: &durable) }
-            writes = []
-            durableNames = names
-            changes = []
-        }
-
-        /// Keeps some unsynced sectors, and the oldest changes of names, as a journal does.
-        func losePower(keptPercent: Int, _ dice: inout Dice) {
-            let keptCount = changes.isEmpty ? 0 : dice.number(below: changes.count + 1)
-            for change in changes.prefix(keptCount) { Self.apply(change, to: &durableNames) }
-            for write in writes {
-                var start = 0
-                while start < write.bytes.count {
-                    let end = min(start + 512, write.bytes.count)
-                    if dice.number(below: 100) < keptPercent {
-                        Self.put(Array(write.bytes[start..<end]), at: write.offset + start, in: &durable)
-                    }
-                    start = end
-                }
+        /// Hands changes over to the disk: the oldest ones of names, as a journal does, and any sectors.
+        func takeChanges(_ isTaken: () -> Bool) -> [FileChange] {
+            var taken = Array(changes.prefix { _ in !isFolder || isTaken() })
+            changes.removeFirst(taken.count)
+            var runs: [Range<Int>] = []
+            for sector in sectors.members where isTaken() {
+                sectors.remove(sector)
+                let joins = runs.last?.upperBound == sector * 512 && sector % 128 != 0
+                runs.append((joins ? runs.removeLast().lowerBound : sector * 512)..<(sector + 1) * 512)
             }
-            (writes, changes) = ([], [])
-            (content, names) = (durable, durableNames)
-            for name in names.keys.sorted() { names[name]?.losePower(keptPercent: keptPercent, &dice) }
+            for run in runs.map({ $0.clamped(to: content.indices) }) where !run.isEmpty {
+                taken.append(.write(file: number, at: run.lowerBound, Bytes(Array(content[run]))))
+            }
+            return taken
         }
+
+        fileprivate func forgetChanges() { (changes, sectors) = ([], BitSet()) }
     }
 
-    func losePower(keptPercent: Int, _ dice: inout Dice) { root.losePower(keptPercent: keptPercent, &dice) }
+    /// Reads a disk.
+    init(_ changes: [FileChange]) {
+        var inodes = [0: root]
+        func inode(_ number: Int) -> Inode {
+            let found = inodes[number] ?? Inode(number)
+            inodes[number] = found
+            return found
+        }
+        for change in changes {
+            switch change {
+            case .write(let file, let offset, let bytes): inode(file).write(bytes.storage, at: offset)
+            case .resize(let file, let size): inode(file).resize(size)
+            case .name(let folder, let old, let new, let file): inode(folder).change("\(old)", "\(new)", inode(file))
+            }
+        }
+        for inode in inodes.values { inode.forgetChanges() }
+        lastNumber = inodes.keys.max() ?? 0
+    }
+
+    private func makeInode(isFolder: Bool) -> Inode {
+        lastNumber = (lastNumber / 2 + 1) * 2 + (isFolder ? 0 : 1)
+        return Inode(lastNumber)
+    }
 
     /// The folder and the name that a path leads to; an empty name stands for the folder itself.
     func place(of path: String, in folder: Inode?) -> (folder: Inode, name: String)? {
@@ -111,21 +109,21 @@ struct FileSystem {
             return (found, 0)
         }
         guard flags & O_CREAT != 0, let place = place(of: path, in: folder) else { return (nil, ENOENT) }
-        let made = Inode(isFolder: false)
-        place.folder.change(nil, place.name, made)
+        let made = makeInode(isFolder: false)
+        place.folder.change("", place.name, made)
         return (made, 0)
     }
 
     func makeFolder(_ path: String) -> Int32 {
         guard let place = place(of: path, in: nil) else { return ENOENT }
         guard place.folder.names[place.name] == nil else { return EEXIST }
-        place.folder.change(nil, place.name, Inode(isFolder: true))
+        place.folder.change("", place.name, makeInode(isFolder: true))
         return 0
     }
 
     func remove(_ path: String, in folder: Inode?) -> Int32 {
-        guard let place = place(of: path, in: folder), place.folder.names[place.name] != nil else { return ENOENT }
-        place.folder.change(place.name, nil, nil)
+        guard let place = place(of: path, in: folder), let inode = place.folder.names[place.name] else { return ENOENT }
+        place.folder.change(place.name, "", inode)
         return 0
     }
 

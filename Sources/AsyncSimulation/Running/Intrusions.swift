@@ -1,4 +1,4 @@
-import Dispatch
+import CNodeThread
 import Glibc
 import Synchronization
 
@@ -18,17 +18,16 @@ enum Intrusions {
     /// The most that are kept; one explains the others.
     private static let limit = 10
 
-    /// How long a thread may take that has begun to work; those of Dispatch begin at once.
-    private static let patience = 100
+    /// The milliseconds for threads that nobody knows of, and for work that nodes gave to Dispatch.
+    private static let patience = (threads: 100, work: 3_000)
 
     /// A node begins to run.
     static func expect() { isWaitDue.store(true, ordering: .relaxed) }
 
-    /// Notes what the calling thread does to a node whose turn it is not.
-    static func note(_ deed: StaticString, to kernel: Kernel) {
-        let author = SwiftRuntime.current.map { "a task of \($0.node)" } ?? "a thread outside of the simulation"
+    /// Notes what crosses the border of a node.
+    static func note(_ deed: String, at kernel: Kernel) {
         let place = kernel.runName.isEmpty ? "" : ", in the run of: \(kernel.runName)"
-        let text = "\(kernel.node): \(author) \(deed)\(place)"
+        let text = "\(kernel.node): \(deed)\(place)"
         noted.withLock { noted in
             guard noted.count < limit, !noted.contains(where: { $0.text == text }) else { return }
             noted.append(Intrusion(program: kernel.program, text: text))
@@ -37,18 +36,19 @@ enum Intrusions {
 
     /// Hands over those of one program.
     static func take(of program: ObjectIdentifier, atEnd: Bool) -> [String] {
-        if atEnd, isWaitDue.exchange(false, ordering: .relaxed) { waitForLateThreads() }
+        if atEnd, isWaitDue.exchange(false, ordering: .relaxed) { waitForLateThreads(program) }
         return noted.withLock { noted in
             defer { noted.removeAll { $0.program == program } }
             return noted.filter { $0.program == program }.map(\.text)
         }
     }
 
-    private static func waitForLateThreads() {
-        // On a busy machine, everything that was given to Dispatch before has begun when this has.
-        let begun = DispatchSemaphore(value: 0)
-        DispatchQueue.global().async { begun.signal() }
-        _ = begun.wait(timeout: .now() + 1)
-        for _ in 0..<patience where noted.withLock({ $0.isEmpty }) { usleep(1_000) }
+    private static func waitForLateThreads(_ program: ObjectIdentifier) {
+        for waited in 0..<patience.work {
+            guard noted.withLock({ $0.isEmpty }), waited < patience.threads || node_work_count() > 0 else { return }
+            usleep(1_000)
+        }
+        let text = "work that a task gave to Dispatch goes on after the last run"
+        noted.withLock { $0.append(Intrusion(program: program, text: text)) }
     }
 }

@@ -158,9 +158,18 @@ final class Kernel: TaskExecutor, @unchecked Sendable {
     /// Whether the caller is a task of this node; notes what any other one does.
     func isMine(_ deed: StaticString) -> Bool {
         if SwiftRuntime.current === self { return true }
-        Intrusions.note(deed, to: self)
+        let author = SwiftRuntime.current.map { "a task of \($0.node)" } ?? "a thread outside of the simulation"
+        Intrusions.note("\(author) \(deed)", at: self)
         wasReached.store(true, ordering: .releasing)
         return false
+    }
+
+    /// A task starts something that lives in real time.
+    func leave(_ deed: String) {
+        // Giving up a task of a crashed node takes a thread.
+        guard !isOver else { return }
+        Intrusions.note("a task \(deed), which is not simulated", at: self)
+        wasReached.store(true, ordering: .releasing)
     }
 
     // MARK: Time and chance

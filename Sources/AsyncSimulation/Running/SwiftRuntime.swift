@@ -38,7 +38,8 @@ enum SwiftRuntime {
             enqueue: { _, job in SwiftRuntime.current?.add(unsafe unsafeBitCast(job, to: UnownedJob.self)) },
             draw: { _ in SwiftRuntime.current?.draw() ?? 0 },
             adopt: { _, task in SwiftRuntime.current?.adopt(unsafe LooseTask(task)) },
-            give_up: { Undertaker.replace() })
+            give_up: { Undertaker.replace() },
+            leave: { deed in SwiftRuntime.current?.leave(unsafe String(cString: deed)) })
         return unsafe node_thread_attach(calls) == nil
     }()
 

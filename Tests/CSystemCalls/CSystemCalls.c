@@ -5,11 +5,13 @@
 // answered by the simulation. All others reach the system.
 
 #if defined(__linux__)
+#define OPENSSL_SUPPRESS_DEPRECATED
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <openssl/rand.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +21,7 @@
 #include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "CNodeThread.h"
@@ -26,7 +29,15 @@
 
 static system_answer answer;
 
-void system_calls_attach(system_answer given) { answer = given; }
+// The keys of TLS follow from the seed too: a node whose inputs are repeated must read what its peers sent the first time.
+static int draw(unsigned char *bytes, int count) { return syscall(SYS_getrandom, bytes, (long)count, 0L) == count; }
+static int is_seeded(void) { return 1; }
+
+void system_calls_attach(system_answer given) {
+    static const RAND_METHOD method = {.bytes = draw, .pseudorand = draw, .status = is_seeded};
+    if (!RAND_set_rand_method(&method)) abort();
+    answer = given;
+}
 
 static void *original(const char *name) {
     void *next = (void *)-1L;  // RTLD_NEXT, which is declared for GNU sources alone
@@ -42,7 +53,7 @@ static void *original(const char *name) {
         place; \
     })
 
-static int is_node(void) { return answer && node_thread()->kernel; }
+static int is_node(void) { return answer && node_thread()->process; }
 static int is_simulated(int descriptor) { return answer && descriptor >= first_simulated_descriptor; }
 
 static long ask(enum system_call call, long a, long b, long c, long d, long e) {

@@ -1,0 +1,117 @@
+import AsyncSimulation
+import CNodeThread
+import MeshCore
+import MeshRuntime
+
+/// The system of one simulated node, from its start to its crash: files, sockets, and one process at most.
+///
+/// The tasks of the node and the thread of the process use it in turns, never at once.
+final class Computer: @unchecked Sendable {
+    let node: RealNode.Node
+    /// The place among the nodes.
+    let number: Int
+    let files: FileSystem
+    var dice: Dice
+    var process: Process?
+    /// Nanoseconds since the start, and on the clock of the node.
+    private(set) var now: Int64 = 0, wall: Int64 = 0
+
+    /// How many of a hundred reads and writes stop before they have to.
+    let partialPercent: Int
+    /// The bytes on their way through a connection.
+    let socketRoom: Int
+
+    weak var listener: Listener?
+    weak var datagrams: DatagramSocket?
+    /// The ends of connections, closed ones too while they have something to deliver.
+    var connections: [Connection] = []
+
+    /// What the process left for a task of the node to do.
+    private var deeds: [(RealNode.Node) -> Void] = []
+    /// The times for which a task sleeps.
+    private var alarms: [Int64] = []
+
+    init(_ node: RealNode.Node) {
+        self.node = node
+        number = node.nodes.prefix { $0 != node.id }.count
+        files = FileSystem(node.disk.records)
+        dice = Dice(seed: .random(in: 0 ... .max))
+        partialPercent = dice.pick([0, 10, 50, 90])
+        socketRoom = dice.pick([8_000, 32_000, 200_000])
+    }
+
+    // MARK: Turns
+
+    /// Lets a task of the node change something, and the process run until it waits again.
+    func act(_ body: () -> Void) {
+        guard !Task.isCancelled else { return }
+        (now, wall) = unsafe (node_thread().pointee.elapsed, node_thread().pointee.wall)
+        body()
+        process?.runIfDue()
+        for connection in connections { connection.transmit() }
+        connections.removeAll { $0.isOver }
+        for deed in deeds { deed(node) }
+        deeds = []
+        guard let time = process?.deadline, !alarms.contains(where: { $0 <= time }) else { return }
+        alarms.append(time)
+        Task {
+            try await node.clock.sleep(for: .nanoseconds(time - now))
+            act { alarms.removeAll { $0 == time } }
+        }
+    }
+
+    /// Does something with the node at the end of the turn; nothing of a killed process reaches it.
+    func later(_ deed: @escaping (RealNode.Node) -> Void) { if process?.isDead != true { deeds.append(deed) } }
+
+    func output(_ output: RealNode.Output) { later { $0.output(output) } }
+
+    func object(_ text: String) { output(.objection(Bytes(text))) }
+
+    /// The system may take or give less than it could.
+    func partial(_ count: Int, rarer: Int = 1) -> Int {
+        count > 1 && dice.number(below: 100 * rarer) < partialPercent ? 1 + dice.number(below: count) : count
+    }
+
+    /// Writes to the disk of the node, and lets the process wait until that is durable.
+    func store(_ changes: [FileChange], for process: Process) {
+        later { [self] node in
+            for change in changes { node.disk.append(change) }
+            Task {
+                try await node.disk.sync()
+                act { process.isStoring = false }
+            }
+        }
+        process.isStoring = true
+        process.wait(until: nil) { !process.isStoring }
+    }
+
+    // MARK: The network
+
+    static func address(of number: Int) -> Address { Address(host: "10.0.0.\(number + 1)", port: 7_000) }
+
+    /// The address of a node as `CSystemCalls.h` has it.
+    func place(of peer: NodeID) -> Int { (10 << 24 | (node.nodes.prefix { $0 != peer }.count + 1)) << 16 | 7_000 }
+
+    func peer(at place: Int) -> NodeID? { node.nodes.first { self.place(of: $0) == place } }
+
+    func send(_ packet: Packet, to peer: NodeID) { later { $0.send(packet, to: peer) } }
+
+    func take(_ packet: Packet, from peer: NodeID) {
+        switch packet {
+        case .datagram(let bytes): datagrams?.arrive(bytes, from: place(of: peer))
+        case .open(let caller):
+            if let known = connections.first(where: { $0.ends.other == caller }) { return known.owesAnswer = true }
+            guard let listener else { return send(.reset(Packet.Ends(own: 0, other: caller)), to: peer) }
+            listener.waiting.append(Connection(self, to: peer, calledBy: caller))
+        case .reset(let ends): connections.first { $0.isMeant(by: ends) }?.breakDown()
+        case .data(let ends, _, _), .ack(let ends, _):
+            guard let connection = connections.first(where: { $0.isMeant(by: ends) }) else {
+                return send(.reset(Packet.Ends(own: ends.other, other: ends.own)), to: peer)
+            }
+            connection.take(packet)
+        }
+    }
+
+    /// Resets a connection: both ends lose what is on its way.
+    func breakConnection() { if !connections.isEmpty { dice.pick(connections).reset() } }
+}

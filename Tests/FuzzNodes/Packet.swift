@@ -1,0 +1,48 @@
+import MeshCore
+
+/// What travels between computers; the network of the scenario loses, delays and doubles it.
+enum Packet: NetworkMessage, Listed {
+    /// Asks for a connection, with the number of the caller's end.
+    case open(UInt64)
+    /// A part of a stream at its offset; an empty one is the end.
+    case data(Ends, at: Int, Bytes)
+    /// The process has read the stream up to an offset.
+    case ack(Ends, read: Int)
+    case reset(Ends)
+    case datagram(Bytes)
+
+    /// The random numbers of the ends of a connection, as the sender sees them; 0 is unknown.
+    struct Ends: Sendable {
+        var own: UInt64
+        var other: UInt64
+    }
+
+    static var kinds: [StaticString] { ["open", "data", "ack", "reset", "datagram"] }
+
+    var byteCount: Int {
+        switch self {
+        case .data(_, _, let bytes), .datagram(let bytes): 40 + bytes.count
+        case .open, .ack, .reset: 40
+        }
+    }
+
+    var description: String {
+        switch self {
+        case .open: "open"
+        case .data(_, let offset, let bytes): bytes.isEmpty ? "end" : "data \(offset)..<\(offset + bytes.count)"
+        case .ack(_, let offset): "ack \(offset)"
+        case .reset: "reset"
+        case .datagram(let bytes): "datagram of \(bytes.count) bytes"
+        }
+    }
+
+    func list<Sink: FieldSink>(into sink: inout Sink) {
+        switch self {
+        case .open(let end): sink.tag(0, end)
+        case .data(let ends, let offset, let bytes): sink.tag(1, ends.own, offset, bytes)
+        case .ack(let ends, let offset): sink.tag(2, ends.own, offset)
+        case .reset(let ends): sink.tag(3, ends.other)
+        case .datagram(let bytes): sink.tag(4, bytes)
+        }
+    }
+}
