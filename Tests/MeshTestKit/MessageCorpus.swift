@@ -16,6 +16,11 @@ public struct MessageCorpus {
     /// Reads are asked of every node, the lead is handed over, and the heartbeats of one node say good-bye.
     public init(seed: UInt64) {
         counts = [Int](repeating: 0, count: MeshNode.Message.kinds.count)
+        // Trees compare only beyond a thousand origins; the other steps have the bytes of gossip's.
+        let name = Broadcast.MessageID(origin: NodeID(2), number: seed)
+        for step in [.digest(hash: seed, ask: 3), .want([seed, .max]), .names([name])] as [Plumtree.Comparison] {
+            add(.plumtree(.compare(step)))
+        }
         var simulation = Self.cluster(seed: seed)
         let peers = simulation.nodes
         for node in peers { simulation.start(node, observing: &self) }
@@ -88,7 +93,10 @@ extension MessageCorpus: Observer {
     public mutating func willRelease(
         _ effect: borrowing Effect<MeshNode>, at node: NodeID, in simulation: borrowing Simulation<MeshNode>
     ) {
-        guard case .send(let message, _) = copy effect else { return }
+        if case .send(let message, _) = copy effect { add(message) }
+    }
+
+    private mutating func add(_ message: MeshNode.Message) {
         let kind = Int(message.kind.rawValue)
         guard counts[kind] < Self.limit else { return }
         counts[kind] += 1

@@ -9,8 +9,8 @@ var arguments = Arguments(
 
           tables-bench [--rows N] [--rounds N]
 
-        Inserts 200,000 rows in one transaction, into a table that is shared and into one that is not, in turns. Prints the
-        least processor time for a row in 5 rounds, and that for making the batches later.
+        Inserts 200,000 rows in one transaction, into a table that is shared and into one that is not, in turns. Prints
+        the least processor time for a row in 5 rounds, and that for making the batches later.
         """)
 let (rows, rounds) = (arguments.number("--rows", or: 200_000), arguments.number("--rounds", or: 5))
 arguments.finish()

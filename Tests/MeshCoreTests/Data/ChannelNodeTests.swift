@@ -71,7 +71,7 @@ struct ChannelNodeTests {
         for id in 1...5 as ClosedRange<UInt64> {
             cluster.append([Channel.Wish("count", .add(1))], at: 0, id: id, others: id == 5 ? 0 : 1)
         }
-        #expect(cluster.outputs.contains { $0.output == .refused(id: 4, .crowded) })
+        #expect(cluster.outputs.contains { if case .refused(id: 4, .crowded) = $0.output { true } else { false } })
         cluster.isolated = []
         cluster.run(for: .seconds(5))
         #expect(cluster.reported == [5, 1, 2, 3])
