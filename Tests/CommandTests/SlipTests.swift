@@ -50,8 +50,9 @@ struct SlipTests {
 
     @Test("A campaign names the seed that traps")
     func campaign() throws {
+        // This world draws "traps on" and no other mistake.
         let result = try MeshCommand.run(
-            ["fuzz", "--seeds", "1+50", "--shrink-budget", "0"], environment: ["SWIFT_BACKTRACE": "enable=no"],
+            ["fuzz", "--seeds", "222+1", "--shrink-budget", "0"], environment: ["SWIFT_BACKTRACE": "enable=no"],
             program: "slips")
         #expect(result.error.contains(/crashed in the run of: slips fuzz --profile slip --seeds [0-9]+\+1 --explore/))
     }

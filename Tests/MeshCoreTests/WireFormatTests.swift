@@ -19,6 +19,8 @@ struct WireFormat: Sendable, CustomTestStringConvertible {
             for _ in 0..<1_000 {
                 var reader = WireReader((0..<96).map { _ in Self.byte(&dice) })
                 guard let value = try? Value(from: &reader) else { continue }
+                // Of a later wire, which such nodes never get.
+                if case .compare? = value as? Plumtree.Message { continue }
                 var writer = WireWriter()
                 value.encode(into: &writer)
                 result = (result.count + 1, Checksum.crc32c(writer.bytes, seed: result.checksum))
