@@ -153,7 +153,8 @@ private struct ProgramEffectReader {
         object.sorted { $0.key < $1.key }.map { name, value in
             var fact = Fact("", 0)
             fact.name = Bytes(name)
-            if let number = value as? NSNumber, !(value is Bool), let whole = Int64(exactly: number) {
+            // By its text: Foundation takes the numbers 0 and 1 for Booleans too.
+            if let whole = Int64("\(text(value))") {
                 fact.value = .number(whole)
             } else {
                 fact.value = .word((value as? String).map { Bytes($0) } ?? text(value))
