@@ -13,7 +13,7 @@ struct RealNodeJudge: PromiseJudge {
     static var constantPromises: [Promise] { promises }
     static var eventualPromises: [Promise] { [recovery] }
 
-    /// A peer that lost its power is silent for 15 s before its link is given up, and the next attempt may wait for 5 s.
+    /// A peer that lost its power is silent for 15 s before its link is given up, and the next attempt may wait 5 s.
     static var settlingTime: Interval { .seconds(30) }
 
     private(set) var violations: [Violation] = []

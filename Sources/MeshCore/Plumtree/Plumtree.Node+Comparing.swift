@@ -1,7 +1,7 @@
 /// Comparisons of recent messages with neighbours.
 ///
-/// An origin numbers its messages, so a summary of a few runs usually states them all. With too many origins or messages
-/// it is cut off, and ``Reconciliation`` finds the difference.
+/// An origin numbers its messages, so a summary of a few runs usually states them all. With too many origins or
+/// messages it is cut off, and ``Reconciliation`` finds the difference.
 extension Plumtree.Node {
     mutating func handleCompare(at now: Instant, into outbox: inout Effects) {
         let runs = summary()
