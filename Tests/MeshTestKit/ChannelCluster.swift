@@ -50,6 +50,11 @@ public struct ChannelCluster {
     /// Gives a node a command.
     public mutating func command(_ command: Channel.Command, at place: Int) { step(place, .command(command)) }
 
+    /// Hands a node a message at once.
+    public mutating func deliver(_ message: Channel.Message, from: Int, to: Int) {
+        step(to, .receive(message, from: NodeID(UInt64(from + 1))))
+    }
+
     /// Stops a node; its disk stays unless it is wiped.
     public mutating func crash(_ place: Int, wiped: Bool = false) {
         isUp[place] = false

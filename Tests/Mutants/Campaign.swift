@@ -1,4 +1,5 @@
 #if MUTANTS
+import Foundation
 import MeshCore
 import Scenarios
 import Simulator
@@ -12,6 +13,8 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
     case crashedGroup
     case rottenGroup
     case channels
+    /// A file of `scenarios/journal`.
+    case channel(String)
 
     init(stringLiteral name: String) { self = .situation(name) }
 
@@ -24,6 +27,7 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
         case .crashedGroup: "crashedGroup"
         case .rottenGroup: "rottenGroup"
         case .channels: "channels"
+        case .channel(let name): name
         }
     }
 
@@ -43,7 +47,13 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
         case .fullDisk: return .log(.fullDisk)
         case .crashedGroup: return .group
         case .rottenGroup: return .rottenGroup
-        case .channels: return .channels
+        case .channels: return .channels(ChannelMember.world)
+        case .channel(let name):
+            guard let text = FileManager.default.contents(atPath: "scenarios/journal/\(name).mesh") else {
+                throw OrderError(text: "scenarios/journal/\(name).mesh cannot be read: run this in the repository")
+            }
+            let scenario = try Scenario.parse(Array(text), knowing: ChannelMember.vocabulary)
+            return .channels { scenario.drawn(seed: $0) }
         }
     }
 }

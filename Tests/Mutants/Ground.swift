@@ -13,8 +13,8 @@ enum Ground {
     case group
     /// The same, with bits that flip on one disk.
     case rottenGroup
-    /// The world of a channel that the seed draws.
-    case channels
+    /// The world of a channel for each seed.
+    case channels(@Sendable (UInt64) throws -> Scenario)
 
     /// A promise that did not hold.
     struct Breach {
@@ -33,8 +33,8 @@ enum Ground {
             var run = Run(scenario, seed: seed)
             _ = run.advance()
             return run.report.violation.map { Breach(promise: $0.promise.description, evidence: $0.text) }
-        case .channels:
-            guard let scenario = try? ChannelMember.world(seed: seed) else { fatalError("world \(seed) has a mistake") }
+        case .channels(let world):
+            guard let scenario = try? world(seed) else { fatalError("world \(seed) has a mistake") }
             var run = BasicRun<ChannelMember>(scenario, seed: seed)
             _ = run.advance()
             return run.report.violation.map { Breach(promise: $0.promise.description, evidence: $0.text) }

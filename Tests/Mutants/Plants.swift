@@ -192,6 +192,9 @@ struct Plant {
         Plant(.logTruncated, "", .channels, ["journal-no-loss"]),
         Plant(.statesUnited, "", .channels, ["journal-no-resurrection", "journal-equality"]),
         Plant(.largerSumTaken, "", .channels, ["journal-no-loss"]),
+        Plant(.orderNeverAskedFor, "", .channel("long-gap"), ["journal-convergence"]),
+        Plant(.lastHolderDistrusted, "", .channel("last-holder"), ["journal-convergence"]),
+        Plant(.onlyPresentAsked, "", .channel("one-appears"), ["journal-convergence"]),
     ]
 }
 #endif

@@ -258,6 +258,12 @@ public enum Mutant: UInt8, CaseIterable, Sendable {
     case statesUnited
     /// Of two states the one that knows more of an author counts, although they have different sides of a fork.
     case largerSumTaken
+    /// A member that lacks more batches than may wait gets them by comparisons alone, a few at a time.
+    case orderNeverAskedFor
+    /// The only running member that holds forgotten batches is never asked for its state.
+    case lastHolderDistrusted
+    /// Members compare with those that have appeared and with nobody else.
+    case onlyPresentAsked
 
     /// The planted bug, for the whole process.
     public nonisolated(unsafe) static var planted: Mutant?

@@ -3,11 +3,9 @@ extension Channel {
     package struct Copy: Sendable {
         var graph = Graph()
         package internal(set) var contents = SortedMap<Bytes, Content>()
-        /// Batches that lack something, by the mark of the first missing one.
-        private var waiting = SortedMap<Mark, [Batch]>()
-        package private(set) var waitingCount = 0
-        /// The number of waiting batches of each author.
-        private var crowds = SortedMap<NodeID, Int>()
+        var backlog = Backlog()
+
+        package var waitingCount: Int { backlog.count }
 
         /// The result of taking a batch.
         package enum Taking: Sendable {
@@ -86,8 +84,8 @@ extension Channel {
             }
             #endif
             if let missing = graph.missing(for: batch) {
-                if let present = waiting[missing], present.contains(where: { $0.mark == batch.mark }) { return .known }
-                wait(batch, for: missing)
+                if backlog.contains(batch) { return .known }
+                backlog.add(batch, lacking: missing)
                 return .waits
             }
             guard graph.isValid(batch) else { return .invalid }
@@ -95,28 +93,15 @@ extension Channel {
             var ready = [batch]
             while let next = ready.popLast() {
                 if let missing = graph.missing(for: next) {
-                    wait(next, for: missing)
+                    backlog.add(next, lacking: missing)
                     continue
                 }
                 guard graph.isValid(next), graph.place(of: next.mark) == nil else { continue }
                 applied.append(apply(next))
-                guard waitingCount > 0, let others = waiting[next.mark] else { continue }
-                waiting[next.mark] = nil
-                waitingCount -= others.count
-                for other in others { crowds[other.author, default: 1] -= 1 }
-                ready += others
+                ready += backlog.release(after: next.mark)
             }
             return .applied(applied)
         }
-
-        private mutating func wait(_ batch: Batch, for missing: Mark) {
-            waiting[missing, default: []].append(batch)
-            waitingCount += 1
-            crowds[batch.author, default: 0] += 1
-        }
-
-        /// The number of an author's batches that wait for others.
-        func waitingCount(of author: NodeID) -> Int { crowds[author] ?? 0 }
 
         private mutating func apply(_ batch: Batch) -> Applied {
             let (place, isFork) = graph.add(batch)

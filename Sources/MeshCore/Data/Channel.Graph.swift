@@ -162,6 +162,27 @@ extension Channel {
             }
         }
 
+        /// Visits the batches behind the last operations of authors, causes first, as long as `body` returns `true`.
+        ///
+        /// - Complexity: O(branches) for each visited batch.
+        func forEach(behind ends: [Reference], _ body: (Vertex) -> Bool) {
+            var cursors = [Int](repeating: 0, count: branches.count)
+            for end in ends {
+                for branch in authors[end.author] ?? [] {
+                    let list = branches[Int(branch)].vertices
+                    cursors[Int(branch)] = list.lowerBound { vertices[Int($0)].last <= end.number }
+                }
+            }
+            while true {
+                var next = vertices.count
+                for (branch, cursor) in zip(branches, cursors) where cursor < branch.vertices.count {
+                    next = min(next, Int(branch.vertices[cursor]))
+                }
+                guard next < vertices.count, body(vertices[next]) else { return }
+                cursors[Int(vertices[next].branch)] += 1
+            }
+        }
+
         /// When a batch arrived at this node, as a number that later ones exceed.
         func arrival(of place: Int) -> Int { place < arrivals.count ? Int(arrivals[place]) : place }
 

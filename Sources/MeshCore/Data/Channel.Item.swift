@@ -30,7 +30,7 @@ extension Channel {
             self.name = name
         }
 
-        private static func name(_ batch: Forgotten) -> Bytes {
+        static func name(_ batch: Forgotten) -> Bytes {
             var writer = WireWriter()
             writer.name(batch)
             return Bytes(writer.take())

@@ -22,24 +22,41 @@ extension Channel {
         var arriving: Arriving?
 
         struct Arriving: Sendable {
-            let peer: NodeID
+            var peer: NodeID
             var mark = Mark.none
             var bytes: [UInt8] = []
+            /// The rounds since its last part.
             var idleRounds = 0
+            /// Whether the peer is known to have a state.
+            var isPromised = false
+
+            /// Whether the next part can be expected.
+            var isFlowing: Bool { isPromised && idleRounds <= 2 }
+            /// Whether the request is repeated; only once, so that no thin link fills up.
+            var isRequestDue: Bool { isPromised && idleRounds == 2 }
+            /// Whether another peer may be asked.
+            var isOverdue: Bool { !isPromised || idleRounds > 3 }
+            var isAbandoned: Bool { idleRounds > 60 }
+
+            var request: Message { .recall(mark, from: bytes.count) }
+
+            /// Adds a part in place, and returns the number of bytes so far; `nil` if it is not the next one.
+            mutating func add(_ part: Bytes, of state: Mark, at start: Int) -> Int? {
+                if start == 0, mark != state { (mark, bytes) = (state, []) }
+                guard mark == state, start == bytes.count else { return nil }
+                bytes += part.slice
+                (idleRounds, isPromised) = (0, true)
+                return bytes.count
+            }
         }
 
         /// - Complexity: O(size of the state).
         var base: Copy { floor.isEmpty ? Copy() : (try? Copy(image: floor)) ?? Copy() }
 
-        mutating func set(_ floor: Bytes) {
+        /// - Parameter mark: That of the state, if it is known.
+        mutating func set(_ floor: Bytes, _ mark: Mark? = nil) {
             self.floor = floor
-            self.mark = Mark(hashing: floor.storage)
-        }
-
-        /// Gives a peer up that has stopped to answer.
-        mutating func age() {
-            arriving?.idleRounds += 1
-            if let arriving, arriving.idleRounds > 3 { self.arriving = nil }
+            self.mark = mark ?? Mark(hashing: floor.storage)
         }
     }
 }

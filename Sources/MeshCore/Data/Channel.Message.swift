@@ -27,9 +27,16 @@ extension Channel {
         case state(Mark, size: Int, from: Int, Bytes)
         /// A sign of life of the sender or of another member.
         case here(Presence)
+        /// Asks for the batches behind the last operation that the sender has applied of each author.
+        case behind([Reference])
+        /// The first of these batches, causes before their effects.
+        case sequel([Channel.Item])
 
         public static var kinds: [StaticString] {
-            ["push", "digest", "summary", "entries", "symbols", "more", "want", "recall", "state", "here"]
+            [
+                "push", "digest", "summary", "entries", "symbols", "more", "want", "recall", "state", "here", "behind",
+                "sequel",
+            ]
         }
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
@@ -49,6 +56,8 @@ extension Channel {
             case .recall(let mark, let start): sink.tag(7, mark, start)
             case .state(let mark, let size, let start, let part): sink.tag(8, mark, size, start, part)
             case .here(let presence): sink.tag(9, presence)
+            case .behind(let ends): sink.tag(10, ends)
+            case .sequel(let items): sink.tag(11, items)
             }
         }
 
@@ -67,6 +76,8 @@ extension Channel {
                     try Mark(from: &reader), size: try reader.smallNumber(), from: try reader.smallNumber(),
                     try reader.bytes(limit: Frame.byteLimit))
             case 9: self = .here(try Presence(from: &reader))
+            case 10: self = .behind(try reader.list(each: 3, limit: Frame.byteLimit))
+            case 11: self = .sequel(try reader.list(each: 5, limit: Frame.byteLimit))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -84,6 +95,8 @@ extension Channel {
             case .state(let mark, let size, let start, let part):
                 "state \(mark) \(start)..<\(start + part.count) of \(size)"
             case .here(let presence): "here \(presence)"
+            case .behind(let ends): "behind the ends of \(ends.count) authors"
+            case .sequel(let items): "sequel \(Self.text(items))"
             }
         }
 

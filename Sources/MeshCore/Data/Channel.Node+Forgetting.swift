@@ -31,22 +31,20 @@ extension Channel.Node {
         // The order of arrival has causes before their effects.
         for batch in forgotten { _ = base.take(batch) }
         let names = forgotten.map { Channel.Forgotten($0) }
-        setFloor(Bytes(base.image), base.graph, dropping: names, into: &outbox)
+        memory.set(Bytes(base.image))
+        storeFloor(of: base.graph, dropping: names, into: &outbox)
         memory.heldBytes -= bytes
         for item in Channel.Item.forgotten(names) { comparer.replica.put(item) }
     }
 
-    mutating func setFloor(
-        _ state: Bytes, _ graph: Channel.Graph, dropping names: [Channel.Forgotten], into outbox: inout Effects
-    ) {
-        memory.set(state)
-        persist(.floor(Channel.Floor(state: state, dropped: names, ends: graph.ends)), into: &outbox)
+    mutating func storeFloor(of graph: Channel.Graph, dropping names: [Channel.Forgotten], into outbox: inout Effects) {
+        persist(.floor(Channel.Floor(state: memory.floor, dropped: names, ends: graph.ends)), into: &outbox)
     }
 
     /// Computes the contents anew: the state of the forgotten batches, then every held one.
-    mutating func rebuild() {
+    mutating func rebuild(on base: consuming Channel.Copy) {
         let old = copy.graph
-        copy = memory.base
+        copy = base
         let names = copy.graph.vertices.map { Channel.Forgotten($0) }
         for item in Channel.Item.forgotten(names) { comparer.replica.put(item) }
         holders.forgetClocks()

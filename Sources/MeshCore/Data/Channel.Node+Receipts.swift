@@ -10,6 +10,8 @@ extension Channel {
             var missing: [Mark] = []
             /// The time since when it owes a receipt; `nil` if it holds everything.
             var owing: Instant?
+            /// The time since when its receipts name batches that are not known here.
+            var ahead: Instant?
         }
 
         struct Open: Sendable {
@@ -42,7 +44,7 @@ extension Channel {
         /// Forgets what depends on the order of branches; the receipts follow again.
         mutating func forgetClocks() { members = SortedMap() }
 
-        /// Notes since when members owe receipts for the latest batches.
+        /// Notes since when members owe receipts for the latest batches, and since when they hold unknown ones.
         mutating func review(_ list: [NodeID], _ graph: Graph, at now: Instant) {
             for member in list {
                 var holder = members[member] ?? Holder()
@@ -50,8 +52,8 @@ extension Channel {
                     let vertex = graph.vertices[Int(head)]
                     return Int(vertex.branch) >= holder.clock.count || holder.clock[Int(vertex.branch)] < vertex.last
                 }
-                guard isBehind != (holder.owing != nil) else { continue }
-                holder.owing = isBehind ? now : nil
+                holder.owing = isBehind ? holder.owing ?? now : nil
+                holder.ahead = holder.missing.isEmpty ? nil : holder.ahead ?? now
                 members[member] = holder
             }
         }
@@ -59,6 +61,11 @@ extension Channel {
         /// Whether a member has owed a receipt since before a time.
         func isSilent(_ member: NodeID, since time: Instant) -> Bool {
             members[member]?.owing.map { $0 < time } ?? false
+        }
+
+        /// Whether a member besides one has held batches that are not known here since before a time.
+        func isAnyAhead(except peer: NodeID, since time: Instant) -> Bool {
+            zip(members.keys, members.values).contains { $0 != peer && $1.ahead.map { $0 < time } ?? false }
         }
 
         /// Whether every member holds a batch.
@@ -99,6 +106,7 @@ extension Channel.Holders.Holder {
             }
             return true
         }
+        if missing.isEmpty { ahead = nil }
     }
 }
 

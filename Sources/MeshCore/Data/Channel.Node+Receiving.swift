@@ -1,17 +1,19 @@
 extension Channel {
     /// Received items whose signatures are being judged.
     struct Parcels: Sendable {
+        /// The kind of message in which items came.
+        enum Way: Sendable {
+            case push, comparison, sequel
+        }
+
         struct Parcel: Sendable {
             let ticket: UInt64
             let sender: NodeID
-            let isPush: Bool
+            let way: Way
             let items: [Item]
             /// Those that were not known.
             let news: [Item]
         }
-
-        /// The most parcels that wait; later ones are dropped and offered again.
-        static let limit = 64
 
         var waiting: [Parcel] = []
         var lastTicket: UInt64 = 0
@@ -20,11 +22,16 @@ extension Channel {
 
 /// Batches and receipts of others.
 extension Channel.Node {
+    /// The most outputs `judge` without an answer, 64; the news of further messages is dropped, and offered again.
+    public static var judgementLimit: Int { 64 }
+
     /// Asks for a verdict about items that are not known here.
     mutating func handleItems(
-        _ items: [Channel.Item], isPush: Bool, from peer: NodeID, at now: Instant, into outbox: inout Effects
+        _ items: [Channel.Item], _ way: Channel.Parcels.Way, from peer: NodeID, at now: Instant,
+        into outbox: inout Effects
     ) {
-        if !isPush { comparer.noteRepetition(items, from: peer) }
+        guard way == .push || !isStateFlowing else { return }
+        if way == .comparison { comparer.noteRepetition(items, from: peer) }
         var news: [Channel.Item] = []
         for item in items where !isKnown(item) {
             guard admits(item.author) else {
@@ -39,16 +46,39 @@ extension Channel.Node {
                 outbox.output(.ignored(.malformed, from: peer))
                 continue
             }
+            // No signature is checked in vain. Behind other news a batch may find what it lacks.
+            if news.isEmpty, case .batch(let batch) = item.kind, !hasRoom(for: batch) {
+                if item == items.first { outbox.output(.ignored(.crowded, from: peer)) }
+                continue
+            }
             news.append(item)
         }
         parcels.lastTicket += 1
         let parcel = Channel.Parcels.Parcel(
-            ticket: parcels.lastTicket, sender: peer, isPush: isPush, items: items, news: news)
+            ticket: parcels.lastTicket, sender: peer, way: way, items: items, news: news)
         if news.isEmpty { return finish(parcel, [], at: now, into: &outbox) }
-        guard parcels.waiting.count < Channel.Parcels.limit else { return }
+        guard parcels.waiting.count < Self.judgementLimit else { return }
         parcels.waiting.append(parcel)
         let claims = news.map { Channel.Claim(author: $0.author, mark: $0.mark, signature: $0.signature) }
         outbox.output(.judge(ticket: parcel.ticket, claims))
+    }
+
+    /// Whether a batch can be applied, or may wait.
+    private func hasRoom(for batch: Channel.Batch) -> Bool {
+        copy.backlog.count(of: batch.author) < settings.maxWaiting || copy.graph.missing(for: batch) == nil
+            || !copy.backlog.wouldEnd(with: batch)
+    }
+
+    /// Drops the waiting batches of an author that are furthest ahead, as far as they are too many.
+    ///
+    /// So all nodes keep the same ones, and their comparisons come to an end.
+    private mutating func trimBacklog(of author: NodeID, into outbox: inout Effects) {
+        while copy.backlog.count(of: author) > settings.maxWaiting, let last = copy.backlog.removeLast(of: author) {
+            let name = Channel.Forgotten(last)
+            _ = comparer.replica.remove(Channel.Item.name(name))
+            memory.heldBytes -= last.byteCount
+            persist(.drop(name), into: &outbox)
+        }
     }
 
     private func isKnown(_ item: Channel.Item) -> Bool {
@@ -75,6 +105,7 @@ extension Channel.Node {
     mutating func handleJudged(_ ticket: UInt64, _ verdicts: [Bool], at now: Instant, into outbox: inout Effects) {
         guard let place = parcels.waiting.firstIndex(where: { $0.ticket == ticket }) else { return }
         let parcel = parcels.waiting.remove(at: place)
+        let before = batchCount
         var taken: [Channel.Item] = []
         for (item, isGenuine) in zip(parcel.news, verdicts) {
             #if MUTANTS
@@ -88,15 +119,18 @@ extension Channel.Node {
         }
         confirm(into: &outbox)
         finish(parcel, taken, at: now, into: &outbox)
+        guard parcel.way == .sequel, batchCount > before else { return }
+        lag.noteProgress()
+        askForSequel(from: parcel.sender, into: &outbox)
     }
 
     /// Passes news on, or continues the comparison that asked for it.
     private mutating func finish(
         _ parcel: Channel.Parcels.Parcel, _ taken: [Channel.Item], at now: Instant, into outbox: inout Effects
     ) {
-        if !parcel.isPush { return comparer.handleItems(parcel.items, from: parcel.sender, into: &outbox) }
+        if parcel.way == .comparison { return comparer.handleItems(parcel.items, from: parcel.sender, into: &outbox) }
         // In a small group the author reaches everybody itself.
-        guard !taken.isEmpty, partners.count > settings.fanout + 1 else { return }
+        guard parcel.way == .push, !taken.isEmpty, partners.count > settings.fanout + 1 else { return }
         push(taken, except: parcel.sender, at: now, into: &outbox)
     }
 
@@ -119,7 +153,7 @@ extension Channel.Node {
             return true
         case .forgotten: return false
         case .batch(let batch):
-            if copy.graph.missing(for: batch) != nil, copy.waitingCount(of: batch.author) >= settings.maxWaiting {
+            guard hasRoom(for: batch) else {
                 outbox.output(.ignored(.crowded, from: peer))
                 return false
             }
@@ -128,7 +162,9 @@ extension Channel.Node {
             case .invalid:
                 outbox.output(.ignored(.malformed, from: peer))
                 return false
-            case .waits: keep(item, into: &outbox)
+            case .waits:
+                keep(item, into: &outbox)
+                trimBacklog(of: batch.author, into: &outbox)
             case .applied(let applied):
                 keep(item, into: &outbox)
                 if batch.author != id { noteContact(at: now) }

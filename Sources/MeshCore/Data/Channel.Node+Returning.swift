@@ -5,31 +5,55 @@
 extension Channel.Node {
     /// Notes that this node has what others have.
     mutating func noteContact(at now: Instant) {
-        if isAway(at: now) { memory.returnEnd = now + settings.interval * 60 }
+        if lacksContact(at: now) { memory.returnEnd = now + settings.interval * 60 }
         memory.contact = now
     }
 
     /// Whether others may have forgotten batches that this node never held.
     ///
     /// All others hold what everybody forgets, so a liar cannot give them a false state.
-    func isAway(at now: Instant) -> Bool {
-        guard let contact = memory.contact else { return true }
-        return now < memory.returnEnd || now - contact > settings.silence / 2
+    func isAway(at now: Instant) -> Bool { now < memory.returnEnd || lacksContact(at: now) }
+
+    private func lacksContact(at now: Instant) -> Bool {
+        memory.contact.map { now - $0 > settings.silence / 2 } ?? true
     }
 
     /// Asks for the state that stands for batches which a peer has forgotten and this node lacks.
     mutating func recall(from peer: NodeID, at now: Instant, into outbox: inout Effects) {
-        guard memory.arriving == nil else { return }
         memory.claimants.insertInOrder(peer)
         memory.lost.removeAll { copy.graph.place(of: $0) != nil }
-        // One peer that tells of unknown batches may lie.
-        guard !memory.lost.isEmpty || isAway(at: now) || memory.claimants.count > 1 else { return }
-        askForState(from: peer, into: &outbox)
+        guard !memory.lost.isEmpty || isAway(at: now) || hasWitness(for: peer, at: now) else { return }
+        askForState(from: peer, isPromised: true, into: &outbox)
     }
 
-    mutating func askForState(from peer: NodeID, into outbox: inout Effects) {
-        memory.arriving = Channel.Memory.Arriving(peer: peer)
-        outbox.send(.recall(.none, from: 0), to: peer)
+    /// Whether a second member confirms a peer that claims unknown batches; a single one may lie.
+    ///
+    /// Nobody forgets without the receipt of another member. That receipt confirms it even if its author is gone.
+    private func hasWitness(for peer: NodeID, at now: Instant) -> Bool {
+        if memory.claimants.count > 1 { return true }
+        #if MUTANTS
+        if Mutant.lastHolderDistrusted.isPlanted { return false }
+        #endif
+        return holders.isAnyAhead(except: peer, since: now - settings.silence / 2)
+    }
+
+    /// Asks a peer for its state, unless one is on its way.
+    ///
+    /// Parts that are here count if it has the same state.
+    mutating func askForState(from peer: NodeID, isPromised: Bool, into outbox: inout Effects) {
+        var arriving = memory.arriving ?? Channel.Memory.Arriving(peer: peer)
+        guard memory.arriving == nil || arriving.isOverdue else { return }
+        (arriving.peer, arriving.idleRounds, arriving.isPromised) = (peer, 0, isPromised)
+        memory.arriving = arriving
+        outbox.send(arriving.request, to: peer)
+    }
+
+    /// Asks once more for a part of a state that is late, and gives the state up after a long time.
+    mutating func awaitState(into outbox: inout Effects) {
+        memory.arriving?.idleRounds += 1
+        guard let arriving = memory.arriving else { return }
+        if arriving.isRequestDue { outbox.send(arriving.request, to: arriving.peer) }
+        if arriving.isAbandoned { memory.arriving = nil }
     }
 
     mutating func handleRecall(
@@ -47,29 +71,25 @@ extension Channel.Node {
         _ mark: Channel.Mark, size: Int, from start: Int, _ part: Bytes, by peer: NodeID, at now: Instant,
         into outbox: inout Effects
     ) {
-        guard var arriving = memory.arriving, arriving.peer == peer else { return }
+        guard memory.arriving?.peer == peer else { return }
         guard !part.isEmpty else {
             // The peer has forgotten nothing.
             memory.arriving = nil
             return compare(with: peer, into: &outbox)
         }
-        if start == 0 { (arriving.mark, arriving.bytes) = (mark, []) }
-        guard arriving.mark == mark, start == arriving.bytes.count else { return }
-        arriving.bytes += part.slice
-        arriving.idleRounds = 0
-        memory.arriving = arriving
-        if arriving.bytes.count < size { return outbox.send(.recall(mark, from: arriving.bytes.count), to: peer) }
-        memory.arriving = nil
+        guard let count = memory.arriving?.add(part, of: mark, at: start) else { return }
+        if count < size { return outbox.send(.recall(mark, from: count), to: peer) }
+        guard let arriving = memory.arriving.take() else { return }
         let state = Bytes(arriving.bytes)
         guard Channel.Mark(hashing: arriving.bytes) == mark, let theirs = try? Channel.Copy(image: state) else {
             return outbox.output(.ignored(.malformed, from: peer))
         }
-        install(theirs, state, at: now, into: &outbox)
+        install(theirs, state, mark, at: now, into: &outbox)
         compare(with: peer, into: &outbox)
     }
 
     private mutating func install(
-        _ theirs: Channel.Copy, _ state: Bytes, at now: Instant, into outbox: inout Effects
+        _ theirs: Channel.Copy, _ state: Bytes, _ mark: Channel.Mark, at now: Instant, into outbox: inout Effects
     ) {
         var base = memory.base
         let isNew = base.graph.vertices.isEmpty
@@ -80,8 +100,9 @@ extension Channel.Node {
                 dropped.append(Channel.Forgotten(vertex))
             }
         }
-        setFloor(isNew ? state : Bytes(base.image), base.graph, dropping: dropped, into: &outbox)
-        rebuild()
+        if isNew { memory.set(state, mark) } else { memory.set(Bytes(base.image)) }
+        storeFloor(of: base.graph, dropping: dropped, into: &outbox)
+        rebuild(on: base)
         memory.claimants = []
         noteContact(at: now)
         memory.returnEnd = now + settings.interval * 60

@@ -33,6 +33,7 @@ extension Channel {
         var holders = Holders()
         var memory = Memory()
         var company = Company()
+        var lag = Lag()
         var hasReceiptTimer = false
         private var lastTicket: UInt64 = 0
 
@@ -78,7 +79,7 @@ extension Channel {
             comparer.replica = Reconciliation.Replica(stable.store, comparer.limits.key)
             // A record that this node wrote and its disk verified can be read.
             if let floor = stable.floor { memory.set(floor.state) }
-            rebuild()
+            rebuild(on: memory.base)
             var last = Stamp.zero
             for vertex in copy.graph.vertices where vertex.author != id { last = max(last, vertex.stamp) }
             if last > .zero { memory.contact = .zero + .milliseconds(Int64(clamping: last.milliseconds)) }
@@ -87,13 +88,21 @@ extension Channel {
         /// Uses another generator for all later decisions.
         public mutating func reseed(_ random: Random) { self.random = random }
 
-        /// The other nodes that items are exchanged with: if some are known to be here, only these.
+        /// The other nodes that items can be exchanged with.
+        var peers: [NodeID] { (reachable ?? members).filter { $0 != id } }
+
+        /// The peers that get news: if some are known to be here, only these.
         var partners: [NodeID] {
-            let all = (reachable ?? members).filter { $0 != id }
+            let all = peers
             guard company.guests.count > 0 else { return all }
             let here = all.filter { company.guests.contains($0) }
             return here.isEmpty ? all : here
         }
+
+        /// Whether a state is arriving.
+        ///
+        /// It has most of what comparisons would bring, with a signature to check each.
+        var isStateFlowing: Bool { memory.arriving?.isFlowing ?? false }
 
         /// Whether an author may write.
         func admits(_ author: NodeID) -> Bool { isOpen || members.position(of: author).isPresent }
@@ -107,7 +116,7 @@ extension Channel {
             _ message: Message, from peer: NodeID, at now: Instant, into outbox: inout Effects
         ) {
             switch message {
-            case .push(let items): handleItems(items, isPush: true, from: peer, at: now, into: &outbox)
+            case .push(let items): handleItems(items, .push, from: peer, at: now, into: &outbox)
             case .digest(let hash, let ask):
                 if hash == comparer.replica.hash {
                     noteContact(at: now)
@@ -115,10 +124,11 @@ extension Channel {
                 }
                 comparer.handleDigest(hash, ask: ask, from: peer, into: &outbox)
             case .summary(let spans):
+                guard !isStateFlowing else { return }
                 if !comparer.handleSummary(spans, from: peer, into: &outbox) {
                     outbox.output(.ignored(.malformed, from: peer))
                 }
-            case .entries(let items): handleItems(items, isPush: false, from: peer, at: now, into: &outbox)
+            case .entries(let items): handleItems(items, .comparison, from: peer, at: now, into: &outbox)
             case .symbols(let piece): comparer.handleSymbols(piece, from: peer, into: &outbox)
             case .more(let wish): comparer.handleMore(wish, from: peer, into: &outbox)
             case .want(let hashes): comparer.handleWant(hashes, from: peer, into: &outbox)
@@ -126,6 +136,8 @@ extension Channel {
             case .state(let mark, let size, let start, let part):
                 handleState(mark, size: size, from: start, part, by: peer, at: now, into: &outbox)
             case .here(let presence): handleHere(presence, from: peer, at: now, into: &outbox)
+            case .behind(let ends): handleBehind(ends, from: peer, into: &outbox)
+            case .sequel(let items): handleItems(items, .sequel, from: peer, at: now, into: &outbox)
             }
         }
 
@@ -141,19 +153,36 @@ extension Channel {
             outbox.setTimer(.round, at: now + settings.interval)
             holders.review(members, copy.graph, at: now)
             forget(at: now, into: &outbox)
-            memory.age()
+            awaitState(into: &outbox)
+            dismissGuests(at: now, into: &outbox)
             comparer.nextRound(into: &outbox)
             comparer.round &+= 1
+            catchUp(at: now, into: &outbox)
             guard comparer.sessions.isEmpty else { return }
-            let free = partners.filter { comparer.isFree($0) }
-            guard !free.isEmpty else { return }
-            let bits = random.bits(.channelPartner, id.rawValue, UInt64(bitPattern: now.nanoseconds))
-            let partner = free[Random.place(in: free.count, from: bits)]
+            let free = candidates.filter { comparer.isFree($0) }
+            guard let partner = partner(among: free, at: now) else { return }
             // A new node asks for a state first, instead of the name of every forgotten batch.
             if isOpen, comparer.replica.count == 0, isAway(at: now) {
-                return askForState(from: partner, into: &outbox)
+                return askForState(from: partner, isPromised: false, into: &outbox)
             }
             comparer.open(with: partner, into: &outbox)
+        }
+
+        /// The peers that this round may compare with.
+        ///
+        /// Now and then these are all: not every member appears, and those that are here may lie or lack something.
+        private var candidates: [NodeID] {
+            #if MUTANTS
+            if Mutant.onlyPresentAsked.isPlanted { return partners }
+            #endif
+            return comparer.round % 4 == 0 && comparer.replica.count > 0 ? peers : partners
+        }
+
+        /// The random choice of a round.
+        func partner(among nodes: [NodeID], at now: Instant) -> NodeID? {
+            guard !nodes.isEmpty else { return nil }
+            let bits = random.bits(.channelPartner, id.rawValue, UInt64(bitPattern: now.nanoseconds))
+            return nodes[Random.place(in: nodes.count, from: bits)]
         }
 
         /// Opens a comparison without waiting for the next round.

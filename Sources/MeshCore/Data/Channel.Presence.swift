@@ -75,12 +75,17 @@ extension Channel.Node {
         outbox.setTimer(.presence, at: now + settings.presence)
     }
 
-    mutating func handlePresenceTimer(at now: Instant, into outbox: inout Effects) {
+    /// Forgets members without a sign of life, also where this node's program has not appeared.
+    mutating func dismissGuests(at now: Instant, into outbox: inout Effects) {
         for (node, guest) in zip(company.guests.keys, company.guests.values)
         where now - guest.seen > settings.presence * 5 {
             company.guests[node] = nil
             outbox.output(.disappeared(node))
         }
+    }
+
+    mutating func handlePresenceTimer(at now: Instant, into outbox: inout Effects) {
+        dismissGuests(at: now, into: &outbox)
         showPresence(at: now, into: &outbox)
         outbox.setTimer(.presence, at: now + settings.presence)
     }
@@ -91,8 +96,7 @@ extension Channel.Node {
         let presence = Channel.Presence(
             node: id, number: max(own.number + 1, time), status: own.status, capabilities: own.capabilities)
         company.own = presence
-        let all = reachable ?? members
-        for peer in some(of: all.filter { !company.guests.contains($0) }, at: now) + some(of: partners, at: now) {
+        for peer in some(of: peers.filter { !company.guests.contains($0) }, at: now) + some(of: partners, at: now) {
             outbox.send(.here(presence), to: peer)
         }
     }

@@ -28,8 +28,8 @@ extension Channel {
 
         /// The most batches of an author that wait for others; 16,384.
         ///
-        /// A member who names batches that nobody has fills its own share and no more. As many own appends may wait
-        /// for other holders.
+        /// A member who names batches that nobody has fills its own share and no more; its earliest ones stay. As many
+        /// own appends may wait for other holders.
         public var maxWaiting = 16_384
 
         /// The time after which a member that answers nothing no longer delays forgetting; 1 day.

@@ -7,6 +7,8 @@ extension Channel {
             case keep(Item)
             /// The state that the forgotten batches come to.
             case floor(Floor)
+            /// A batch that waited for others has made room for an earlier one.
+            case drop(Forgotten)
         }
 
         private(set) var store = Reconciliation.Store<Item>()
@@ -33,6 +35,7 @@ extension Channel {
                 for batch in Item.forgotten(next.dropped) { store.remove(batch.name) }
                 next.dropped = []
                 floor = next
+            case .drop(let batch): store.remove(Item.name(batch))
             }
         }
 
@@ -82,6 +85,7 @@ extension Channel.Stable.Record: Traceable, Listed, WireCodable {
         switch self {
         case .keep(let item): sink.tag(0, item)
         case .floor(let floor): sink.tag(1, floor)
+        case .drop(let batch): sink.tag(2, batch)
         }
     }
 
@@ -89,6 +93,7 @@ extension Channel.Stable.Record: Traceable, Listed, WireCodable {
         switch try reader.byte() {
         case 0: self = .keep(try Channel.Item(from: &reader))
         case 1: self = .floor(try Channel.Floor(from: &reader))
+        case 2: self = .drop(try Channel.Forgotten(from: &reader))
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }
@@ -97,6 +102,7 @@ extension Channel.Stable.Record: Traceable, Listed, WireCodable {
         switch self {
         case .keep(let item): "keep \(item)"
         case .floor(let floor): "floor of \(floor.state.count) bytes"
+        case .drop(let batch): "drop \(batch)"
         }
     }
 }

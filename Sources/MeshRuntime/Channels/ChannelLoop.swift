@@ -18,7 +18,7 @@ struct ChannelLoop: ~Copyable {
     mutating func run() {
         if let folder = host.folder { for name in ChannelFolder.names(in: folder) { _ = channel(name) } }
         while let mail = host.takeMail() {
-            let now = SystemClock.now
+            var now = SystemClock.now
             if let linked = mail.linked {
                 self.linked = linked
                 for (name, channel) in channels where !paused.contains(name) {
@@ -29,7 +29,12 @@ struct ChannelLoop: ~Copyable {
                 self.revoked = revoked
                 for channel in channels.values { channel.take(.command(.dismiss(revoked)), at: now) }
             }
-            for letter in mail.letters {
+            for (place, letter) in mail.letters.enumerated() {
+                // Settling judges signatures; without it a channel would drop the news of further letters.
+                if place > 0, place.isMultiple(of: Channel.Node.judgementLimit) {
+                    settle(at: now)
+                    now = SystemClock.now
+                }
                 // Letters of channels that this node does not have are for others.
                 guard let (name, message) = letter.opened(), let channel = channels[name], !paused.contains(name)
                 else { continue }

@@ -41,12 +41,12 @@ extension ChannelMember: Convergence.NewsSpreader {
 
     static func copies(of news: Bytes, in message: Channel.Message) -> Int64 {
         switch message {
-        case .push(let items), .entries(let items):
+        case .push(let items), .entries(let items), .sequel(let items):
             Int64(
                 items.count { item in
                     if case .batch(let batch) = item.kind { isNews(batch, news) } else { false }
                 })
-        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here: 0
+        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind: 0
         }
     }
 
@@ -55,7 +55,7 @@ extension ChannelMember: Convergence.NewsSpreader {
         switch message {
         case .digest, .here: false
         case .summary(let spans): spans.first?.isCheck != true
-        case .push, .entries, .symbols, .more, .want, .recall, .state: true
+        case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel: true
         }
     }
 

@@ -78,6 +78,67 @@ struct ChannelNodeTests {
         #expect(cluster.nodes[1].content(of: "count")?.counter.value == 4)
     }
 
+    @Test("keep the same few batches of a liar that hides their cause, and stop talking about them")
+    func hiddenCause() throws {
+        var settings = Channel.Settings()
+        settings.maxWaiting = 8
+        var cluster = ChannelCluster(3, seed: 1, settings: settings)
+        cluster.crash(2)
+        var liar = Channel.Copy()
+        var batches: [Channel.Batch] = []
+        for _ in 0..<100 {
+            var batch = try #require(liar.batch([Channel.Wish("count", .add(1))], by: NodeID(3), time: .zero))
+            _ = liar.take(batch)
+            batch.signature = Bytes("3 signs \(batch.mark)")
+            batches.append(batch)
+        }
+        for (place, batch) in batches.enumerated().dropFirst().reversed() {
+            cluster.deliver(.push([Channel.Item(batch)]), from: 2, to: place % 2)
+        }
+        cluster.run(for: .seconds(20))
+        #expect(cluster.disks.prefix(2).allSatisfy { disk in batches.filter(disk.holds) == Array(batches[1...8]) })
+        let before = cluster.sentBytes
+        cluster.run(for: .seconds(60))
+        #expect(cluster.sentBytes - before < 2 * 60 * 17, "a hash a second, and a question now and then")
+        cluster.crash(0)
+        cluster.start(0)
+        cluster.deliver(.push([Channel.Item(batches[0])]), from: 2, to: 0)
+        cluster.run(for: .seconds(10))
+        #expect(cluster.nodes.prefix(2).allSatisfy { $0.batchCount == 9 && $0.waitingCount == 0 })
+    }
+
+    @Test("ask for no state on the word of one member, as long as they were never away")
+    func singleClaim() throws {
+        var cluster = ChannelCluster(3, seed: 1)
+        cluster.append([Channel.Wish("count", .add(1))], at: 0)
+        cluster.run(for: .seconds(70))
+        // The name of a forgotten batch n3:1 that never existed.
+        var reader = WireReader([2, 3, 1] + [UInt8](repeating: 7, count: 16))
+        let claim = Channel.Message.push([try Channel.Item(from: &reader)])
+        let before = cluster.sentBytes
+        cluster.deliver(claim, from: 2, to: 0)
+        #expect(cluster.sentBytes == before)
+        cluster.deliver(claim, from: 1, to: 0)
+        #expect(cluster.sentBytes > before)
+    }
+
+    @Test("get a state of many parts over a link that loses some")
+    func stateUnderLoss() {
+        var settings = Channel.Settings()
+        settings.maxMessageBytes = 4_096
+        var cluster = ChannelCluster(2, seed: 1, settings: settings)
+        for _ in 0..<200 {
+            cluster.append([Channel.Wish("log", .append(Bytes([UInt8](repeating: 7, count: 1_000))))], at: 0)
+        }
+        cluster.run(for: .seconds(5))
+        #expect(cluster.nodes[0].stateBytes > 50 * 4_096)
+        cluster.crash(1, wiped: true)
+        cluster.start(1)
+        cluster.loss = .percent(10)
+        cluster.run(for: .seconds(60))
+        #expect(cluster.isConverged)
+    }
+
     @Test("compress the pieces of a long value where that pays")
     func compression() {
         var dice = Dice(seed: 1)
@@ -189,6 +250,17 @@ struct ChannelNodeTests {
         cluster.crash(2)
         cluster.run(for: .seconds(20))
         #expect(cluster.nodes.indices.allSatisfy { $0 == 2 || cluster.nodes[$0].present.count == 7 })
+    }
+
+    @Test("see that a member is gone, although they never appeared themselves")
+    func presenceOfOthers() {
+        var cluster = ChannelCluster(2, seed: 1)
+        cluster.command(.appear(status: "here", capabilities: []), at: 1)
+        cluster.run(for: .seconds(4))
+        #expect(cluster.nodes[0].present.count == 1)
+        cluster.crash(1)
+        cluster.run(for: .seconds(17))
+        #expect(cluster.nodes[0].present.isEmpty)
     }
 
     @Test("refuse a state with any changed byte, or read it without a trap")

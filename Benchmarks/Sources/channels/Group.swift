@@ -7,6 +7,7 @@ struct Group: ~Copyable {
     private var second = Member(2)
     private var third = Member(3)
     private var now = Instant.zero
+    private var carriedBytes = 0
 
     /// Writes entries of 100 bytes to a log, which both of the first two get.
     init(entries: Int, perCall size: Int) {
@@ -40,6 +41,7 @@ struct Group: ~Copyable {
         var waiting = Ring<(message: Channel.Message, to: NodeID, from: NodeID)>()
         for letter in letters { waiting.append((letter.message, letter.to, NodeID(sender))) }
         while let next = waiting.popFirst() {
+            carriedBytes += next.message.byteCount
             let input = Input<Channel.Node>.receive(next.message, from: next.from)
             let answers =
                 switch next.to.rawValue {
@@ -66,5 +68,24 @@ struct Group: ~Copyable {
         var imageSize = 0
         let writing = milliseconds { imageSize = first.node.image.count }
         row(["\(size)", whole(joining), "\(turns)", "\(third.checkCount)", whole(writing), "\(imageSize)"])
+    }
+
+    /// Lets a liar hide its first batch, and show each of the first two members another half of the rest.
+    mutating func crowd(with count: Int) {
+        var liar = Member(4)
+        _ = liar.step(.command(.reach([NodeID(1)])), at: now)
+        let wish = Channel.Wish("log", .append(Bytes([UInt8](repeating: 7, count: 100))))
+        for call in 0...count {
+            let sent = liar.step(.command(.append(id: UInt64(call), [wish], others: 0)), at: now)
+            if call > 0 { carry(sent.map { ($0.message, NodeID(call % 2 == 0 ? 1 : 2)) }, from: 4) }
+        }
+        var traffic: [String] = []
+        for _ in 0..<2 {
+            carriedBytes = 0
+            for _ in 0..<60 { turn() }
+            traffic.append("\(carriedBytes)")
+        }
+        guard first.node.image == second.node.image else { fatalError("the honest members differ") }
+        row(["\(count)", "\(first.node.waitingCount)", "\(first.node.heldBytes)"] + traffic)
     }
 }
