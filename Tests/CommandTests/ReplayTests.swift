@@ -168,6 +168,8 @@ struct ReplayTests {
             #expect(objects.prefix(3).map { $0["seed"] as? Int } == [1, 2, 3])
             #expect(objects.allSatisfy { $0["verdict"] as? String == "held" })
             #expect(objects[3]["runs"] as? Int == 3)
+            let metrics = try #require(objects[0]["metrics"] as? [String: Any])
+            #expect(metrics["bytes"] as? Int ?? 0 > metrics["messages"] as? Int ?? .max)
             let effective = try MeshCommand.run("replay", path, "--effective", "--seed", "2")
             #expect(effective.status == 0)
             #expect(effective.output.contains("seed 2\n"))

@@ -92,7 +92,7 @@ extension Crew {
         _ scenario: Scenario, seed: UInt64, _ request: Replay.Request, _ progress: Progress
     ) async -> Result {
         let name = RunName("mesh replay \(progress.label) --seed \(seed)")
-        var run = name.during { scenario.run(seed: seed, until: request.until) }
+        var run = name.during { scenario.run(seed: seed, until: request.until, countsBytes: request.isJSON) }
         // A program that runs in real time takes long for a few events.
         let slice = Program.isInRealTime(scenario) ? 10 : slice
         while !name.during({ run.advance(events: slice) }) {

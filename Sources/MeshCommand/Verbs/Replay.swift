@@ -236,7 +236,7 @@ enum Replay {
         let handle = try Files.writer(path)
         var run = file.scenario.run(
             seed: seed, trace: request.isTraceForEtcd ? nil : .jsonLines,
-            writesEtcdTrace: request.isTraceForEtcd, until: request.until)
+            writesEtcdTrace: request.isTraceForEtcd, until: request.until, countsBytes: request.isJSON)
         var line = StatusLine()
         var isOver = false
         request.stop.raiseOnSignals()

@@ -11,11 +11,15 @@ extension Scenario {
     /// - Parameters:
     ///   - writesEtcdTrace: Whether the trace has the actions of Raft in etcd's form instead.
     ///   - limit: Ends the run at this virtual time.
+    ///   - countsBytes: Whether the report has the bytes of all messages, which takes time.
     func run(
-        seed: UInt64, trace: TraceLog.Format? = nil, writesEtcdTrace: Bool = false, until limit: Instant? = nil
+        seed: UInt64, trace: TraceLog.Format? = nil, writesEtcdTrace: Bool = false, until limit: Instant? = nil,
+        countsBytes: Bool = false
     ) -> any WorkbenchRun {
         func run<Tested: Subject>(of _: Tested.Type) -> any WorkbenchRun {
-            BasicRun<Tested>(self, seed: seed, trace: trace, writesEtcdTrace: writesEtcdTrace, until: limit)
+            BasicRun<Tested>(
+                self, seed: seed, trace: trace, writesEtcdTrace: writesEtcdTrace, until: limit, countsBytes: countsBytes
+            )
         }
         return run(of: subject)
     }

@@ -13,7 +13,6 @@ extension BasicRun {
     /// Starts the nodes and plans all actions that are known from the beginning.
     mutating func prepare() {
         watcher.leaderLostAt = .zero
-        simulation.network.countsBytes = asks(for: "bytes")
         addStaticRules()
         prepareExpectations()
         let absent = scenario.absentNodes { layout.fixed($0) }
