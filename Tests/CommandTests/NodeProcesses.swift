@@ -63,6 +63,12 @@ final class NodeProcesses: Sendable {
         process.waitUntilExit()
     }
 
+    /// Stops a node where it is; its links stay open.
+    func freeze(_ name: String) {
+        guard let process = processes.withLock({ $0[name] }) else { return }
+        _ = Foundation.kill(process.processIdentifier, SIGSTOP)
+    }
+
     /// Ends a node as its system would, and returns its exit status.
     func stop(_ name: String) -> Int32? {
         guard let process = processes.withLock({ $0.removeValue(forKey: name) }) else { return nil }

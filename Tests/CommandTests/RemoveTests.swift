@@ -100,6 +100,21 @@ struct RemoveTests {
         #expect(try mesh("leave", "a").error.contains("the only voter of its group"))
     }
 
+    @Test(
+        "A voter that has just frozen does not count as running", .serialized, arguments: NodeProcesses.rounds)
+    func wrongStepsBesideFrozenVoter(round: Int) throws {
+        let nodes = try NodeProcesses(["a", "b", "c"], options: ["--election-timeout", "1s"])
+        func mesh(_ words: String...) throws -> MeshCommand.Result { try MeshCommand.run(words, folder: nodes.folder) }
+        #expect(wait { (try? mesh("propose", "a", "put", "colour", "blue").status) == 0 })
+        let leader = try #require(nodes.names.first { nodes.leads($0) == true })
+        let followers = nodes.names.filter { $0 != leader }
+        let (frozen, needed) = (try id(of: followers[0], nodes), try id(of: followers[1], nodes))
+        nodes.freeze(followers[0])
+        let refused = round % 2 == 0 ? try mesh("remove", leader, needed) : try mesh("leave", followers[1])
+        #expect(refused.status == 2 && refused.error.contains("would run, not \(frozen)"), "\(refused)")
+        #expect(wait { (try? mesh("propose", leader, "get", "colour").output) == "blue" })
+    }
+
     private func end(of name: String, _ nodes: NodeProcesses) -> (status: Int32, errors: String)? {
         _ = wait { nodes.end(of: name) != nil }
         return nodes.end(of: name)

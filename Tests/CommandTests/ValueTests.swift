@@ -17,12 +17,14 @@ struct ValueTests {
         #expect(larger.status == 2 && larger.error.contains("over the limit of 8388608"), "\(larger.error)")
     }
 
-    @Test("Bytes from standard input come back exactly, from the gossip state and from the store")
-    func exact() throws {
+    @Test(
+        "Bytes from standard input come back exactly, from the gossip state and from the store", .serialized,
+        arguments: NodeProcesses.rounds)
+    func exact(round: Int) throws {
         let nodes = try NodeProcesses(["a"])
         #expect(nodes.leads("a", within: .seconds(20)))
         let script = """
-            head -c 20000 /dev/urandom >value
+            head -c 100000 /dev/urandom >value
             for write in "set a one -" "set a two" "propose a put one -" "propose a put two"; do
                 "$0" $write <value || exit 1
             done

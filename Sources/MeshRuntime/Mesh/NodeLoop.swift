@@ -77,6 +77,7 @@ where Log.Stable == MeshNode.Stable {
         let running = RunningNodes(linked: linked, isSparse: carrier.isSparse)
         handler.settle(driver.machine, running, at: now.elapsed)
         for change in handler.takeTrustChanges() { _ = carrier.apply(change) }
+        while let call = handler.nextCall() { carrier.send(call.message, to: call.to) }
         takeCommands(at: now)
         // Effects that need no sync leave before the disk works, so that peers write at the same time as this node.
         letOut(at: now)
@@ -124,6 +125,7 @@ where Log.Stable == MeshNode.Stable {
             switch event {
             case .received(let message, from: let peer):
                 counters.received += 1
+                handler.noteMessage(from: peer, at: now.elapsed)
                 if handler.awaitsAgreement, case .gossip(.digest(hash: let hash, ask: _)) = message,
                     hash == driver.machine.gossip?.stateHash
                 {

@@ -18,6 +18,11 @@ struct Removals: Sendable {
         /// Why the group needs the node, and since when.
         var objection: (text: String, since: Instant)?
 
+        /// How long an objection must last: on a busy machine a member is suspected for a moment.
+        ///
+        /// A revocation waits for little more than the answers of a roll call.
+        var patience: Interval { key == nil ? .seconds(3) : .milliseconds(500) }
+
         var error: MeshError {
             guard open.isEmpty else { return .outcomeUnknown }
             return objection.map { .configuration($0.text) } ?? .unavailable(refusal)
@@ -26,8 +31,6 @@ struct Removals: Sendable {
 
     /// The interval for requests and for checks of the configuration: 200 ms.
     private static let interval = Interval.milliseconds(200)
-    /// How long an objection must last, 3 s: on a busy machine a member is suspected for a moment.
-    private static let objectionTime = Interval.seconds(3)
 
     private var removals: [Removal] = []
     /// Nodes with a revoked key, which every leader removes as soon as the group can spare them.
@@ -37,6 +40,7 @@ struct Removals: Sendable {
     var trustChanges: [TrustChange] = []
     /// The outcome of this node's own removal, once it is known; the caller empties it.
     var ownOutcome: Result<Bool, MeshError>?
+    var rollCall = RollCall()
 
     /// Adds a request.
     ///
@@ -46,12 +50,14 @@ struct Removals: Sendable {
         _ reply: @escaping Reply<Bool>
     ) {
         removals.append(Removal(node: node, deadline: deadline, key: key, reply: reply))
+        rollCall.begin()
         nextDeadline = now
     }
 
     /// Notes nodes whose keys are revoked.
     mutating func note(revoked nodes: [NodeID], at now: Instant) {
         revoked.formUnion(nodes)
+        rollCall.begin()
         nextDeadline = now
     }
 
@@ -68,6 +74,11 @@ struct Removals: Sendable {
         guard let status = node.raft?.status else { return [] }
         let group = status.configuration
         let isDecided = status.configurationIndex <= status.commitIndex
+        let outlaws = group.members.filter { revoked.contains($0.id) && $0.id != node.id }
+        var running = running
+        if !removals.isEmpty || !outlaws.isEmpty && status.role == .leader {
+            running.silent = rollCall.call(group.voters, from: node, at: now)
+        }
         var commands: [MeshNode.Command] = []
         var left: [Removal] = []
         for var removal in removals {
@@ -79,7 +90,7 @@ struct Removals: Sendable {
             }
             let objection = isMember ? running.objection(toRemoving: removal.node, from: group, asSeenBy: node) : nil
             removal.objection = objection.map { ($0, since: removal.objection?.since ?? now) }
-            let isNeeded = removal.objection.map { now - $0.since >= Self.objectionTime || removal.key != nil } ?? false
+            let isNeeded = removal.objection.map { now - $0.since >= removal.patience } ?? false
             if removal.deadline <= now || isNeeded && removal.open.isEmpty {
                 finish(removal, .failure(removal.error), in: node.id)
                 continue
@@ -91,7 +102,6 @@ struct Removals: Sendable {
             left.append(removal)
         }
         removals = left
-        let outlaws = group.members.filter { revoked.contains($0.id) && $0.id != node.id }
         if status.role == .leader {
             for outlaw in outlaws where running.objection(toRemoving: outlaw.id, from: group, asSeenBy: node) == nil {
                 _ = Self.request(outlaw.id, &commands)

@@ -66,6 +66,14 @@ struct RequestHandler {
         removals.add(key.id, revoking: key, at: now, until: now + .seconds(3), reply)
     }
 
+    /// Notes that a peer runs, if a removal may depend on it.
+    mutating func noteMessage(from peer: NodeID, at now: Instant) {
+        if removals.nextDeadline != nil { removals.rollCall.noteMessage(from: peer, at: now) }
+    }
+
+    /// Removes and returns the next message that asks a voter whether it runs.
+    mutating func nextCall() -> (message: MeshNode.Message, to: NodeID)? { removals.rollCall.calls.popLast() }
+
     /// The number of repeated commands.
     var repeatCount: UInt64 { proposals.repeatCount }
 

@@ -5,12 +5,14 @@ struct RunningNodes: Sendable {
     let linked: [NodeID]
     /// Whether links are made on demand, so that a missing one means nothing.
     let isSparse: Bool
+    /// Nodes that have not answered a ``RollCall``.
+    var silent: [NodeID] = []
 
     /// Whether a node runs: it has a link, which breaks at once when a process ends, and answers probes, which a frozen
     /// process does not.
     func contains(_ id: NodeID, asSeenBy node: borrowing MeshNode) -> Bool {
         if id == node.id { return true }
-        guard isSparse || linked.contains(id) else { return false }
+        guard isSparse || linked.contains(id), !silent.contains(id) else { return false }
         guard let swim = node.swim else { return true }
         return swim.status(of: id).map { $0 == .alive } ?? !isSparse
     }
