@@ -15,6 +15,7 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
     case channels
     /// A file of `scenarios/journal`.
     case channel(String)
+    case joinedStates
 
     init(stringLiteral name: String) { self = .situation(name) }
 
@@ -28,6 +29,7 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
         case .rottenGroup: "rottenGroup"
         case .channels: "channels"
         case .channel(let name): name
+        case .joinedStates: "joinedStates"
         }
     }
 
@@ -48,6 +50,7 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
         case .crashedGroup: return .group
         case .rottenGroup: return .rottenGroup
         case .channels: return .channels(ChannelMember.world)
+        case .joinedStates: return .joinedStates
         case .channel(let name):
             guard let text = FileManager.default.contents(atPath: "scenarios/journal/\(name).mesh") else {
                 throw OrderError(text: "scenarios/journal/\(name).mesh cannot be read: run this in the repository")

@@ -1,5 +1,6 @@
 #if MUTANTS
 import MeshCore
+import MeshTestKit
 import Scenarios
 import Simulator
 
@@ -15,6 +16,8 @@ enum Ground {
     case rottenGroup
     /// The world of a channel for each seed.
     case channels(@Sendable (UInt64) throws -> Scenario)
+    /// Copies of a channel with authors that fork, whose states are joined in every order.
+    case joinedStates
 
     /// A promise that did not hold.
     struct Breach {
@@ -38,6 +41,8 @@ enum Ground {
             var run = BasicRun<ChannelMember>(scenario, seed: seed)
             _ = run.advance()
             return run.report.violation.map { Breach(promise: $0.promise.description, evidence: $0.text) }
+        case .joinedStates:
+            return ChannelWorld.run(seed: seed, forks: true).map { Breach(promise: "journal-equality", evidence: $0) }
         case .log(let hazard):
             var matrix = CrashMatrix(
                 seed: seed, limit: Self.logPoints, settings: CrashMatrix.smallSettings, hazard: hazard)

@@ -252,6 +252,8 @@ public enum Mutant: UInt8, CaseIterable, Sendable {
     case forkRefused
     /// Of concurrent values of a register, the one that arrives last counts.
     case lastArrivalWins
+    /// A removal from a set also takes additions that its author had not seen (heckj/CRDT: the later one counts).
+    case unseenAdditionRemoved
     /// A log keeps its latest 100 entries.
     case logTruncated
     /// A returning member unites its set with that of a state, so that removed elements come back.

@@ -18,6 +18,9 @@ extension Channel {
 
         mutating func remove(_ value: Bytes, _ old: [Dot]) {
             guard var left = additions[value] else { return }
+            #if MUTANTS
+            if Mutant.unseenAdditionRemoved.isPlanted { left = [] }
+            #endif
             left.removeAll { old.contains($0) }
             additions[value] = left.isEmpty ? nil : left
         }

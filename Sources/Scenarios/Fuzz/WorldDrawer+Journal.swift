@@ -5,7 +5,7 @@ extension ChannelMember {
     /// A world of a channel, drawn from a seed: members that lie, forget soon and are away for long must end equal.
     package static func world(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
         var drawer = WorldDrawer(seed: seed)
-        drawer.drawJournal()
+        if drawer.dice.isSo(15, "is settled") { drawer.drawSettledJournal() } else { drawer.drawJournal() }
         return try Scenario.parse(Array(drawer.text.utf8), knowing: vocabulary).drawn(seed: seed)
     }
 
@@ -41,6 +41,31 @@ extension WorldDrawer {
             let liars = dice.number(1, nodes - 1, lie + " liars")
             timeline.append("every \(pace(lie)) \(window)  byzantine random \(liars) \(lie) for \(lasting(lie))")
         }
+        endJournal()
+    }
+
+    /// Members that are past their first 60 rounds, in which they take the state of any peer, split for long.
+    fileprivate mutating func drawSettledJournal() {
+        drawNodes([3, 4, 5, 5, 5, 7])
+        begin("A settled channel", running: "journal")
+        title = "A settled channel of \(nodes)"
+        let silence = dice.number(10, 20, "silence") * 1_000
+        dawn = 17_000
+        storm = dawn + silence + dice.number(1, 8, "storm") * 1_000
+        calm = 60_000
+        cluster.append("journal interval 250ms  forget 256B  silence \(silence)ms")
+        drawNetwork(roundTrip: 50, patience: 200)
+        workloads.append(
+            "workload journal\n  clients \(nodes)  rate 5/s  until \(storm)ms"
+                + "  \(dice.one(of: ["", "mix add 50% log 50%"], "mix"))\n")
+        timeline.append("at \(dawn)ms  partition halves")
+        if dice.isSo(30, "restarts") {
+            timeline.append("every ~5s \(window)  crash random 1 losing unsynced for \(lasting("restarts"))")
+        }
+        endJournal()
+    }
+
+    private mutating func endJournal() {
         timeline.append("at \(storm)ms  heal everything")
         drawLeftBehind([("crash", " losing unsynced")])
         expect += ["always journal-safety", "always journal-convergence"]

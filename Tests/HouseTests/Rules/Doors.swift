@@ -39,7 +39,7 @@ enum Doors {
         "torture": ["MeshCore", "Simulator", "MeshRuntime", "MeshTestKit"],
         "fuzz-nodes": ["MeshCore", "MeshRuntime", "AsyncSimulation", "MeshCommand", "CNodeThread", "CSystemCalls"],
         "CSystemCalls": ["CNodeThread", "COpenSSL"],
-        "mutants": ["MeshCore", "Simulator", "Scenarios"],
+        "mutants": ["MeshCore", "Simulator", "Scenarios", "MeshTestKit"],
         "MeshTestKit": ["MeshCore", "Simulator", "Scenarios"],
         "slips": ["AsyncSimulation", "MeshCommand"],
         // Examples/
