@@ -42,19 +42,22 @@ public struct SortedMap<Key: Comparable, Value> {
             let (index, isPresent) = position(of: key)
             return isPresent ? mappedValues[index] : nil
         }
-        set {
-            let (index, isPresent) = position(of: key)
-            if let newValue {
-                if isPresent {
-                    mappedValues[index] = newValue
-                } else {
-                    sortedKeys.insert(key, at: index)
-                    mappedValues.insert(newValue, at: index)
-                }
-            } else if isPresent {
-                sortedKeys.remove(at: index)
-                mappedValues.remove(at: index)
+        set { self.set(newValue, for: key, at: position(of: key)) }
+    }
+
+    /// Sets or removes the value of a key whose ``position(of:)`` is known.
+    @inlinable
+    mutating func set(_ value: Value?, for key: Key, at position: (index: Int, isPresent: Bool)) {
+        if let value {
+            if position.isPresent {
+                mappedValues[position.index] = value
+            } else {
+                sortedKeys.insert(key, at: position.index)
+                mappedValues.insert(value, at: position.index)
             }
+        } else if position.isPresent {
+            sortedKeys.remove(at: position.index)
+            mappedValues.remove(at: position.index)
         }
     }
 

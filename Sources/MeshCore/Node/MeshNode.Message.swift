@@ -38,6 +38,10 @@ extension MeshNode.Message: Listed, WireCodable {
     /// The number of the protocol, then the message.
     public func list<Sink: FieldSink>(into sink: inout Sink) { open(FieldWork<Sink>.self, on: &sink) }
 
+    /// Writes the list, by code that is specialised in this module: real nodes call it for every message.
+    @inline(never)
+    public func encode(into writer: inout WireWriter) { list(into: &writer) }
+
     public init(from reader: inout WireReader) throws(WireError) {
         self = try .read(try reader.byte(), from: &reader)
     }

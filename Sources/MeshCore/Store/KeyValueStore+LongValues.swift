@@ -125,7 +125,7 @@ extension KeyValueStore {
     mutating func replace(_ key: Bytes, by entry: Bytes?) {
         let (place, isPresent) = entries.position(of: key)
         let old = isPresent ? Manifest(entries[at: place]) : nil
-        if isPresent, let entry { entries[at: place] = entry } else { entries[key] = entry }
+        entries.set(entry, for: key, at: (place, isPresent))
         if let old, old.bytes != entry { removePieces(of: old.family) }
         if entry == nil, key.count == Manifest.familyByteCount, key.hasPrefix(Manifest.mark), !isUsed(key) {
             removePieces(of: key)

@@ -41,11 +41,11 @@ struct HTTPRequest {
             guard input.count <= headByteLimit else { throw Malformed(status: 431, reason: "the head is too long") }
             return nil
         }
-        let lines = input[..<headEnd].split(separator: 10).map { $0.last == 13 ? $0.dropLast() : $0 }
-        guard let first = lines.first else { throw Malformed(status: 400, reason: "an empty head") }
+        var head = input[..<headEnd]
+        guard let first = takeLine(from: &head) else { throw Malformed(status: 400, reason: "an empty head") }
         var request = try HTTPRequest(line: first)
         var length = 0
-        for line in lines.dropFirst() where !line.isEmpty { try request.read(header: line, &length) }
+        while let line = takeLine(from: &head) { try request.read(header: line, &length) }
         guard input.endIndex - headEnd >= length else {
             isAwaited = request.expectsAnswer && input.endIndex == headEnd
             return nil
@@ -53,6 +53,17 @@ struct HTTPRequest {
         request.body = Array(input[headEnd..<(headEnd + length)])
         input = input[(headEnd + length)...]
         return request
+    }
+
+    /// Removes and returns the next line that is not empty, without its end.
+    private static func takeLine(from head: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+        while let end = head.firstIndex(of: 10) {
+            let start = head.startIndex
+            let line = head[start..<(end > start && head[end - 1] == 13 ? end - 1 : end)]
+            head = head[(end + 1)...]
+            if !line.isEmpty { return line }
+        }
+        return nil
     }
 
     /// The position behind the empty line that ends a head.
@@ -96,12 +107,17 @@ struct HTTPRequest {
         return target.dropFirst(7).firstIndex(of: UInt8(ascii: "/")).map { target[$0...] }
     }
 
+    private static let headers = ["content-length", "transfer-encoding", "connection", "expect"]
+
     private mutating func read(header: ArraySlice<UInt8>, _ length: inout Int) throws(Malformed) {
         guard let colon = header.firstIndex(of: UInt8(ascii: ":")) else {
             throw Malformed(status: 400, reason: "a header has no colon")
         }
-        let name = String(decoding: header[..<colon], as: UTF8.self).lowercased()
-        guard ["content-length", "transfer-encoding", "connection", "expect"].contains(name) else { return }
+        // Letters in either case; no string is made of the many headers that mean nothing here.
+        let known = Self.headers.first { name in
+            header[..<colon].elementsEqual(name.utf8) { ($0 < UInt8(ascii: "A") ? $0 : $0 | 0x20) == $1 }
+        }
+        guard let name = known else { return }
         let value = String(decoding: header[(colon + 1)...].filter { $0 != 32 }, as: UTF8.self).lowercased()
         switch name {
         case "content-length":
@@ -173,14 +189,20 @@ struct HTTPResponse: Sendable {
     init(_ status: Int, _ reason: String) { self.init(["error": .text(reason)], status: status) }
 
     func write(to output: inout [UInt8], staysOpen: Bool) {
-        output += "HTTP/1.1 \(status) \(Self.names[status] ?? "Error")\r\nContent-Type: \(kind)\r\n".utf8
-        if !isOpenEnded { output += "Content-Length: \(body.count)\r\n".utf8 }
-        output += (staysOpen && !isOpenEnded ? "\r\n" : "Connection: close\r\n\r\n").utf8
+        // Part by part: a joined string of this length would be allocated.
+        output += (status == 200 ? "HTTP/1.1 200 OK" : "HTTP/1.1 \(status) \(Self.names[status] ?? "Error")").utf8
+        output += "\r\nContent-Type: ".utf8
+        output += kind.utf8
+        if !isOpenEnded {
+            output += "\r\nContent-Length: ".utf8
+            output += String(body.count).utf8
+        }
+        output += (staysOpen && !isOpenEnded ? "\r\n\r\n" : "\r\nConnection: close\r\n\r\n").utf8
         if !isHead { output += body }
     }
 
     private static let names = [
-        200: "OK", 400: "Bad Request", 404: "Not Found", 405: "Method Not Allowed", 409: "Conflict",
+        400: "Bad Request", 404: "Not Found", 405: "Method Not Allowed", 409: "Conflict",
         411: "Length Required", 413: "Content Too Large", 431: "Request Header Fields Too Large",
         500: "Internal Server Error", 503: "Service Unavailable", 504: "Gateway Timeout",
     ]

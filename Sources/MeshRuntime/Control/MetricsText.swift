@@ -72,7 +72,7 @@ struct MetricsText {
     private mutating func add(_ readings: Meter.Readings) {
         head("mesh_operation_seconds", "histogram", "Time until the answer to an operation, also to a failed one.")
         for kind in Meter.Kind.allCases {
-            add("mesh_operation_seconds", "operation=\"\(kind.rawValue)\",", readings.operations[kind] ?? .init())
+            add("mesh_operation_seconds", "operation=\"\(kind)\",", readings.operations[kind.rawValue])
         }
         head("mesh_disk_wait_seconds", "histogram", "Time that the node waited until its log was durable.")
         add("mesh_disk_wait_seconds", "", readings.syncs)

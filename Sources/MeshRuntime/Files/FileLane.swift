@@ -74,8 +74,8 @@ public struct FileLane: ~Copyable {
         }
     }
 
-    private func check(_ result: Int32, _ path: String) throws(FileError) {
-        guard result == 0 else { throw FileError(errno, at: path) }
+    private func check(_ result: Int32, _ path: @autoclosure () -> String) throws(FileError) {
+        guard result == 0 else { throw FileError(errno, at: path()) }
     }
 
     private func path(of file: Storage.File) -> String { "\(folder.path)/\(file)" }

@@ -4,7 +4,7 @@ import Synchronization
 /// Measures the operations of a node and the waits for its disk, for `/metrics`.
 package final class Meter: Sendable {
     /// The kinds of operations.
-    enum Kind: String, CaseIterable {
+    enum Kind: Int, CaseIterable {
         case write, read, state, message, command
     }
 
@@ -24,7 +24,8 @@ package final class Meter: Sendable {
     }
 
     struct Readings {
-        var operations: [Kind: Histogram] = [:]
+        /// By the number of their kind.
+        var operations = Kind.allCases.map { _ in Histogram() }
         var failures: [String: UInt64] = [:]
         var syncs = Histogram()
     }
@@ -53,7 +54,7 @@ package final class Meter: Sendable {
         { [self] result in
             let time = SystemClock.now.elapsed - began
             state.withLock { readings in
-                readings.operations[kind, default: Histogram()].add(time)
+                readings.operations[kind.rawValue].add(time)
                 if case .failure(let error) = result { readings.failures[error.word, default: 0] += 1 }
             }
             reply(result)

@@ -179,14 +179,19 @@ where Log.Stable == MeshNode.Stable {
                 for letter in letters { carrier.send(own: letter.content, to: letter.peer) }
                 continue
             }
-            let decided = handler.decided
-            handler.take(meter.timed(request, at: now.elapsed), at: now.elapsed, driver.machine) {
-                NodeSnapshot(
-                    node: driver.machine, linked: linked, uptime: now.elapsed - began, timerCount: driver.timerCount,
-                    counters: counters, transport: carrier.counters, decided: decided, meter: meter)
+            if case .inspect(let body) = request {
+                body(.success(snapshot(at: now)))
+                continue
             }
+            handler.take(meter.timed(request, at: now.elapsed), at: now.elapsed, driver.machine)
         }
         requests.removeAll(keepingCapacity: true)
+    }
+
+    private func snapshot(at now: Moment) -> NodeSnapshot {
+        NodeSnapshot(
+            node: driver.machine, linked: linked, uptime: now.elapsed - began, timerCount: driver.timerCount,
+            counters: counters, transport: carrier.counters, decided: handler.decided, meter: meter)
     }
 
     /// Whether another node is a member of the group.

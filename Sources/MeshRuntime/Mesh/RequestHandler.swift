@@ -83,10 +83,8 @@ struct RequestHandler {
         return doneCount + proposals.takeDoneCount() + own.takeDoneCount() + reads.takeDoneCount()
     }
 
-    /// Processes a request; `snapshot` is for those that read the node.
-    mutating func take(
-        _ request: Request, at now: Instant, _ node: borrowing MeshNode, _ snapshot: () -> NodeSnapshot
-    ) {
+    /// Processes a request.
+    mutating func take(_ request: Request, at now: Instant, _ node: borrowing MeshNode) {
         switch request {
         case .propose(let operation, let reply):
             guard switches.raft, keepsStore else { return refuse(reply, "the replicated store") }
@@ -123,15 +121,14 @@ struct RequestHandler {
         case .remove(let node, let reply):
             guard switches.raft else { return reply(.failure(.switchedOff("the replicated log"))) }
             removals.add(node, at: now, until: now + patience, reply)
-        case .inspect(let body): body(.success(snapshot()))
         case .command(let command):
             if case .swim(.describe(let metadata)) = command {
                 description = command
                 commands += region.begin(metadata.region)
             }
             commands.append(command)
-        // The loop owns the links and answers them.
-        case .trust, .carry: break
+        // The loop owns the links and the node, and answers these.
+        case .trust, .carry, .inspect: break
         case .follow(let follower):
             followers.append(follower)
             if let pattern = follower.pattern { commands.append(.gossip(.subscribe(pattern))) }
