@@ -189,9 +189,11 @@ struct Plant {
         Plant(.verdictIgnored, "", .channels, ["journal-authenticity"]),
         Plant(.forkRefused, "", .channels, ["journal-convergence"]),
         Plant(.lastArrivalWins, "", .channels, ["journal-equality", "journal-convergence"]),
-        Plant(.unseenAdditionRemoved, "heckj/CRDT", .channels, ["journal-no-loss", "journal-equality"]),
+        Plant(
+            .unseenAdditionRemoved, "heckj/CRDT", .channels,
+            ["journal-no-loss", "journal-equality", "journal-convergence"]),
         Plant(.logTruncated, "", .channels, ["journal-no-loss"]),
-        Plant(.statesUnited, "", .channels, ["journal-no-resurrection", "journal-equality"]),
+        Plant(.statesUnited, "", .channels, ["journal-no-resurrection", "journal-equality", "journal-convergence"]),
         Plant(.largerSumTaken, "", .joinedStates, ["journal-equality"]),
         Plant(.orderNeverAskedFor, "", .channel("long-gap"), ["journal-convergence"]),
         Plant(.lastHolderDistrusted, "", .channel("last-holder"), ["journal-convergence"]),

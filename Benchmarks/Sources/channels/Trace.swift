@@ -24,14 +24,28 @@ struct Trace {
         }
     }
 
+    /// The edits in calls of this many; fewer where pasted text would make a call larger than a message.
+    private func calls(of size: Int) -> [[Channel.Wish]] {
+        var calls: [[Channel.Wish]] = []
+        var typed = 0
+        for edit in edits {
+            let length = if case .type(let text, at: _) = edit { text.count } else { 0 }
+            typed += length
+            if calls.isEmpty || calls[calls.count - 1].count == size || typed > 4_096 {
+                calls.append([])
+                typed = length
+            }
+            calls[calls.count - 1].append(Channel.Wish("text", edit))
+        }
+        return calls
+    }
+
     /// Types everything with so many edits in a call, lets another member follow, and prints the least times.
     func replay(editsPerCall size: Int, rounds: Int) {
         var (typing, following) = (Double.infinity, Double.infinity)
         var imageSize = 0
         for _ in 0..<rounds {
-            let calls = stride(from: 0, to: edits.count, by: size).map { start in
-                edits[start..<min(start + size, edits.count)].map { Channel.Wish("text", $0) }
-            }
+            let calls = calls(of: size)
             var author = Member(1)
             var reader = Member(2)
             var now = Instant.zero
