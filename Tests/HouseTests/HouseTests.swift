@@ -87,7 +87,7 @@ struct HouseTests {
         #expect(rest.isEmpty, "a cycle among \(rest.map(\.name))")
         for target in targets where !target.isTest {
             #expect(!target.dependencies.contains("mesh"), "\(target.name) depends on the command")
-            if target.name == "torture" { continue }  // For tests itself.
+            if ["torture", "mutants"].contains(target.name) { continue }  // For tests themselves.
             #expect(!target.dependencies.contains("MeshTestKit"), "\(target.name) depends on the test kit")
         }
     }
