@@ -73,7 +73,7 @@ extension KeyValueStore {
     }
 
     /// The number of pieces, including those that no value has.
-    public var pieceCount: Int { entries.position(of: Manifest.end).index - entries.position(of: Manifest.mark).index }
+    public var pieceCount: Int { entries.place(of: Manifest.end) - entries.place(of: Manifest.mark) }
 
     /// The manifest in the place of a key's value, if that is a long one.
     public func manifest(of key: Bytes) -> Manifest? { entries[key].flatMap { Manifest($0) } }
@@ -83,9 +83,9 @@ extension KeyValueStore {
     /// - Complexity: O(`count`).
     public func abandonedFamilies(before milliseconds: UInt64) -> [Bytes] {
         var found: [Bytes] = []
-        var place = entries.position(of: Manifest.mark).index
-        while place < entries.count, entries.keys[place].hasPrefix(Manifest.mark) {
-            let key = entries.keys[place]
+        var place = entries.place(of: Manifest.mark)
+        while place < entries.count, entries[at: place].key.hasPrefix(Manifest.mark) {
+            let key = entries[at: place].key
             guard key.count > Manifest.familyByteCount else {
                 place += 1
                 continue
@@ -93,7 +93,7 @@ extension KeyValueStore {
             let family = key.part(0..<Manifest.familyByteCount)
             var reader = WireReader(family.part(Manifest.mark.count..<family.count))
             if (try? reader.fixed64()) ?? .max < milliseconds, !isUsed(family) { found.append(family) }
-            while place < entries.count, entries.keys[place].hasPrefix(family) { place += 1 }
+            while place < entries.count, entries[at: place].key.hasPrefix(family) { place += 1 }
         }
         return found
     }
@@ -118,14 +118,12 @@ extension KeyValueStore {
     /// Whether an entry is no manifest, or one with all its pieces.
     func isWhole(_ entry: Bytes) -> Bool {
         guard let manifest = Manifest(entry) else { return true }
-        return (0..<manifest.pieceCount).allSatisfy { entries.contains(manifest.key(of: $0)) }
+        return (0..<manifest.pieceCount).allSatisfy { entries[manifest.key(of: $0)] != nil }
     }
 
     /// Replaces or deletes an entry, and the pieces of its value.
     mutating func replace(_ key: Bytes, by entry: Bytes?) {
-        let (place, isPresent) = entries.position(of: key)
-        let old = isPresent ? Manifest(entries[at: place]) : nil
-        entries.set(entry, for: key, at: (place, isPresent))
+        let old = entries.set(entry, for: key).flatMap { Manifest($0) }
         if let old, old.bytes != entry { removePieces(of: old.family) }
         if entry == nil, key.count == Manifest.familyByteCount, key.hasPrefix(Manifest.mark), !isUsed(key) {
             removePieces(of: key)
@@ -133,12 +131,14 @@ extension KeyValueStore {
     }
 
     private mutating func removePieces(of family: Bytes) {
-        let place = entries.position(of: family).index
-        while place < entries.count, entries.keys[place].hasPrefix(family) { entries[entries.keys[place]] = nil }
+        let place = entries.place(of: family)
+        while place < entries.count, entries[at: place].key.hasPrefix(family) { entries.remove(at: place) }
     }
 
     /// Whether a value has these pieces.
     ///
     /// - Complexity: O(`count`).
-    private func isUsed(_ family: Bytes) -> Bool { entries.values.contains { Manifest($0)?.family == family } }
+    private func isUsed(_ family: Bytes) -> Bool {
+        (0..<entries.count).contains { Manifest(entries[at: $0].value)?.family == family }
+    }
 }

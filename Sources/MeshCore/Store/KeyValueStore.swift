@@ -7,7 +7,7 @@ public struct KeyValueStore: Sendable, Hashable {
     /// The most bytes of a value in one command, 1 MiB; longer ones are written in pieces, see ``Manifest``.
     public static let valueByteLimit = 1 << 20
 
-    var entries = SortedMap<Bytes, Bytes>()
+    var entries = Entries()
     /// The sessions in which commands take effect once.
     public private(set) var sessions: Sessions
 
@@ -180,7 +180,7 @@ extension KeyValueStore: Listed, WireCodable {
     /// Lists the number of keys, every key with its value in the order of the keys, and the sessions.
     public func list<Sink: FieldSink>(into sink: inout Sink) {
         sink.field(entries.count)
-        for index in 0..<entries.count { sink.fields(entries.keys[index], entries.values[index]) }
+        for index in 0..<entries.count { sink.fields(entries[at: index].key, entries[at: index].value) }
         #if MUTANTS
         if Mutant.sessionsNotInSnapshot.isPlanted { return sink.field(Sessions(limit: sessions.limit)) }
         #endif
@@ -203,7 +203,7 @@ extension KeyValueStore: Listed, WireCodable {
         for _ in 0..<(try reader.count(each: 2, limit: 1 << 24)) {
             let key = try reader.bytes(limit: Self.keyByteLimit)
             if let last, !(last < key) { throw .invalid("a store whose keys are not in order") }
-            entries[key] = try reader.bytes(limit: Self.valueByteLimit)
+            entries.set(try reader.bytes(limit: Self.valueByteLimit), for: key)
             last = key
         }
         sessions = try Sessions(from: &reader)

@@ -24,6 +24,8 @@ struct ControlConnection {
     private var hasEnded = false
     /// Whether the client was told to send the body of its request.
     private var hasContinued = false
+    /// Whether there is news since the last attempt to write.
+    private var isTouched = false
     /// The events that the system was last asked to report.
     var isWatched = (forNews: true, forRoom: false)
     /// The changes that this client follows, once it has requested them.
@@ -91,11 +93,17 @@ struct ControlConnection {
     }
 
     /// Adds the answer to a request; it is sent after those to all earlier requests.
-    mutating func answer(_ number: UInt64, _ response: HTTPResponse) {
-        let place = Int(number - firstAnswer) - 1
-        guard place >= 0, place < answers.count else { return }
-        answers[place] = response
-        writeAnswers()
+    ///
+    /// - Parameter response: `nil` only reports that the follower has changes.
+    /// - Returns: Whether it is meant for this connection, and the first news since ``write()``.
+    mutating func take(_ response: HTTPResponse?, to number: UInt64, of serial: UInt64) -> Bool {
+        guard serial == self.serial else { return false }
+        if let response, number > firstAnswer, number <= lastRequest {
+            answers[Int(number - firstAnswer) - 1] = response
+            writeAnswers()
+        }
+        defer { isTouched = true }
+        return !isTouched
     }
 
     private mutating func writeAnswers() {
@@ -130,6 +138,7 @@ struct ControlConnection {
     ///
     /// - Returns: `false` if the connection is broken.
     mutating func write() -> Bool {
+        isTouched = false
         guard Sockets.write(output, from: &written, to: descriptor) == .open else { return false }
         guard written == output.count else { return true }
         output.removeAll(keepingCapacity: output.capacity <= 64 << 10)

@@ -110,10 +110,11 @@ package final class ControlServer: Sendable {
     private func takeAnswers(_ clients: inout [Int32: ControlConnection], _ watch: borrowing Watch) {
         var taken: [Answer] = []
         answers.withLock { swap(&$0, &taken) }
-        var touched: Set<Int32> = []
-        for answer in taken where clients[answer.descriptor]?.serial == answer.serial {
-            if let response = answer.response { clients[answer.descriptor]?.answer(answer.number, response) }
-            touched.insert(answer.descriptor)
+        var touched: [Int32] = []
+        for answer in taken {
+            // In place: a look at a client would copy it.
+            let isFirst = clients[answer.descriptor]?.take(answer.response, to: answer.number, of: answer.serial)
+            if isFirst == true { touched.append(answer.descriptor) }
         }
         for descriptor in touched { progress(descriptor, &clients, watch, hasNews: false) }
     }
@@ -145,9 +146,10 @@ package final class ControlServer: Sendable {
         let wish = (forNews: client.wantsToRead, forRoom: client.wantsToWrite)
         let before = client.isWatched
         client.isWatched = wish
-        clients[descriptor] = client
         if let follower, client.follower == nil { mesh.post(.unfollow(follower)) }
-        guard isWhole, !client.isOver else { return drop(descriptor, &clients) }
+        let isOver = !isWhole || client.isOver
+        clients[descriptor] = client
+        guard !isOver else { return drop(descriptor, &clients) }
         watch.change(descriptor, mark: UInt64(UInt32(descriptor)), from: before, to: wish)
     }
 }

@@ -79,25 +79,47 @@ struct HTTPRequest {
     }
 
     private init(line: ArraySlice<UInt8>) throws(Malformed) {
-        let parts = line.split(separator: 32)
-        guard parts.count == 3, parts[2].starts(with: "HTTP/1.".utf8), let place = Self.place(parts[1]) else {
-            throw Malformed(status: 400, reason: "the first line is not an HTTP/1.1 request")
-        }
-        method = String(decoding: parts[0], as: UTF8.self)
-        staysOpen = parts[2].last == UInt8(ascii: "1")
-        let target = place.split(separator: UInt8(ascii: "?"), maxSplits: 1)
-        path = target[0].split(separator: UInt8(ascii: "/")).map { Self.decoded($0) }
-        key = target[0].dropFirst().firstIndex(of: UInt8(ascii: "/")).map { Self.decoded(target[0][($0 + 1)...]) } ?? []
+        var rest = line
+        guard let word = Self.takePart(from: &rest, " "), let target = Self.takePart(from: &rest, " "),
+            let version = Self.takePart(from: &rest, " "), Self.takePart(from: &rest, " ") == nil,
+            version.starts(with: "HTTP/1.".utf8), let place = Self.place(target)
+        else { throw Malformed(status: 400, reason: "the first line is not an HTTP/1.1 request") }
+        method = String(decoding: word, as: UTF8.self)
+        staysOpen = version.last == UInt8(ascii: "1")
         isHead = method == "HEAD"
         if isHead { method = "GET" }
-        guard target.count == 2 else { return }
-        for pair in target[1].split(separator: UInt8(ascii: "&")) {
-            let sides = pair.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
-            let name = String(decoding: Self.decoded(sides[0]), as: UTF8.self)
-            query.append((name, sides.count == 2 ? Self.decoded(sides[1]) : []))
+        let end = place.firstIndex(of: UInt8(ascii: "?")) ?? place.endIndex
+        rest = place[..<end]
+        let slash = rest.dropFirst().firstIndex(of: UInt8(ascii: "/"))
+        if let slash { key = Self.decoded(rest[(slash + 1)...]) }
+        path.reserveCapacity(2)
+        while let part = Self.takePart(from: &rest, "/") {
+            // Most keys have no slash.
+            path.append(part.startIndex - 1 == slash && part.endIndex == end ? key : Self.decoded(part))
         }
+        guard end < place.endIndex else { return }
+        query = Self.fields(place[(end + 1)...]).map { (String(decoding: $0.name, as: UTF8.self), $0.value ?? []) }
         // An endless answer has no head of its own.
         if isHead { query.removeAll { $0.name == "follow" } }
+    }
+
+    /// Removes and returns the next part between separators that is not empty.
+    private static func takePart(from text: inout ArraySlice<UInt8>, _ mark: Unicode.Scalar) -> ArraySlice<UInt8>? {
+        let separator = UInt8(ascii: mark)
+        var start = text.startIndex
+        while start < text.endIndex, text[start] == separator { start += 1 }
+        var end = start
+        while end < text.endIndex, text[end] != separator { end += 1 }
+        defer { text = text[end...] }
+        return start < end ? text[start..<end] : nil
+    }
+
+    /// The decoded names and values of `a=1&b`, in a query or a body.
+    static func fields(_ text: ArraySlice<UInt8>) -> [(name: [UInt8], value: [UInt8]?)] {
+        text.split(separator: UInt8(ascii: "&")).map { pair in
+            guard let sign = pair.firstIndex(of: UInt8(ascii: "=")) else { return (decoded(pair), nil) }
+            return (decoded(pair[..<sign]), decoded(pair[(sign + 1)...]))
+        }
     }
 
     /// The path of a target, which proxies write behind the name of the host.
@@ -107,28 +129,34 @@ struct HTTPRequest {
         return target.dropFirst(7).firstIndex(of: UInt8(ascii: "/")).map { target[$0...] }
     }
 
-    private static let headers = ["content-length", "transfer-encoding", "connection", "expect"]
-
     private mutating func read(header: ArraySlice<UInt8>, _ length: inout Int) throws(Malformed) {
         guard let colon = header.firstIndex(of: UInt8(ascii: ":")) else {
             throw Malformed(status: 400, reason: "a header has no colon")
         }
         // Letters in either case; no string is made of the many headers that mean nothing here.
-        let known = Self.headers.first { name in
-            header[..<colon].elementsEqual(name.utf8) { ($0 < UInt8(ascii: "A") ? $0 : $0 | 0x20) == $1 }
+        func isNamed(_ name: String) -> Bool {
+            colon - header.startIndex == name.utf8.count
+                && header[..<colon].elementsEqual(name.utf8) { ($0 < UInt8(ascii: "A") ? $0 : $0 | 0x20) == $1 }
         }
-        guard let name = known else { return }
-        let value = String(decoding: header[(colon + 1)...].filter { $0 != 32 }, as: UTF8.self).lowercased()
-        switch name {
-        case "content-length":
+        var value: String {
+            var text = header[(colon + 1)...]
+            while text.first == 32 { text.removeFirst() }
+            while text.last == 32 { text.removeLast() }
+            return String(decoding: text, as: UTF8.self)
+        }
+        if isNamed("content-length") {
             guard let count = Int(value), count >= 0 else {
                 throw Malformed(status: 400, reason: "Content-Length is not a number")
             }
             guard count <= Self.bodyByteLimit else { throw Malformed(status: 413, reason: "the body is over 8 MiB") }
             length = count
-        case "transfer-encoding": throw Malformed(status: 411, reason: "send the length of the body in Content-Length")
-        case "expect": expectsAnswer = value == "100-continue"
-        case _: staysOpen = value == "close" ? false : (value == "keep-alive" ? true : staysOpen)
+        } else if isNamed("transfer-encoding") {
+            throw Malformed(status: 411, reason: "send the length of the body in Content-Length")
+        } else if isNamed("expect") {
+            expectsAnswer = value.lowercased() == "100-continue"
+        } else if isNamed("connection") {
+            let wish = value.lowercased()
+            staysOpen = wish == "keep-alive" || staysOpen && wish != "close"
         }
     }
 

@@ -1,0 +1,106 @@
+extension KeyValueStore {
+    /// Values by their keys, in the order of the keys.
+    ///
+    /// A binary search waits for memory at every key that it passes. So a large store looks at a hint first. Hints may
+    /// be wrong or lost, which bounds what keys with equal hashes cost.
+    struct Entries: Sendable {
+        /// In no order.
+        private var slots: [(key: Bytes, value: Bytes)] = []
+        /// The slots in the order of their keys.
+        private var order: [Int32] = []
+        /// The slot of the last written key with each hash; a power of two of them, or none.
+        private var hints: [Int32] = []
+
+        /// Fewer keys are found as fast without hints.
+        private static var fewKeys: Int { 64 }
+
+        var count: Int { order.count }
+
+        /// The entry at a place in the order of the keys.
+        subscript(at place: Int) -> (key: Bytes, value: Bytes) { slots[Int(order[place])] }
+
+        /// - Complexity: O(1) for most present keys, otherwise O(log ``count``).
+        subscript(key: Bytes) -> Bytes? {
+            if let slot = hintedSlot(of: key) { return slots[slot].value }
+            let place = place(of: key)
+            return holds(key, at: place) ? self[at: place].value : nil
+        }
+
+        /// The place of a key, or the one at which it would stand.
+        func place(of key: Bytes) -> Int { order.lowerBound { slots[Int($0)].key < key } }
+
+        /// Sets or removes the value of a key, and returns the one before.
+        ///
+        /// - Complexity: That of a lookup; O(``count``) for moving memory if the key is added or removed.
+        @discardableResult
+        mutating func set(_ value: Bytes?, for key: Bytes) -> Bytes? {
+            if let value, let slot = hintedSlot(of: key) { return replace(at: slot, by: value) }
+            let place = place(of: key)
+            guard holds(key, at: place) else {
+                if let value { insert(value, for: key, at: place) }
+                return nil
+            }
+            guard let value else { return remove(at: place) }
+            noteHint(for: Int(order[place]))
+            return replace(at: Int(order[place]), by: value)
+        }
+
+        /// Removes the entry at a place, and returns its value.
+        @discardableResult
+        mutating func remove(at place: Int) -> Bytes {
+            let slot = Int(order.remove(at: place))
+            let last = slots.count - 1
+            if slot < last {
+                order[self.place(of: slots[last].key)] = Int32(slot)
+                slots.swapAt(slot, last)
+                noteHint(for: slot)
+            }
+            return slots.removeLast().value
+        }
+
+        private func holds(_ key: Bytes, at place: Int) -> Bool { place < count && self[at: place].key == key }
+
+        private mutating func replace(at slot: Int, by value: Bytes) -> Bytes {
+            defer { slots[slot].value = value }
+            return slots[slot].value
+        }
+
+        private mutating func insert(_ value: Bytes, for key: Bytes, at place: Int) {
+            order.insert(Int32(slots.count), at: place)
+            slots.append((key, value))
+            guard count >= Self.fewKeys, 4 * count > hints.count else { return noteHint(for: count - 1) }
+            hints = [Int32](repeating: 0, count: max(2 * hints.count, 8 * Self.fewKeys))
+            for slot in slots.indices { noteHint(for: slot) }
+        }
+
+        private func hintedSlot(of key: Bytes) -> Int? {
+            guard !hints.isEmpty else { return nil }
+            let slot = Int(hints[cell(of: key)])
+            return slot < slots.count && slots[slot].key == key ? slot : nil
+        }
+
+        private mutating func noteHint(for slot: Int) {
+            if !hints.isEmpty { hints[cell(of: slots[slot].key)] = Int32(slot) }
+        }
+
+        /// FNV-1a, whose high bits are the better ones.
+        private func cell(of key: Bytes) -> Int {
+            var hash: UInt32 = 0x811c_9dc5
+            for place in 0..<key.count { hash = (hash ^ UInt32(key[place])) &* 0x0100_0193 }
+            return Int(truncatingIfNeeded: hash ^ hash >> 15) & (hints.count - 1)
+        }
+    }
+}
+
+extension KeyValueStore.Entries: Hashable {
+    static func == (left: Self, right: Self) -> Bool {
+        left.count == right.count && (0..<left.count).allSatisfy { left[at: $0] == right[at: $0] }
+    }
+
+    func hash(into hasher: inout Hasher) {
+        for place in 0..<count {
+            hasher.combine(self[at: place].key)
+            hasher.combine(self[at: place].value)
+        }
+    }
+}
