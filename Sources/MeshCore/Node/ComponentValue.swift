@@ -27,6 +27,8 @@ protocol ReadableComponentValue: ComponentValue {
 extension ReadableComponentValue {
     /// Reads the value of the component with a number.
     static func read(_ number: UInt8, from reader: inout WireReader) throws(WireError) -> Self {
+        // A visitor copies the value, and most of what real nodes get is Raft's.
+        if number == Raft.Node.number { return try read(Raft.Node.self, from: &reader) }
         var reading = ComponentReading<Self>(number: number, reader: reader)
         try MeshNode.visitComponents(&reading)
         reader = reading.reader

@@ -36,7 +36,9 @@ extension MeshNode {
 
     /// Reads a key linearizably; a node without a store or without Raft refuses.
     mutating func read(_ key: Bytes, id: UInt64, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>) {
-        guard store != nil, raft != nil else { return outbox.output(.readRefused(id: id, reason: .noLeader)) }
+        guard case .some = store, case .some = raft else {
+            return outbox.output(.readRefused(id: id, reason: .noLeader))
+        }
         ask(PendingReads.Read(id: id, key: key), now, &outbox)
     }
 

@@ -54,7 +54,7 @@ struct ControlConnection {
     mutating func read(by buffer: inout [UInt8]) -> Bool {
         guard wantsToRead else { return true }
         let state = Sockets.read(descriptor, by: &buffer) { bytes in
-            input += bytes
+            if input.isEmpty { input = Array(bytes)[...] } else { input += bytes }
             return wantsToRead
         }
         if state == .closed {
@@ -107,8 +107,7 @@ struct ControlConnection {
     }
 
     private mutating func writeAnswers() {
-        while let first = answers.first, let response = first {
-            answers.removeFirst()
+        while case .some(.some) = answers.first, let response = answers.removeFirst() {
             firstAnswer += 1
             if response.isOpenEnded { staysOpen = false }
             response.write(to: &output, staysOpen: staysOpen || !answers.isEmpty)
