@@ -1,4 +1,5 @@
 import Foundation
+import MeshRuntime
 import Testing
 
 @Suite("Channels of real nodes")
@@ -37,6 +38,60 @@ struct ChannelTests {
         for name in nodes.names { #expect(try entries(at: name, 4) == ["one", "two", "three", "four"]) }
         let streams = try MeshCommand.run(["channel", "read", "b", "project"], folder: nodes.folder)
         #expect(streams.output == "messages\n")
+    }
+
+    @Test("A newcomer takes a state only from the witnesses that it was told of")
+    func witnesses() throws {
+        let nodes = try NodeProcesses(["a", "b", "c"])
+        func mesh(_ words: String...) throws -> String {
+            let result = try MeshCommand.run(["channel"] + words, folder: nodes.folder)
+            return result.output + result.error
+        }
+        func status(of node: String, has text: String) throws -> Bool {
+            for _ in 0..<600 {
+                if try mesh("status", node).contains(text) { return true }
+                usleep(50_000)
+            }
+            return false
+        }
+        for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
+        let ids = try ["a", "b"].map { name in
+            var client = try ControlClient(folder: nodes.path(name))
+            let status = try JSONSerialization.jsonObject(with: Data(client.ask("GET", "/status").body))
+            return try #require((status as? [String: Any])?["id"] as? String)
+        }
+        #expect(try mesh("witnesses", "a", "project", "somebody").contains("write the witnesses as"))
+        for name in ["a", "b"] { #expect(try mesh("witnesses", name, "project", ids.joined(separator: ",")) == "") }
+        let entry = String(repeating: "x", count: 10_000)
+        for _ in 0..<20 { #expect(try mesh("append", "a", "project", "log", entry, "--held", "1") == "") }
+        nodes.kill("b")
+        try nodes.start("b")
+        #expect(try status(of: "b", has: "witnesses: n"))
+
+        #expect(try mesh("witnesses", "c", "project", "n1,n2,\(ids[0])") == "")
+        #expect(try status(of: "c", has: "states refused"))
+        #expect(try !mesh("status", "c").contains("20 entries"))
+        #expect(try mesh("witnesses", "c", "project", ids.joined(separator: ",")) == "")
+        #expect(try status(of: "c", has: "20 entries"))
+    }
+
+    @Test("The keys of a map are written together, listed and followed")
+    func keys() throws {
+        let nodes = try NodeProcesses(["a"])
+        while nodes.leads("a") == nil { usleep(20_000) }
+        var client = try ControlClient(folder: nodes.path("a"))
+        #expect(try client.ask("PATCH", "/channels/c/s", Array("a=1&b%26=x=y&c=".utf8)).status == 200)
+        let present = [#"{"key":"a","value":"1"}"#, #"{"key":"b&","value":"x=y"}"#, #"{"key":"c","value":""}"#]
+        let listed = try client.ask("GET", "/channels/c/s?keys").body
+        #expect(listed.split(separator: 10).map { String(decoding: $0, as: UTF8.self) } == present)
+        var follower = try ControlClient(folder: nodes.path("a"))
+        var lines: [String] = []
+        try follower.follow("/channels/c/s?keys&follow") { line in
+            lines.append(String(decoding: line, as: UTF8.self))
+            if lines.count == 3 { _ = try? client.ask("PATCH", "/channels/c/s", Array("a&c=3".utf8)) }
+            return lines.count < 5
+        }
+        #expect(lines == present + [#"{"key":"c","value":"3"}"#, #"{"key":"a","value":null}"#])
     }
 
     @Test("Too few holders in time are told, and the entry stays")

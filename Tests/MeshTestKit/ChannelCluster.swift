@@ -23,23 +23,28 @@ public struct ChannelCluster {
     private var eventCount = 0
     private var dice: Dice
     private let settings: Channel.Settings
+    private let isOpen: Bool
 
-    public init(_ count: Int, seed: UInt64, settings: Channel.Settings = Channel.Settings()) {
+    /// - Parameter isOpen: Whether nodes become members with their first item; there are no witnesses then.
+    public init(_ count: Int, seed: UInt64, settings: Channel.Settings = Channel.Settings(), isOpen: Bool = false) {
+        self.isOpen = isOpen
         self.dice = Dice(seed: seed)
         self.settings = settings
         self.nodes = []
         self.disks = [Channel.Stable](repeating: Channel.Stable(), count: count)
         self.isUp = [Bool](repeating: true, count: count)
         self.timers = [[(timer: Channel.Timer, number: Int)]](repeating: [], count: count)
-        for place in 0..<count { nodes.append(machine(place, of: count)) }
-        for place in 0..<count { step(place, .restarted) }
+        self.nodes = (0..<count).map { machine($0) }
+        for place in 0..<count { start(place) }
     }
 
-    private func machine(_ place: Int, of count: Int) -> Channel.Node {
+    private func machine(_ place: Int) -> Channel.Node {
         Channel.Node(
-            id: NodeID(UInt64(place + 1)), members: (1...count).map { NodeID(UInt64($0)) }, settings: settings,
+            id: everybody[place], members: isOpen ? [] : everybody, isOpen: isOpen, settings: settings,
             random: Random(seed: dice.seed &+ UInt64(place)))
     }
+
+    public var everybody: [NodeID] { disks.indices.map { NodeID(UInt64($0 + 1)) } }
 
     /// Edits a stream at a node.
     public mutating func append(_ wishes: [Channel.Wish], at place: Int, id: UInt64 = 0, others: Int = 0) {
@@ -65,10 +70,14 @@ public struct ChannelCluster {
     /// Starts a node from its disk.
     public mutating func start(_ place: Int) {
         isUp[place] = true
-        nodes[place] = machine(place, of: nodes.count)
+        nodes[place] = machine(place)
         nodes[place].restore(disks[place])
         step(place, .restarted)
+        if isOpen { step(place, .command(.reach(everybody))) }
     }
+
+    /// Changes the disk of a node that does not run.
+    public mutating func store(_ record: Channel.Stable.Record, at place: Int) { disks[place].apply(record) }
 
     public mutating func run(for interval: Interval) {
         let end = now + interval

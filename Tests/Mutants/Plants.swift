@@ -198,6 +198,7 @@ struct Plant {
         Plant(.orderNeverAskedFor, "", .channel("long-gap"), ["journal-convergence"]),
         Plant(.lastHolderDistrusted, "", .channel("last-holder"), ["journal-convergence"]),
         Plant(.onlyPresentAsked, "", .channel("one-appears"), ["journal-convergence"]),
+        Plant(.stateTakenUnsealed, "", .channels, ["journal-no-loss", "journal-convergence", "journal-equality"]),
     ]
 }
 #endif

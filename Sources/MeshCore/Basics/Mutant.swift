@@ -266,6 +266,8 @@ public enum Mutant: UInt8, CaseIterable, Sendable {
     case lastHolderDistrusted
     /// Members compare with those that have appeared and with nobody else.
     case onlyPresentAsked
+    /// A state is taken without a look at its seals.
+    case stateTakenUnsealed
 
     /// The planted bug, for the whole process.
     public nonisolated(unsafe) static var planted: Mutant?

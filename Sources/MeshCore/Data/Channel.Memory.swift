@@ -1,9 +1,10 @@
 extension Channel {
     /// What stands for the batches that this node has forgotten, and what it needs to get the state of others.
     struct Memory: Sendable {
-        /// The state after exactly the forgotten batches, in bytes.
-        private(set) var floor = Bytes()
-        private(set) var mark = Mark.none
+        /// The state after exactly the forgotten batches.
+        var archive = Archive()
+        /// What a witness says about that state.
+        var floor = Statement.none
         /// The size of the batches that are held whole.
         var heldBytes = 0
         /// The latest batches that this node held before it lost a part of its disk.
@@ -20,6 +21,19 @@ extension Channel {
         var claimants: [NodeID] = []
         /// A state that is arriving.
         var arriving: Arriving?
+        /// A state that has arrived, and whose seals are being judged.
+        var offer: Offer?
+        /// The peers whose states were refused, and until when they are not asked again.
+        var refused = SortedMap<NodeID, Instant>()
+        var refusalCount = 0
+
+        struct Offer: Sendable {
+            let ticket: UInt64
+            let peer: NodeID
+            let archive: Archive
+            /// The contents of each of its parts.
+            let copies: [Copy]
+        }
 
         struct Arriving: Sendable {
             var peer: NodeID
@@ -48,15 +62,6 @@ extension Channel {
                 (idleRounds, isPromised) = (0, true)
                 return bytes.count
             }
-        }
-
-        /// - Complexity: O(size of the state).
-        var base: Copy { floor.isEmpty ? Copy() : (try? Copy(image: floor)) ?? Copy() }
-
-        /// - Parameter mark: That of the state, if it is known.
-        mutating func set(_ floor: Bytes, _ mark: Mark? = nil) {
-            self.floor = floor
-            self.mark = mark ?? Mark(hashing: floor.storage)
         }
     }
 }

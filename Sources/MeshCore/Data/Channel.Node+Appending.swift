@@ -42,7 +42,7 @@ extension Channel.Node {
     public var heldBytes: Int { memory.heldBytes }
 
     /// The size of the state that stands for the forgotten ones.
-    public var stateBytes: Int { memory.floor.count }
+    public var stateBytes: Int { memory.archive.bytes.count }
 
     /// A hash of the applied batches: nodes with equal ones have equal contents.
     public var stateHash: UInt64 { copy.graph.sum }
@@ -141,9 +141,10 @@ extension Channel.Node {
             confirm(into: &outbox)
             setReceiptTimer(at: now, into: &outbox)
         case .receipt(let receipt): holders.note(receipt, copy.graph)
-        case .forgotten: break
+        case .seal, .forgotten: break
         }
         push([item], except: nil, at: now, into: &outbox)
+        if case .seal = item.kind { finishDraft(at: now, into: &outbox) }
     }
 }
 

@@ -68,16 +68,14 @@ extension Channel {
             zip(members.keys, members.values).contains { $0 != peer && $1.ahead.map { $0 < time } ?? false }
         }
 
-        /// Whether every member holds a batch.
-        func areAll(_ list: [NodeID], holding place: Int, _ graph: Graph) -> Bool {
+        /// The batches that all of some members hold.
+        func cut(heldBy list: [NodeID], _ graph: Graph) -> Cut {
+            var cut = Cut(everythingIn: graph)
             #if MUTANTS
-            if Mutant.batchForgottenEarly.isPlanted { return true }
+            if Mutant.batchForgottenEarly.isPlanted { return cut }
             #endif
-            let vertex = graph.vertices[place]
-            return list.allSatisfy { member in
-                guard let clock = members[member]?.clock, Int(vertex.branch) < clock.count else { return false }
-                return clock[Int(vertex.branch)] >= vertex.last
-            }
+            for member in list { cut.limit(to: members[member]?.clock ?? []) }
+            return cut
         }
 
         /// The number of members besides this one that hold a batch.

@@ -103,6 +103,7 @@ extension Channel.Node {
     #endif
 
     mutating func handleJudged(_ ticket: UInt64, _ verdicts: [Bool], at now: Instant, into outbox: inout Effects) {
+        if memory.offer?.ticket == ticket { return handleVerdicts(onSeals: verdicts, at: now, into: &outbox) }
         guard let place = parcels.waiting.firstIndex(where: { $0.ticket == ticket }) else { return }
         let parcel = parcels.waiting.remove(at: place)
         let before = batchCount
@@ -119,6 +120,9 @@ extension Channel.Node {
         }
         confirm(into: &outbox)
         finish(parcel, taken, at: now, into: &outbox)
+        if taken.contains(where: { if case .seal = $0.kind { true } else { false } }) {
+            forget(.seal, at: now, into: &outbox)
+        }
         guard parcel.way == .sequel, batchCount > before else { return }
         lag.noteProgress()
         askForSequel(from: parcel.sender, into: &outbox)
@@ -150,6 +154,9 @@ extension Channel.Node {
                 memory.lost = receipt.seen
                 setReceiptTimer(at: now, into: &outbox)
             }
+            return true
+        case .seal:
+            keep(item, into: &outbox)
             return true
         case .forgotten: return false
         case .batch(let batch):

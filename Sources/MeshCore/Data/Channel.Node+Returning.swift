@@ -22,14 +22,14 @@ extension Channel.Node {
     mutating func recall(from peer: NodeID, at now: Instant, into outbox: inout Effects) {
         memory.claimants.insertInOrder(peer)
         memory.lost.removeAll { copy.graph.place(of: $0) != nil }
-        guard !memory.lost.isEmpty || isAway(at: now) || hasWitness(for: peer, at: now) else { return }
-        askForState(from: peer, isPromised: true, into: &outbox)
+        guard !memory.lost.isEmpty || isAway(at: now) || isConfirmed(peer, at: now) else { return }
+        askForState(from: peer, isPromised: true, at: now, into: &outbox)
     }
 
     /// Whether a second member confirms a peer that claims unknown batches; a single one may lie.
     ///
     /// Nobody forgets without the receipt of another member. That receipt confirms it even if its author is gone.
-    private func hasWitness(for peer: NodeID, at now: Instant) -> Bool {
+    private func isConfirmed(_ peer: NodeID, at now: Instant) -> Bool {
         if memory.claimants.count > 1 { return true }
         #if MUTANTS
         if Mutant.lastHolderDistrusted.isPlanted { return false }
@@ -40,7 +40,8 @@ extension Channel.Node {
     /// Asks a peer for its state, unless one is on its way.
     ///
     /// Parts that are here count if it has the same state.
-    mutating func askForState(from peer: NodeID, isPromised: Bool, into outbox: inout Effects) {
+    mutating func askForState(from peer: NodeID, isPromised: Bool, at now: Instant, into outbox: inout Effects) {
+        guard memory.offer == nil, memory.refused[peer].map({ $0 < now }) ?? true else { return }
         var arriving = memory.arriving ?? Channel.Memory.Arriving(peer: peer)
         guard memory.arriving == nil || arriving.isOverdue else { return }
         (arriving.peer, arriving.idleRounds, arriving.isPromised) = (peer, 0, isPromised)
@@ -60,11 +61,21 @@ extension Channel.Node {
         _ mark: Channel.Mark, from start: Int, by peer: NodeID, at now: Instant, into outbox: inout Effects
     ) {
         // The newest state includes what any other member has forgotten.
-        if mark == .none { forget(isAsked: true, at: now, into: &outbox) }
-        let begin = mark == memory.mark && start <= memory.floor.count ? start : 0
-        let end = min(begin + settings.bodyLimit - 64, memory.floor.count)
-        outbox.send(
-            .state(memory.mark, size: memory.floor.count, from: begin, memory.floor.part(begin..<end)), to: peer)
+        if mark == .none, sealing.askers.position(of: peer).isPresent {
+            // It asks again: the seals are late.
+            sealing.askers.removeInOrder(peer)
+        } else if mark == .none {
+            forget(.question, at: now, into: &outbox)
+            if sealing.draft != nil, sealing.draftCount > 0 { return sealing.askers.insertInOrder(peer) }
+        }
+        let isKnown = mark == memory.archive.mark && start <= memory.archive.bytes.count
+        sendState(from: isKnown ? start : 0, to: peer, into: &outbox)
+    }
+
+    func sendState(from start: Int, to peer: NodeID, into outbox: inout Effects) {
+        let bytes = memory.archive.bytes
+        let end = min(start + settings.bodyLimit - 64, bytes.count)
+        outbox.send(.state(memory.archive.mark, size: bytes.count, from: start, bytes.part(start..<end)), to: peer)
     }
 
     mutating func handleState(
@@ -80,28 +91,62 @@ extension Channel.Node {
         guard let count = memory.arriving?.add(part, of: mark, at: start) else { return }
         if count < size { return outbox.send(.recall(mark, from: count), to: peer) }
         guard let arriving = memory.arriving.take() else { return }
-        let state = Bytes(arriving.bytes)
-        guard Channel.Mark(hashing: arriving.bytes) == mark, let theirs = try? Channel.Copy(image: state) else {
-            return outbox.output(.ignored(.malformed, from: peer))
+        guard let archive = try? Channel.Archive(Bytes(arriving.bytes)), archive.mark == mark,
+            let copies = archive.checkedCopies
+        else { return refuseState(of: peer, as: .malformed, at: now, into: &outbox) }
+        parcels.lastTicket += 1
+        let offer = Channel.Memory.Offer(ticket: parcels.lastTicket, peer: peer, archive: archive, copies: copies)
+        #if MUTANTS
+        if Mutant.stateTakenUnsealed.isPlanted { return install(offer, at: now, into: &outbox) }
+        #endif
+        guard isWitnessed else { return install(offer, at: now, into: &outbox) }
+        guard archive.parts.allSatisfy({ isSealed(by: $0.seals) }) else {
+            return refuseState(of: peer, as: .unsealed, at: now, into: &outbox)
         }
-        install(theirs, state, mark, at: now, into: &outbox)
-        compare(with: peer, into: &outbox)
+        var claims: [Channel.Claim] = []
+        for (part, copy) in zip(archive.parts, copies) {
+            let mark = Channel.Statement(of: copy.graph, state: part.mark).mark
+            claims += ofWitnesses(part.seals).map { Channel.Claim(author: $0.author, mark: mark, signature: $0.bytes) }
+        }
+        memory.offer = offer
+        outbox.output(.judge(ticket: offer.ticket, claims))
     }
 
-    private mutating func install(
-        _ theirs: Channel.Copy, _ state: Bytes, _ mark: Channel.Mark, at now: Instant, into outbox: inout Effects
+    /// Takes the offered state if enough of its seals are genuine.
+    mutating func handleVerdicts(onSeals verdicts: [Bool], at now: Instant, into outbox: inout Effects) {
+        guard let offer = memory.offer.take() else { return }
+        var verdicts = verdicts[...]
+        for part in offer.archive.parts {
+            let genuine = ofWitnesses(part.seals).filter { _ in verdicts.popFirst() == true }
+            guard isSealed(by: genuine) else {
+                return refuseState(of: offer.peer, as: .unsealed, at: now, into: &outbox)
+            }
+        }
+        install(offer, at: now, into: &outbox)
+    }
+
+    /// Leaves some rounds to the other peers.
+    private mutating func refuseState(
+        of peer: NodeID, as reason: Channel.Ignored, at now: Instant, into outbox: inout Effects
     ) {
-        var base = memory.base
-        let isNew = base.graph.vertices.isEmpty
-        base.merge(theirs)
+        memory.refused[peer] = now + settings.interval * 4
+        memory.refusalCount += 1
+        outbox.output(.ignored(reason, from: peer))
+    }
+
+    /// The number of states since the start that were damaged, or lacked the seals of most ``witnesses``.
+    public var refusedStateCount: Int { memory.refusalCount }
+
+    private mutating func install(_ offer: Channel.Memory.Offer, at now: Instant, into outbox: inout Effects) {
+        let (archive, base) = memory.archive.joined(with: offer.archive, offer.copies)
         var dropped: [Channel.Forgotten] = []
-        for vertex in theirs.graph.vertices {
+        for vertex in base.graph.vertices {
             if case .batch? = comparer.replica.store.item(Channel.Item.name(of: vertex))?.kind {
                 dropped.append(Channel.Forgotten(vertex))
             }
         }
-        if isNew { memory.set(state, mark) } else { memory.set(Bytes(base.image)) }
-        storeFloor(of: base.graph, dropping: dropped, into: &outbox)
+        memory.archive = archive
+        storeArchive(dropping: dropped, ends: base.graph.ends, into: &outbox)
         rebuild(on: base)
         memory.claimants = []
         noteContact(at: now)
@@ -109,5 +154,6 @@ extension Channel.Node {
         outbox.output(.recalled)
         confirm(into: &outbox)
         setReceiptTimer(at: now, into: &outbox)
+        compare(with: offer.peer, into: &outbox)
     }
 }

@@ -21,7 +21,7 @@ extension Channel {
         /// The nodes to exchange items with; `nil` means all members.
         private(set) var reachable: [NodeID]?
         /// Members that will never return.
-        private var dismissed: [NodeID] = []
+        private(set) var dismissed: [NodeID] = []
         var random: Random
         /// The items, and the comparisons with other members.
         var comparer: Reconciliation.Comparer<Channel.Message>
@@ -32,6 +32,7 @@ extension Channel {
         var parcels = Parcels()
         var holders = Holders()
         var memory = Memory()
+        var sealing = Sealing()
         var company = Company()
         var lag = Lag()
         var hasReceiptTimer = false
@@ -42,12 +43,17 @@ extension Channel {
         /// - Parameters:
         ///   - members: The nodes that may write and that receipts count for; with or without this node.
         ///   - isOpen: Whether the authors of genuine items join the members. This node is then one of them.
+        ///   - witnesses: The members that vouch for states; without a list all, and in an open channel none.
         ///   - settings: Settings that pass ``Settings/check()``.
         ///   - random: The source of this node's choices.
-        public init(id: NodeID, members: [NodeID], isOpen: Bool = false, settings: Settings, random: Random) {
+        public init(
+            id: NodeID, members: [NodeID], isOpen: Bool = false, witnesses: [NodeID]? = nil, settings: Settings,
+            random: Random
+        ) {
             self.id = id
             self.members = (isOpen && !members.contains(id) ? members + [id] : members).sorted()
             self.isOpen = isOpen
+            self.sealing.witnesses = (witnesses ?? (isOpen ? [] : members)).sorted()
             self.settings = settings
             self.random = random
             self.comparer = Reconciliation.Comparer(settings.comparisonLimits)
@@ -69,6 +75,7 @@ extension Channel {
                 members.removeAll { dismissed.position(of: $0).isPresent }
             case .command(.appear(let status, let capabilities)):
                 handleAppear(status, capabilities, at: now, into: &outbox)
+            case .command(.witnesses(let nodes)): handleWitnesses(nodes, into: &outbox)
             case .persisted: break
             case .restarted: handleRestarted(at: now, into: &outbox)
             }
@@ -78,8 +85,9 @@ extension Channel {
         public mutating func restore(_ stable: Stable) {
             comparer.replica = Reconciliation.Replica(stable.store, comparer.limits.key)
             // A record that this node wrote and its disk verified can be read.
-            if let floor = stable.floor { memory.set(floor.state) }
-            rebuild(on: memory.base)
+            if let floor = stable.floor { memory.archive = (try? Archive(floor.state)) ?? Archive() }
+            if let witnesses = stable.witnesses { sealing.witnesses = witnesses }
+            rebuild(on: memory.archive.copy)
             var last = Stamp.zero
             for vertex in copy.graph.vertices where vertex.author != id { last = max(last, vertex.stamp) }
             if last > .zero { memory.contact = .zero + .milliseconds(Int64(clamping: last.milliseconds)) }
@@ -102,7 +110,7 @@ extension Channel {
         /// Whether a state is arriving.
         ///
         /// It has most of what comparisons would bring, with a signature to check each.
-        var isStateFlowing: Bool { memory.arriving?.isFlowing ?? false }
+        var isStateFlowing: Bool { memory.offer != nil || memory.arriving?.isFlowing == true }
 
         /// Whether an author may write.
         func admits(_ author: NodeID) -> Bool { isOpen || members.position(of: author).isPresent }
@@ -152,7 +160,7 @@ extension Channel {
         private mutating func handleRound(at now: Instant, into outbox: inout Effects) {
             outbox.setTimer(.round, at: now + settings.interval)
             holders.review(members, copy.graph, at: now)
-            forget(at: now, into: &outbox)
+            forget(.round, at: now, into: &outbox)
             awaitState(into: &outbox)
             dismissGuests(at: now, into: &outbox)
             comparer.nextRound(into: &outbox)
@@ -163,7 +171,7 @@ extension Channel {
             guard let partner = partner(among: free, at: now) else { return }
             // A new node asks for a state first, instead of the name of every forgotten batch.
             if isOpen, comparer.replica.count == 0, isAway(at: now) {
-                return askForState(from: partner, isPromised: false, into: &outbox)
+                return askForState(from: partner, isPromised: false, at: now, into: &outbox)
             }
             comparer.open(with: partner, into: &outbox)
         }
@@ -215,6 +223,7 @@ extension Channel {
         mutating func keep(_ item: Item, into outbox: inout Effects) {
             comparer.replica.put(item)
             if case .batch(let batch) = item.kind { memory.heldBytes += batch.byteCount }
+            if case .seal(let seal) = item.kind { sealing.seals[seal.author] = seal }
             persist(.keep(item), into: &outbox)
         }
 

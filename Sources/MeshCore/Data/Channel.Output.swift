@@ -95,6 +95,8 @@ extension Channel {
         case malformed
         /// Too many batches of its author wait for others; it will be offered again.
         case crowded
+        /// A state lacks the seals of most witnesses.
+        case unsealed
 
         public var description: String {
             switch self {
@@ -102,6 +104,7 @@ extension Channel {
             case .stranger: "an author who is no member"
             case .malformed: "a malformed batch"
             case .crowded: "too much waits for missing batches"
+            case .unsealed: "a state that too few witnesses have sealed"
             }
         }
     }

@@ -3,20 +3,23 @@ extension Channel {
     public struct Stable: StableState {
         /// One durable change.
         public enum Record: Hashable, Sendable {
-            /// A batch, or a receipt in place of the member's last one.
+            /// A batch, or a receipt or seal in place of the member's last one.
             case keep(Item)
             /// The state that the forgotten batches come to.
             case floor(Floor)
             /// A batch that waited for others has made room for an earlier one.
             case drop(Forgotten)
+            /// The members that vouch for states.
+            case witnesses([NodeID])
         }
 
         private(set) var store = Reconciliation.Store<Item>()
         private(set) var floor: Floor?
+        private(set) var witnesses: [NodeID]?
 
         public init() {}
 
-        /// The number of batches and receipts.
+        /// The number of batches, receipts and seals.
         public var count: Int { store.count }
 
         /// Whether it has a batch.
@@ -36,6 +39,7 @@ extension Channel {
                 next.dropped = []
                 floor = next
             case .drop(let batch): store.remove(Item.name(batch))
+            case .witnesses(let nodes): witnesses = nodes
             }
         }
 
@@ -44,7 +48,8 @@ extension Channel {
         /// - Complexity: O(``count``).
         public var records: [Record] {
             var result: [Record] = []
-            result.reserveCapacity(store.count + 1)
+            result.reserveCapacity(store.count + 2)
+            if let witnesses { result.append(.witnesses(witnesses)) }
             if let floor { result.append(.floor(floor)) }
             store.forEach { result.append(.keep($0.item)) }
             return result
@@ -55,6 +60,7 @@ extension Channel {
 extension Channel {
     /// The state that stands for forgotten batches.
     public struct Floor: Hashable, Listed, WireCodable {
+        /// The bytes of an ``Archive``.
         let state: Bytes
         /// The batches in it that stood on the disk before.
         var dropped: [Forgotten]
@@ -86,6 +92,7 @@ extension Channel.Stable.Record: Traceable, Listed, WireCodable {
         case .keep(let item): sink.tag(0, item)
         case .floor(let floor): sink.tag(1, floor)
         case .drop(let batch): sink.tag(2, batch)
+        case .witnesses(let nodes): sink.tag(3, nodes)
         }
     }
 
@@ -94,6 +101,7 @@ extension Channel.Stable.Record: Traceable, Listed, WireCodable {
         case 0: self = .keep(try Channel.Item(from: &reader))
         case 1: self = .floor(try Channel.Floor(from: &reader))
         case 2: self = .drop(try Channel.Forgotten(from: &reader))
+        case 3: self = .witnesses(try reader.list(limit: Frame.byteLimit))
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }
@@ -103,6 +111,7 @@ extension Channel.Stable.Record: Traceable, Listed, WireCodable {
         case .keep(let item): "keep \(item)"
         case .floor(let floor): "floor of \(floor.state.count) bytes"
         case .drop(let batch): "drop \(batch)"
+        case .witnesses(let nodes): "\(nodes.count) witnesses"
         }
     }
 }

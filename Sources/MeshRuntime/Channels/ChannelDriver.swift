@@ -40,6 +40,8 @@ final class ChannelDriver<Log: Journal & ~Copyable>: OpenedChannel where Log.Sta
     private var orders: [UInt64: ChannelOrder] = [:]
     private var lastOrder: UInt64 = 0
     private var changed: Set<Bytes> = []
+    /// Genuine signatures: a node that catches up gets batches from several peers, and drops some to get them again.
+    private var genuine: Set<Channel.Claim> = []
 
     init(_ name: Bytes, _ machine: Channel.Node, _ log: consuming Log, _ signer: ChannelSigner, at now: Moment) {
         self.name = name
@@ -75,6 +77,7 @@ final class ChannelDriver<Log: Journal & ~Copyable>: OpenedChannel where Log.Sta
             // A signature that had to wait for the disk makes the next record.
         } while driver.isWaitingForDisk
         for (id, order) in orders where order.deadline <= now.elapsed { finish(id, .failure(.outcomeUnknown)) }
+        if driver.machine.waitingCount == 0 || genuine.count > 65_536 { genuine = [] }
         defer { changed = [] }
         return changed
     }
@@ -98,7 +101,9 @@ final class ChannelDriver<Log: Journal & ~Copyable>: OpenedChannel where Log.Sta
         case .sign(let mark):
             driver.take(.command(.signed(mark, signer.signature(of: mark, in: name))), at: now)
         case .judge(let ticket, let claims):
-            let verdicts = claims.map { signer.isGenuine($0, in: name) }
+            let verdicts = claims.map { claim in
+                genuine.contains(claim) || signer.isGenuine(claim, in: name) && genuine.insert(claim).inserted
+            }
             driver.take(.command(.judged(ticket: ticket, verdicts)), at: now)
         case .applied(let batch): for operation in batch.operations { changed.insert(operation.stream) }
         case .recalled: changed.formUnion(driver.machine.streams)

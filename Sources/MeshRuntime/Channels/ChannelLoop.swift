@@ -96,6 +96,10 @@ struct ChannelLoop: ~Copyable {
                     if isPaused { paused.insert(name) } else { paused.remove(name) }
                     channel.take(.command(.reach(isPaused ? [] : linked)), at: now)
                 })
+        case .setWitnesses(let name, let nodes, let reply):
+            let result = channel(name).map { $0.take(.command(.witnesses(nodes)), at: now) }
+            let failures = settle(at: now)
+            reply(failures[name].map { .failure(.storage($0)) } ?? result)
         case .health(let reply):
             reply(
                 .success(
@@ -105,7 +109,10 @@ struct ChannelLoop: ~Copyable {
         }
     }
 
-    private mutating func settle(at now: Moment) {
+    /// - Returns: The channels whose disks have failed.
+    @discardableResult
+    private mutating func settle(at now: Moment) -> [Bytes: FileError] {
+        var failures: [Bytes: FileError] = [:]
         var letters: [ChannelLetter] = []
         for (name, channel) in channels {
             let before = letters.count
@@ -116,9 +123,11 @@ struct ChannelLoop: ~Copyable {
                 // The other channels go on; the next request opens this one again.
                 try? channel.close(.storage(error))
                 channels[name] = nil
+                failures[name] = error
             }
         }
         host.send(letters)
+        return failures
     }
 
     /// The channel with a name, which this node joins now if it has not before.

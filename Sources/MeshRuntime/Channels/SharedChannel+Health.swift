@@ -43,6 +43,10 @@ extension SharedChannel {
         public let waitingCount: Int
         /// Members that have signed two batches with one number: a copied folder, a lost disk, or a lie.
         public let forkers: [NodeID]
+        /// The members that vouch for states; without any, every peer is believed.
+        public let witnesses: [NodeID]
+        /// The states of peers that were refused since the start: a lie, or other witnesses there than here.
+        public let refusedStateCount: Int
         /// The last time at which another member had the same content.
         public let lastAgreement: Instant?
 
@@ -56,6 +60,8 @@ extension SharedChannel {
             byteCount = node.heldBytes + node.stateBytes
             waitingCount = node.waitingCount
             forkers = node.forkers
+            witnesses = node.witnesses
+            refusedStateCount = node.refusedStateCount
             lastAgreement = node.lastAgreement
         }
     }

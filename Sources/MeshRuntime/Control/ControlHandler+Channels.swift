@@ -1,6 +1,6 @@
 import MeshCore
 
-/// `GET /channels`, `GET` and `POST /channels/NAME`, `GET` and `POST /channels/NAME/STREAM`.
+/// `GET /channels`, `GET` and `POST /channels/NAME`, `GET`, `POST` and `PATCH /channels/NAME/STREAM`.
 extension ControlHandler {
     func channels(_ request: HTTPRequest) -> Follower? {
         let names = request.path.dropFirst().map { Bytes($0) }
@@ -38,24 +38,29 @@ extension ControlHandler {
                     try await channel.resume()
                     return ["paused": .flag(false)]
                 }
+            case "POST" where has("witnesses"): setWitnesses(of: channel, request)
             case _: return refuse()
             }
             return nil
         }
         let stream = channel.stream(names[1])
         switch request.method {
-        case "GET" where isFollowing(request): return follow(stream)
+        case "GET" where has("keys") && isFollowing(request): return followKeys(of: stream)
+        case "GET" where isFollowing(request):
+            return follow { follower in for await entry in stream.entries { await follower.put(entry.line) } }
         case "GET":
-            Task {
+            Task { [wantsKeys = has("keys")] in
                 do {
                     try await channel.join()
-                    let lines = try await stream.content.log.entries.flatMap { $0.line }
+                    let content = try await stream.content
+                    let lines =
+                        wantsKeys ? content.values.flatMap(Self.line) : content.log.entries.flatMap { $0.line }
                     reply(HTTPResponse(bytes: lines, kind: "application/x-ndjson"))
                 } catch {
                     reply(Self.refusal(error))
                 }
             }
-        case "POST":
+        case "POST", "PATCH":
             var others = 0
             if let text = request.query.first(where: { $0.name == "held" })?.value {
                 guard let count = Int(String(decoding: text, as: UTF8.self)), count >= 0 else {
@@ -64,17 +69,31 @@ extension ControlHandler {
                 }
                 others = count
             }
-            perform { [others] in
-                ["held": .count(try await stream.append(Bytes(request.body), until: .heldBy(others)))]
-            }
+            let edits: [Channel.Edit] =
+                request.method == "POST"
+                ? [.append(Bytes(request.body))]
+                : HTTPRequest.fields(request.body[...]).map { .at(Bytes($0.name), .write($0.value.map { Bytes($0) })) }
+            let wishes = edits.map { Channel.Wish(stream.name, $0) }
+            perform { [others] in ["held": .count(try await channel.edit(wishes, until: .heldBy(others)))] }
         case _: return refuse()
         }
         return nil
     }
 
     private func refuse() -> Follower? {
-        reply(HTTPResponse(405, "use GET for a channel, POST with ?pause or ?resume, and GET or POST for a stream"))
+        let way = "use GET for a channel, POST with ?pause, ?resume or ?witnesses, and GET, POST or PATCH for a stream"
+        reply(HTTPResponse(405, way))
         return nil
+    }
+
+    private func setWitnesses(of channel: SharedChannel, _ request: HTTPRequest) {
+        let words = request.query.first { $0.name == "witnesses" }?.value.split(separator: UInt8(ascii: ",")) ?? []
+        let nodes = words.compactMap { NodeID(text: String(decoding: $0, as: UTF8.self)) }
+        guard nodes.count == words.count else { return reply(HTTPResponse(400, "write the witnesses as n7,n8,n9")) }
+        perform {
+            try await channel.setWitnesses(nodes)
+            return ["witnesses": .list(nodes.map { .node($0) })]
+        }
     }
 
     private static func refusal(_ error: any Error) -> HTTPResponse {
@@ -88,18 +107,47 @@ extension ControlHandler {
         }
     }
 
-    /// Answers with a line for every entry, the present ones first.
-    private func follow(_ stream: SharedStream) -> Follower {
+    /// Answers with a line for every key of a stream's map, and for every change; a slow reader skips some.
+    private func followKeys(of stream: SharedStream) -> Follower {
+        let states = SharedChannel.Observations(channel: stream.channel, stream: stream.name) { node in
+            node.content(of: stream.name)?.values ?? []
+        }
+        return follow { follower in
+            var before: [Bytes: Bytes] = [:]
+            for await values in states {
+                for (key, value) in values where before.removeValue(forKey: key) != value {
+                    await follower.put(Self.line(key, value))
+                }
+                for key in before.keys.sorted() { await follower.put(Self.line(key, nil)) }
+                before = Dictionary(uniqueKeysWithValues: values)
+            }
+        }
+    }
+
+    private static func line(_ key: Bytes, _ value: Bytes?) -> [UInt8] {
+        let line: JSON = ["key": .bytes(key), "value": value.map { .bytes($0) } ?? .null]
+        return Array("\(line)\n".utf8)
+    }
+
+    /// Answers with the lines that a task makes.
+    private func follow(_ write: @escaping @Sendable (Follower) async -> Void) -> Follower {
         let follower = Follower(nil) { [reply] in reply(nil) }
         var response = HTTPResponse(bytes: [], kind: "application/x-ndjson")
         response.isOpenEnded = true
         reply(response)
         follower.read(
             from: Task {
-                for await entry in stream.entries { await follower.put(entry.line) }
+                await write(follower)
                 follower.end()
             })
         return follower
+    }
+}
+
+extension Channel.Content {
+    /// The last written value under each key of the map, ascending.
+    fileprivate var values: [(Bytes, Bytes)] {
+        zip(map.keys, map.values).compactMap { key, content in content.register.value.map { (key, $0) } }
     }
 }
 
@@ -113,6 +161,7 @@ extension SharedChannel.Health {
             "name": .bytes(name), "paused": .flag(isPaused), "here": .count(presentCount),
             "streams": .count(streamCount), "entries": .count(entryCount), "edits": .count(batchCount),
             "bytes": .count(byteCount), "waiting": .count(waitingCount), "forkers": .list(forkers.map { .node($0) }),
+            "witnesses": .list(witnesses.map { .node($0) }), "refused": .count(refusedStateCount),
             "agreed": lastAgreement.map { .number(UInt64(clamping: $0.nanoseconds / 1_000_000)) } ?? .null,
         ]
     }

@@ -7,7 +7,7 @@ extension Scenario {
         case forks
         /// Shows nobody half of its batches, although later ones name them.
         case withholds
-        /// Sends batches with another content under the old signature.
+        /// Sends batches and states with another content under the old signatures.
         case forges
         /// Sends old batches again and again.
         case replays

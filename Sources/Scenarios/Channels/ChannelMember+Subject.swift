@@ -7,6 +7,8 @@ extension ChannelMember: Subject {
         public var channel = Channel.Settings()
         /// The number of other members that must hold an append before it is reported; 0.
         public var others = 0
+        /// The number of members, from the first on, that vouch for states; all.
+        public var witnesses = 1_000_000
 
         public static var blank: Settings { Settings() }
 
@@ -14,6 +16,8 @@ extension ChannelMember: Subject {
             try channel.code(&fields)
             try fields.field("others", &others)
             if others < 0 { fields.object("\(others) other holders are not possible; choose 0 or more") }
+            try fields.field("witnesses", &witnesses)
+            if witnesses < 0 { fields.object("\(witnesses) witnesses are not possible; choose 0 or more") }
         }
     }
 
@@ -21,7 +25,9 @@ extension ChannelMember: Subject {
 
     public static func makeMachine(_ plan: NodePlan<Settings>) -> ChannelMember {
         ChannelMember(
-            Channel.Node(id: plan.id, members: plan.nodes, settings: plan.settings.channel, random: plan.random),
+            Channel.Node(
+                id: plan.id, members: plan.nodes, witnesses: Array(plan.nodes.prefix(plan.settings.witnesses)),
+                settings: plan.settings.channel, random: plan.random),
             others: plan.settings.others)
     }
 
@@ -39,6 +45,7 @@ extension ChannelMember: Subject {
             Fact("logged", Int64(node.content(of: "log")?.log.entries.count ?? 0)),
             Fact("length", Int64(node.content(of: "text")?.text.count ?? 0)),
             Fact("here", Int64(node.present.count)), Fact("held", Int64(node.heldBytes)),
+            Fact("refusals", Int64(node.refusedStateCount)),
         ]
     }
 

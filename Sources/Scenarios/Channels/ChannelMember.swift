@@ -81,6 +81,11 @@ public struct ChannelMember: StateMachine {
 extension ChannelMember {
     /// Sends a message, unless this node withholds or forges.
     private func send(_ message: consuming Channel.Message, to peer: NodeID, into outbox: inout Effects) {
+        if case .state(_, _, from: 0, let bytes) = message, outbox.fault("forges"),
+            let archive = forged(archive: bytes)
+        {
+            return outbox.send(.state(archive.mark, size: archive.bytes.count, from: 0, archive.bytes), to: peer)
+        }
         guard case .push(let items) = message else { return outbox.send(message, to: peer) }
         if outbox.fault("withholds") {
             // Half of its batches, so that others name what nobody can get.
@@ -105,6 +110,23 @@ extension ChannelMember {
             operations: [Channel.Operation("count", .add(1_000_000))])
         changed.signature = batch.signature
         return Channel.Item(changed)
+    }
+
+    /// A state that fits one message with a batch that another member never wrote, under the old seals and its own.
+    ///
+    /// Where its own seal is enough, a member is believed, and the promises do not cover its lies.
+    private func forged(archive bytes: Bytes) -> Channel.Archive? {
+        let own = Channel.Archive.Signature(node.id, Bytes())
+        guard !node.isSealed(by: [own]), let old = (try? Channel.Archive(bytes))?.parts.first,
+            var copy = try? Channel.Copy(image: old.state), let victim = node.members.first(where: { $0 != node.id }),
+            let batch = copy.batch([Channel.Wish("count", .add(1_000_000))], by: victim, time: .zero)
+        else { return nil }
+        _ = copy.take(batch)
+        var part = Channel.Archive.Part(Bytes(copy.image))
+        let signature = Self.signature(of: Channel.Statement(of: copy, state: part.mark).mark, by: node.id)
+        part.seals = old.seals.filter { $0.author != node.id } + [Channel.Archive.Signature(node.id, signature)]
+        part.seals.sort { $0.author < $1.author }
+        return Channel.Archive([part])
     }
 
     /// Sends old batches again.

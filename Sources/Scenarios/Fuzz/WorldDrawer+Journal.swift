@@ -76,6 +76,7 @@ extension WorldDrawer {
             (70, "forget", ["256B", "1KiB", "4KiB"]), (60, "silence", ["500ms", "1s", "3s"]),
             (50, "others", ["1", "\(nodes - 1)"]), (30, "fanout", ["1", "2"]), (30, "interval", ["250ms", "500ms"]),
             (20, "receipt", ["1ms", "500ms"]), (20, "message-limit", ["8KiB"]), (10, "waiting", ["16", "64"]),
+            (35, "witnesses", ["0", "0", "1", "3"]),
         ]
         for (share, name, values) in choices where dice.isSo(share, "has " + name) {
             cluster.append("journal \(name) \(dice.one(of: values, name))")
