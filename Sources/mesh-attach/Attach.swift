@@ -60,10 +60,13 @@ enum Attach {
             for name in names.split(separator: ",") { try database.unshare(String(name)) }
             return
         }
+        let name = options["--name"] ?? URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
+        guard (1...Board.nameLimit).contains(name.utf8.count) else {
+            refuse("the name of a database has 1 to \(Board.nameLimit) bytes: choose one with --name")
+        }
         try database.share(tables)
         let shared = try database.sharedTables
         if shared.isEmpty { refuse("no table is shared yet: name some with --tables") }
-        let name = options["--name"] ?? URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
         guard lock(path) else { refuse("\(path): another \"mesh attach\" runs for this database") }
         Output.print("\(path) is attached: \(shared.joined(separator: ", "))")
         var attachment = Attachment(folder: folder, database: database, path: path, name: name)

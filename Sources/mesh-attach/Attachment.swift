@@ -1,54 +1,55 @@
 import FoundationEssentials
 import Glibc
 import MeshCore
-import MeshRuntime
 import MeshTables
 
-/// Keeps a database equal to those of other nodes, by way of keys in the gossip state of a running node.
+/// Keeps a database equal to those of other nodes, as a view of a channel of a running node.
 ///
-/// | key | value |
-/// | --- | --- |
-/// | `tables/NAME/ID` | the ``Card`` of a database |
-/// | `tables/NAME/ID/N` | a ``Letter`` with batches that others lack |
-/// | `tables/NAME/ID/state/N` | a part of the whole state, for a database that lacks forgotten batches |
+/// The channel signs, stores and delivers the changes. They leave its ``Board`` when every database has taken them.
 struct Attachment {
-    /// A database that is away for longer no longer keeps the others from forgetting; 7 days.
-    private static let patience = Interval.seconds(7 * 86_400)
+    /// The seconds between two reports of what was taken; every batch of a channel leaves its name behind.
+    private static let tidyPause = 30.0
+    /// Behind this many exchanges in quick succession there is one a second.
+    private static let burst = 20.0
 
-    private let folder: String
     private let path: String
     private let database: SharedDatabase
-    private let prefix: String
+    private let board: Board
     private let inbox: Inbox
     private var id: NodeID { database.author }
 
     private var card: Card
-    private var cards: [NodeID: Card] = [:]
+    /// Whether the board has the card.
+    private var isCardThere = false
+    private var others = Others()
     private var outbox = Outbox()
     /// What needs no letter, because it has one or all others have it.
     private var published = Progress()
-    /// What all others had taken when letters were last written.
+    /// What all others had taken when letters were last written, and who they were.
     private var shared = Progress()
+    private var sharers: Set<NodeID> = []
     private var assembly = Assembly()
     /// Batches that could not be taken yet.
     private var arrived: [Batch] = []
     private var state: Bytes?
     /// What the state waits for.
     private var obstacle: String?
-    /// The number of letters with this database's state.
-    private var stateCount = 0
+    /// The keys with parts of this database's state, and the processes that it was written for.
+    private var stateKeys: Set<String> = []
+    private var served: Set<UInt64> = []
 
     /// Times in seconds since the start of the system.
-    private var cardTime = -Double.infinity
-    private var forgetTime = 0.0
+    private var tidyTime = 0.0
     private var retryTime = 0.0
+    private var sendTime = -Double.infinity
     private var complaint = ""
 
+    private static var wallTime: UInt64 { UInt64(max(0, Date().timeIntervalSince1970)) }
+
     init(folder: String, database: SharedDatabase, path: String, name: String) {
-        self.folder = folder
         self.database = database
-        self.prefix = "tables/\(ControlClient.encoded(Bytes(name)))/"
-        self.inbox = Inbox(folder: folder, prefix: prefix)
+        self.board = Board(folder: folder, name: name)
+        self.inbox = Inbox(board)
         self.path = URL(fileURLWithPath: path).standardizedFileURL.path
         self.card = Card(place: Bytes("\(ProcessInfo.processInfo.hostName):\(self.path)"))
     }
@@ -59,13 +60,12 @@ struct Attachment {
             let mail = inbox.take()
             let now = ProcessInfo.processInfo.systemUptime
             do {
-                if let failure = mail.failure { throw Absence(folder: folder, reason: failure) }
-                if !mail.isEmpty { try read(mail) }
-                let isDue = now >= retryTime
-                if try database.hasChanged() || !mail.isEmpty || isDue {
+                read(mail, at: now)
+                if let failure = mail.failure { throw Board.Absence(folder: board.folder, reason: failure) }
+                if now >= sendTime, try database.hasChanged() || now >= retryTime {
                     retryTime = now + 1
                     try takeArrived()
-                    if try !send(at: now) { retryTime = now }
+                    try send(at: now)
                     let reasons = try database.heldBack.filter { !$0.contains("batch") } + (obstacle.map { [$0] } ?? [])
                     say(reasons.isEmpty ? "" : "changes of others wait for \(reasons.joined(separator: ", "))")
                 }
@@ -77,27 +77,34 @@ struct Attachment {
         }
     }
 
+    /// Prints each reason once.
+    private mutating func say(_ text: String) {
+        if text != complaint, !text.isEmpty { Output.print(text) }
+        complaint = text
+    }
+
     // MARK: - What others have written
 
-    private mutating func read(_ mail: Inbox.Mail) throws {
+    private mutating func read(_ mail: Inbox.Mail, at now: Double) {
+        if !mail.isEmpty { retryTime = now }
         if mail.isNew {
             // The node may have lost what was written to it.
-            (outbox, published, shared) = (Outbox(), Progress(), Progress())
-            cardTime = -.infinity
+            (outbox, published, shared, isCardThere) = (Outbox(), Progress(), Progress(), false)
+            (stateKeys, served, tidyTime) = ([], [], now)
+            others.forgetKeys()
         }
         for (key, value) in mail.values {
             let parts = key.split(separator: "/")
             guard let author = parts.first.flatMap({ UInt64($0) }).map({ NodeID($0) }) else { continue }
             if author == id {
+                if parts.count == 1, value.isEmpty { isCardThere = false }
                 if parts.count == 2, let number = Int(parts[1]) { outbox.note(number, isThere: !value.isEmpty) }
+                if parts.count == 3, !value.isEmpty { stateKeys.insert(key) }
                 continue
             }
+            others.note(key, of: author, isThere: !value.isEmpty)
             if parts.count == 1 {
-                let card: Card? = Text.decode(value)
-                if let card, !cards.values.contains(where: { $0.home == card.home }), card.home != self.card.home {
-                    Output.print("\(card.place) is attached as well")
-                }
-                cards[author] = card
+                others.note(card: value, of: author, at: Self.wallTime)
             } else if let letter: Letter = Text.decode(value) {
                 let isState = parts.count == 3
                 if isState, card.asked != author { continue }
@@ -139,114 +146,80 @@ struct Attachment {
 
     // MARK: - What others get
 
-    /// - Returns: Whether everything is written.
-    private mutating func send(at now: Double) throws -> Bool {
+    private mutating func send(at now: Double) throws {
+        if card.home.isEmpty { card.home = Bytes("\(try board.node) \(path)") }
+        others.review(home: card.home, at: Self.wallTime)
         let progress = try database.progress
-        var client: ControlClient
-        do { client = try ControlClient(folder: folder) } catch { throw Absence(folder: folder, reason: "\(error)") }
-        try leaveFormerLives(&client)
-        var isDone = true
         // A card is older than the latest changes of its own database.
-        let holders = cards.map { $0.value.progress.without($0.key).joined(with: progress.only($0.key)) }
-        if let first = holders.first {
-            isDone = try publish(holders.reduce(first) { $0.shared(with: $1) }, &client)
-            if now - forgetTime > 10 {
-                try database.forget(heldBy: holders)
-                forgetTime = now
-            }
+        let holders = others.cards.map { $0.value.progress.without($0.key).joined(with: progress.only($0.key)) }
+        let isTidy = now - tidyTime > Self.tidyPause
+        let isDone = try fillOutbox(for: holders)
+        if isTidy {
+            if !holders.isEmpty { outbox.remove(heldBy: shared) }
+            try database.forget(heldBy: holders)
         }
-        try publishState(&client)
+        let new = try newCard(progress, isTidy: isTidy)
+        let askers = Set(others.cards.values.filter { $0.asked == id }.map { $0.run })
+        let stateWrites = try stateWrites(for: askers)
+        var writes: [Board.Write] = new.map { [("\(id.rawValue)", Text.encode($0))] } ?? []
+        writes += outbox.changed.sorted().map { ("\(id.rawValue)/\($0)", outbox.letter($0).map { Text.encode($0) }) }
+        writes += stateWrites + (isTidy ? others.leftovers.map { ($0, nil) } : [])
+        try board.write(writes)
+
+        outbox.noteWritten()
+        for (key, value) in stateWrites { if value == nil { stateKeys.remove(key) } else { stateKeys.insert(key) } }
+        served = askers
+        if let new { (card, isCardThere) = (new, true) }
+        if isTidy { tidyTime = now }
+        if !isDone { retryTime = now } else if !writes.isEmpty { sendTime = max(sendTime, now - Self.burst) + 1 }
+    }
+
+    /// The card, if it has something to tell now.
+    private func newCard(_ progress: Progress, isTidy: Bool) throws -> Card? {
         var new = card
         new.progress = progress
         new.forgotten = try database.forgotten
-        new.asked = cards.sorted { $0.key < $1.key }.first { !progress.covers($0.value.forgotten) }?.key
+        new.asked = others.cards.sorted { $0.key < $1.key }.first { !progress.covers($0.value.forgotten) }?.key
+        new.time = Self.wallTime
         // Own changes are in the letters.
         let isNews =
-            new.asked != card.asked || new.forgotten != card.forgotten
-            || new.progress.without(id) != card.progress.without(id)
-        guard now - cardTime > (isNews ? 0.2 : 3_600) else { return isDone }
-        try write("\(id.rawValue)", Text.encode(new), &client)
-        (card, cardTime) = (new, now)
-        return isDone
+            new.forgotten != card.forgotten || new.progress.without(id) != card.progress.without(id)
+            || new.time > card.time + 86_400
+        return !isCardThere || new.asked != card.asked || isTidy && isNews ? new : nil
     }
 
-    /// Deletes the cards of this file's former names, so that nobody waits for them.
-    private mutating func leaveFormerLives(_ client: inout ControlClient) throws {
-        if card.home.isEmpty {
-            struct Status: Decodable { let id: String }
-            let status = try JSONDecoder().decode(Status.self, from: Data(try client.ask("GET", "/status").body))
-            card.home = Bytes("\(status.id) \(path)")
-        }
-        for (author, other) in cards where other.home == card.home {
-            try write("\(author.rawValue)", nil, &client)
-            cards[author] = nil
-        }
-    }
-
-    /// Writes letters with what others lack, and deletes those that all have taken.
+    /// Makes letters with what others lack.
     ///
     /// - Returns: Whether there are no more.
-    private mutating func publish(_ shared: Progress, _ client: inout ControlClient) throws -> Bool {
-        if !shared.covers(self.shared) {
-            // Somebody new lacks more.
-            published = published.shared(with: shared)
+    private mutating func fillOutbox(for holders: [Progress]) throws -> Bool {
+        let present = Set(others.cards.keys)
+        for author in present.subtracting(sharers) {
+            others.cards[author].map { Output.print("\($0.place) is attached as well") }
         }
+        defer { sharers = present }
+        guard let first = holders.first else { return true }
+        let shared = holders.reduce(first) { $0.shared(with: $1) }
+        // Somebody new lacks more, or the letters of a database will be deleted.
+        if !shared.covers(self.shared) || !sharers.isSubset(of: present) { published = published.shared(with: shared) }
         self.shared = shared
         published = published.joined(with: shared).joined(with: try database.forgotten)
-        var isDone = false
-        while !isDone, outbox.changed.count < 256 {
+        while outbox.changed.count < 256 {
             let batches = try database.batches(after: published)
-            isDone = batches.isEmpty
+            if batches.isEmpty { return true }
             for batch in batches {
                 published[batch.author] = batch.stamp
                 // Others write letters with their own batches. Those of a former name of this file have no writer left.
-                if batch.author == id || cards[batch.author] == nil { outbox.add(batch) }
+                if batch.author == id || !present.contains(batch.author) { outbox.add(batch) }
             }
         }
-        outbox.remove(heldBy: shared)
-        for number in outbox.changed {
-            try write("\(id.rawValue)/\(number)", outbox.letter(number).map { Text.encode($0) }, &client)
-            outbox.noteWritten(number)
-        }
-        return isDone
+        return false
     }
 
-    /// Writes the whole state while somebody asks for it.
-    private mutating func publishState(_ client: inout ControlClient) throws {
-        let isAsked = cards.values.contains { $0.asked == id }
-        guard isAsked != (stateCount > 0) else { return }
-        let parts = isAsked ? Letter.parts(of: try database.state(), id, .random(in: 1 ... .max)) : []
-        for number in 0..<max(stateCount, parts.count) {
-            let letter = number < parts.count ? Text.encode(Letter([parts[number]])) : nil
-            try write("\(id.rawValue)/state/\(number)", letter, &client)
-        }
-        stateCount = parts.count
-    }
-
-    /// Writes a key, or deletes it.
-    private func write(_ key: String, _ value: [UInt8]?, _ client: inout ControlClient) throws {
-        let path = "/state/\(ControlClient.encoded(Bytes(prefix + key)))"
-        let life = Self.patience.nanoseconds / 1_000_000
-        let answer = try value.map { try client.ask("PUT", "\(path)?life=\(life)", $0) } ?? client.ask("DELETE", path)
-        guard answer.status == 200 else { throw Refusal(reason: String(decoding: answer.body, as: UTF8.self)) }
-    }
-
-    // MARK: - Messages
-
-    private struct Refusal: Error, CustomStringConvertible {
-        let reason: String
-        var description: String { "the node refuses a key: \(reason)" }
-    }
-
-    private struct Absence: Error, CustomStringConvertible {
-        let folder: String
-        let reason: String
-        var description: String { "no node runs in \(folder); waiting for it (\(reason))" }
-    }
-
-    /// Prints each reason once.
-    private mutating func say(_ text: String) {
-        if text != complaint, !text.isEmpty { Output.print(text) }
-        complaint = text
+    /// Writes the whole state for a database that begins to ask for it, and deletes it when none does.
+    private func stateWrites(for askers: Set<UInt64>) throws -> [Board.Write] {
+        guard askers.isEmpty || !askers.isSubset(of: served) else { return [] }
+        let parts = askers.isEmpty ? [] : Letter.parts(of: try database.state(), id, .random(in: 1 ... .max))
+        let writes: [Board.Write] = parts.map { ("\(id.rawValue)/state/\($0.place)", Text.encode(Letter([$0]))) }
+        return writes + stateKeys.subtracting(writes.map { $0.key }).sorted().map { ($0, nil) }
     }
 }

@@ -1,7 +1,7 @@
 import MeshCore
 import MeshTables
 
-/// What a database tells the others, as the value of a key that expires when it is away for long.
+/// What a database tells the others, as the value of a key.
 struct Card: Equatable, WireCodable {
     /// The computer and the file, for people.
     var place: Bytes
@@ -13,6 +13,10 @@ struct Card: Equatable, WireCodable {
     var forgotten = Progress()
     /// The database whose state it needs.
     var asked: NodeID?
+    /// When it was written, in seconds since 1970.
+    var time: UInt64 = 0
+    /// Names the process that wrote it: a new one has nothing of a state that was on its way.
+    var run = UInt64.random(in: 0...UInt64(UInt32.max))
 
     init(place: Bytes) { self.place = place }
 
@@ -22,6 +26,8 @@ struct Card: Equatable, WireCodable {
         progress.encode(into: &writer)
         forgotten.encode(into: &writer)
         writer.node(asked)
+        writer.number(time)
+        writer.number(run)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -30,5 +36,7 @@ struct Card: Equatable, WireCodable {
         self.progress = try Progress(from: &reader)
         self.forgotten = try Progress(from: &reader)
         self.asked = try reader.optionalNode()
+        self.time = try reader.number()
+        self.run = try reader.number()
     }
 }

@@ -5,11 +5,11 @@ import MeshCore
 import MeshRuntime
 import Synchronization
 
-/// The changed keys of the gossip state under a prefix, read in a thread of its own.
+/// The changed keys of a ``Board``, read in a thread of its own.
 final class Inbox: Sendable {
     /// The news since the last look.
     struct Mail {
-        /// The newest values by the rest of their keys; those of deleted keys are empty.
+        /// The newest values by their keys; those of deleted keys are empty.
         var values: [String: String] = [:]
         /// Whether the connection to the node is new: every present value comes again.
         var isNew = false
@@ -26,12 +26,10 @@ final class Inbox: Sendable {
     }
 
     private let mail = Mutex(Mail())
-    private let folder: String
-    private let prefix: String
+    private let board: Board
 
-    init(folder: String, prefix: String) {
-        self.folder = folder
-        self.prefix = prefix
+    init(_ board: Board) {
+        self.board = board
         DispatchQueue(label: "mesh.inbox").async { [self] in
             while true {
                 do {
@@ -45,12 +43,11 @@ final class Inbox: Sendable {
     }
 
     private func follow() throws {
-        var client = try ControlClient(folder: folder, patience: .seconds(1) * 31_536_000)
+        var client = try ControlClient(folder: board.folder, patience: .seconds(1) * 31_536_000)
         mail.withLock { $0 = Mail(isNew: true) }
-        try client.follow("/state/\(ControlClient.encoded(Bytes(prefix + "*")))?follow") { line in
-            guard let change = try? JSONDecoder().decode(Change.self, from: Data(line)), change.key.hasPrefix(prefix)
-            else { return true }
-            mail.withLock { $0.values[String(change.key.dropFirst(prefix.count))] = change.value ?? "" }
+        try client.follow("\(board.path)?keys&follow") { line in
+            guard let change = try? JSONDecoder().decode(Change.self, from: Data(line)) else { return true }
+            mail.withLock { $0.values[change.key] = change.value ?? "" }
             return true
         }
     }

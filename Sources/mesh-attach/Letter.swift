@@ -41,11 +41,11 @@ struct Letter: Equatable, WireCodable {
         }
     }
 
-    /// The most bytes of a part; a value has up to 8 MiB, and each needs memory at both ends at once.
-    static let byteLimit = 512 << 10
+    /// The most bytes of a letter's parts; as text it then fits one batch of the channel.
+    static let byteLimit = 18 << 10
 
     var parts: [Part] = []
-    var byteCount: Int { parts.reduce(0) { $0 + $1.bytes.count } }
+    var byteCount: Int { parts.reduce(0) { $0 + $1.bytes.count + 32 } }
 
     init(_ parts: [Part]) { self.parts = parts }
 
@@ -85,7 +85,7 @@ struct Assembly {
     }
 }
 
-/// Values of the gossip state are text, because the node writes others as hexadecimal digits.
+/// Values are text, because the node writes others as hexadecimal digits.
 enum Text {
     private static let version: UInt8 = 1
 

@@ -11,24 +11,13 @@ struct AttachTests {
         for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
         var programs: [String: Process] = [:]
         defer { for program in programs.values { end(program) } }
-        func attach(_ name: String) throws {
-            let program = Process()
-            program.executableURL = MeshCommand.executable
-            program.arguments = [
-                "attach", name, "\(name).db", "--tables", "notes", "--counters", "notes.reads", "--name", "app",
-            ]
-            program.currentDirectoryURL = nodes.folder
-            program.standardOutput = FileHandle.nullDevice
-            try program.run()
-            programs[name] = program
-        }
         let databases = try nodes.names.map { name in
             let database = try SharedDatabase(nodes.path("\(name).db"))
             try database.run("CREATE TABLE notes (id TEXT PRIMARY KEY NOT NULL, title, reads INTEGER)")
             return database
         }
         try databases[0].run("INSERT INTO notes VALUES ('old', 'older than the sharing', 0)")
-        for name in nodes.names { try attach(name) }
+        for name in nodes.names { programs[name] = try attach(name, nodes) }
         let old: [[SQLValue]] = [["old", "older than the sharing", 0]]
         #expect(try rows(databases[1], old) == old)
 
@@ -36,7 +25,7 @@ struct AttachTests {
         try databases[0].run("UPDATE notes SET reads = reads + 2")
         try databases[1].run("UPDATE notes SET reads = reads + 3, title = 'new'")
         try databases[1].run("INSERT INTO notes VALUES ('x', 'y', 1)")
-        try attach("b")
+        programs["b"] = try attach("b", nodes)
         let new: [[SQLValue]] = [["old", "new", 5], ["x", "y", 1]]
         for database in databases { #expect(try rows(database, new) == new) }
 
@@ -48,6 +37,29 @@ struct AttachTests {
         try databases[1].run("ALTER TABLE notes ADD COLUMN colour")
         let red = new.map { $0 + ["red"] }
         for database in databases { #expect(try rows(database, red) == red) }
+    }
+
+    @Test("A new database continues from a large state, and only attached nodes hold the channel")
+    func late() throws {
+        let nodes = try NodeProcesses(["a", "b", "c"])
+        for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
+        let databases = try ["a", "b"].map { name in
+            let database = try SharedDatabase(nodes.path("\(name).db"))
+            try database.run("CREATE TABLE notes (id TEXT PRIMARY KEY NOT NULL, title, reads INTEGER)")
+            try database.share([SharedTable("notes", counters: ["reads"])])
+            return database
+        }
+        try databases[0].run("INSERT INTO notes VALUES ('large', randomblob(300000), 1)")
+        try databases[0].forget(heldBy: [databases[0].progress])
+        try databases[1].run("INSERT INTO notes VALUES ('own', randomblob(100000), 2)")
+        let both = try databases.flatMap { try $0.rows("SELECT * FROM notes") }
+        let programs = try ["a", "b"].map { try attach($0, nodes) }
+        defer { for program in programs { end(program) } }
+        for database in databases { #expect(try rows(database, both).elementsEqual(both)) }
+        let channels = try nodes.names.map {
+            try MeshCommand.run(["channel", "read", $0], folder: nodes.folder).output
+        }
+        #expect(channels == ["tables/app\n", "tables/app\n", ""])
     }
 
     @Test("A table that cannot be shared is refused with the reason, and nothing changes")
@@ -67,6 +79,7 @@ struct AttachTests {
             ("a app.db --tables notes --counters notes.read", 2, "the table notes has no column read"),
             ("a app.db --tables notes --counters tags.reads", 2, "the table is not in --tables"),
             ("a app.db --tables notes --merges notes.title=random()", 2, "non-deterministic"),
+            ("a app.db --tables notes --name \(String(repeating: "n", count: 58))", 2, "has 1 to 57 bytes"),
             ("a other.db --tables notes", 2, "there is no such file"),
             ("a text.db --tables notes", 2, "file is not a database"),
             ("b app.db --tables notes", 2, "there is no node here"),
@@ -78,6 +91,18 @@ struct AttachTests {
             #expect((result.output + result.error).contains(call.reason), "\(result.output)\(result.error)")
         }
         #expect(try database.sharedTables == [])
+    }
+
+    private func attach(_ name: String, _ nodes: NodeProcesses) throws -> Process {
+        let program = Process()
+        program.executableURL = MeshCommand.executable
+        program.arguments = [
+            "attach", name, "\(name).db", "--tables", "notes", "--counters", "notes.reads", "--name", "app",
+        ]
+        program.currentDirectoryURL = nodes.folder
+        program.standardOutput = FileHandle.nullDevice
+        try program.run()
+        return program
     }
 
     /// The notes, as soon as they are the expected ones.

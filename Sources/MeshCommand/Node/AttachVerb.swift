@@ -34,7 +34,8 @@ enum AttachVerb {
         ],
         details: """
             Runs until you end it, beside the node of FOLDER; run it on each computer. Any program may write to the
-            database at any time, also without a connection. It needs the program mesh-attach, beside mesh or in PATH.
+            database at any time, also without a connection. Changes travel in the channel tables/NAME. It needs the
+            program mesh-attach, beside mesh or in PATH.
             Exit status: 1 if --dry-run finds a reason against it.
             """,
         examples: [
