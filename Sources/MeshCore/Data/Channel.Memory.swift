@@ -33,6 +33,8 @@ extension Channel {
             let archive: Archive
             /// The contents of each of its parts.
             let copies: [Copy]
+            /// The seals of each part that are being judged.
+            let seals: [[Archive.Signature]]
         }
 
         struct Arriving: Sendable {

@@ -95,18 +95,20 @@ extension Channel.Node {
             let copies = archive.checkedCopies
         else { return refuseState(of: peer, as: .malformed, at: now, into: &outbox) }
         parcels.lastTicket += 1
-        let offer = Channel.Memory.Offer(ticket: parcels.lastTicket, peer: peer, archive: archive, copies: copies)
+        let seals = archive.parts.map { ofWitnesses($0.seals) }
+        let offer = Channel.Memory.Offer(
+            ticket: parcels.lastTicket, peer: peer, archive: archive, copies: copies, seals: seals)
         #if MUTANTS
         if Mutant.stateTakenUnsealed.isPlanted { return install(offer, at: now, into: &outbox) }
         #endif
         guard isWitnessed else { return install(offer, at: now, into: &outbox) }
-        guard archive.parts.allSatisfy({ isSealed(by: $0.seals) }) else {
+        guard seals.allSatisfy({ isSealed(by: $0) }) else {
             return refuseState(of: peer, as: .unsealed, at: now, into: &outbox)
         }
         var claims: [Channel.Claim] = []
-        for (part, copy) in zip(archive.parts, copies) {
-            let mark = Channel.Statement(of: copy.graph, state: part.mark).mark
-            claims += ofWitnesses(part.seals).map { Channel.Claim(author: $0.author, mark: mark, signature: $0.bytes) }
+        for (place, part) in archive.parts.enumerated() {
+            let mark = Channel.Statement(of: copies[place].graph, state: part.mark).mark
+            claims += seals[place].map { Channel.Claim(author: $0.author, mark: mark, signature: $0.bytes) }
         }
         memory.offer = offer
         outbox.output(.judge(ticket: offer.ticket, claims))
@@ -116,8 +118,8 @@ extension Channel.Node {
     mutating func handleVerdicts(onSeals verdicts: [Bool], at now: Instant, into outbox: inout Effects) {
         guard let offer = memory.offer.take() else { return }
         var verdicts = verdicts[...]
-        for part in offer.archive.parts {
-            let genuine = ofWitnesses(part.seals).filter { _ in verdicts.popFirst() == true }
+        for seals in offer.seals {
+            let genuine = seals.filter { _ in verdicts.popFirst() == true }
             guard isSealed(by: genuine) else {
                 return refuseState(of: offer.peer, as: .unsealed, at: now, into: &outbox)
             }

@@ -42,8 +42,6 @@ extension Channel.Node {
     mutating func handleWitnesses(_ nodes: [NodeID], into outbox: inout Effects) {
         sealing.witnesses = []
         for node in nodes { sealing.witnesses.insertInOrder(node) }
-        // The verdicts would be about other seals.
-        memory.offer = nil
         memory.refused = SortedMap()
         persist(.witnesses(sealing.witnesses), into: &outbox)
     }
