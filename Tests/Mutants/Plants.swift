@@ -81,7 +81,7 @@ struct Plant {
                 "raft-quorum-commit", "raft-durability", "raft-leader-completeness", "raft-state-machine-safety",
                 "raft-match", "raft-committed-stays",
             ]),
-        Plant(.prevTermNotChecked, "textbook", "storm", ["raft-log-matching"]),
+        Plant(.prevTermNotChecked, "textbook", "storm", ["raft-log-matching", "raft-state-machine-safety"]),
         Plant(
             .compactedTakenForConflict, "openraft #511", "snapshots",
             [
@@ -193,12 +193,13 @@ struct Plant {
             .unseenAdditionRemoved, "heckj/CRDT", .channels,
             ["journal-no-loss", "journal-equality", "journal-convergence"]),
         Plant(.logTruncated, "", .channels, ["journal-no-loss"]),
-        Plant(.statesUnited, "", .channels, ["journal-no-resurrection", "journal-equality", "journal-convergence"]),
+        Plant(.statesUnited, "", .joinedStates, ["journal-equality"]),
         Plant(.largerSumTaken, "", .joinedStates, ["journal-equality"]),
         Plant(.orderNeverAskedFor, "", .channel("long-gap"), ["journal-convergence"]),
         Plant(.lastHolderDistrusted, "", .channel("last-holder"), ["journal-convergence"]),
         Plant(.onlyPresentAsked, "", .channel("one-appears"), ["journal-convergence"]),
-        Plant(.stateTakenUnsealed, "", .channels, ["journal-no-loss", "journal-convergence", "journal-equality"]),
+        Plant(.stateTakenUnsealed, "", .channels, ["journal-no-loss", "journal-convergence", "journal-causality"]),
+        Plant(.lonerNeverAsked, "", .channels, ["journal-convergence"]),
     ]
 }
 #endif

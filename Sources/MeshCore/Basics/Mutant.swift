@@ -268,6 +268,8 @@ public enum Mutant: UInt8, CaseIterable, Sendable {
     case onlyPresentAsked
     /// A state is taken without a look at its seals.
     case stateTakenUnsealed
+    /// A member that began an open channel alone is never asked for what it has forgotten.
+    case lonerNeverAsked
 
     /// The planted bug, for the whole process.
     public nonisolated(unsafe) static var planted: Mutant?

@@ -28,13 +28,15 @@ extension Channel.Node {
 
     /// Whether a second member confirms a peer that claims unknown batches; a single one may lie.
     ///
-    /// Nobody forgets without the receipt of another member. That receipt confirms it even if its author is gone.
+    /// Nobody forgets without the receipt of another member. That receipt confirms it even if its author is gone. In an
+    /// open channel nothing can: the peer may have begun alone.
     private func isConfirmed(_ peer: NodeID, at now: Instant) -> Bool {
         if memory.claimants.count > 1 { return true }
         #if MUTANTS
         if Mutant.lastHolderDistrusted.isPlanted { return false }
+        if Mutant.lonerNeverAsked.isPlanted, isOpen { return false }
         #endif
-        return holders.isAnyAhead(except: peer, since: now - settings.silence / 2)
+        return isOpen || holders.isAnyAhead(except: peer, since: now - settings.silence / 2)
     }
 
     /// Asks a peer for its state, unless one is on its way.

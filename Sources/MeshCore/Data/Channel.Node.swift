@@ -109,8 +109,11 @@ extension Channel {
 
         /// Whether a state is arriving.
         ///
-        /// It has most of what comparisons would bring, with a signature to check each.
-        var isStateFlowing: Bool { memory.offer != nil || memory.arriving?.isFlowing == true }
+        /// It has most of what comparisons would bring, with a signature to check each. They go on in the last four of
+        /// 32 rounds: a liar can send a state without an end.
+        var isStateFlowing: Bool {
+            memory.offer != nil || memory.arriving?.isFlowing == true && comparer.round % 32 < 28
+        }
 
         /// Whether an author may write.
         func admits(_ author: NodeID) -> Bool { isOpen || members.position(of: author).isPresent }

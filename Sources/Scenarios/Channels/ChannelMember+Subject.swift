@@ -9,6 +9,8 @@ extension ChannelMember: Subject {
         public var others = 0
         /// The number of members, from the first on, that vouch for states; all.
         public var witnesses = 1_000_000
+        /// Whether nodes become members with their first edit or receipt, as real ones do; off.
+        public var isOpen = false
 
         public static var blank: Settings { Settings() }
 
@@ -16,6 +18,7 @@ extension ChannelMember: Subject {
             try channel.code(&fields)
             try fields.field("others", &others)
             if others < 0 { fields.object("\(others) other holders are not possible; choose 0 or more") }
+            try fields.field("open", &isOpen)
             try fields.field("witnesses", &witnesses)
             if witnesses < 0 { fields.object("\(witnesses) witnesses are not possible; choose 0 or more") }
         }
@@ -24,11 +27,11 @@ extension ChannelMember: Subject {
     public static var name: StaticString { "journal" }
 
     public static func makeMachine(_ plan: NodePlan<Settings>) -> ChannelMember {
-        ChannelMember(
-            Channel.Node(
-                id: plan.id, members: plan.nodes, witnesses: Array(plan.nodes.prefix(plan.settings.witnesses)),
-                settings: plan.settings.channel, random: plan.random),
-            others: plan.settings.others)
+        let settings = plan.settings
+        let node = Channel.Node(
+            id: plan.id, members: settings.isOpen ? [] : plan.nodes, isOpen: settings.isOpen,
+            witnesses: Array(plan.nodes.prefix(settings.witnesses)), settings: settings.channel, random: plan.random)
+        return ChannelMember(node, others: settings.others, links: settings.isOpen ? plan.nodes : [])
     }
 
     public static func reseed(_ machine: inout ChannelMember, _ random: Random) { machine.node.reseed(random) }

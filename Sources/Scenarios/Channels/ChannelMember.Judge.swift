@@ -147,9 +147,10 @@ extension ChannelMember {
             of marks: [Channel.Mark], _ occasion: Occasion, _ simulation: borrowing Simulation<ChannelMember>
         ) {
             let mayBeSilent = occasion.time - .zero > simulation[occasion.node].node.settings.silence / 2
-            let excused = wipes + (mayBeSilent ? simulation.nodeCount / 2 : 0)
+            let members = simulation[occasion.node].node.members
+            let excused = wipes + (mayBeSilent ? members.count / 2 : 0)
             var disks: [Channel.Stable] = []
-            for id in simulation.nodes where id != occasion.node { disks.append(simulation.stable(of: id)) }
+            for id in members where id != occasion.node { disks.append(simulation.stable(of: id)) }
             for mark in marks {
                 guard let place = ledger.places[mark] else { continue }
                 let batch = ledger.batches[place]

@@ -13,8 +13,11 @@ public struct ChannelMember: StateMachine {
     public internal(set) var node: Channel.Node
     /// The number of other members that must hold an append before it is reported.
     let others: Int
+    /// The nodes that a member of an open channel can reach.
+    private let links: [NodeID]
 
-    init(_ node: Channel.Node, others: Int) {
+    init(_ node: Channel.Node, others: Int, links: [NodeID] = []) {
+        self.links = links
         self.node = node
         self.others = others
     }
@@ -36,7 +39,9 @@ public struct ChannelMember: StateMachine {
             perform(.command(command), at: now, into: &outbox)
         case .command(let command): perform(.command(command), at: now, into: &outbox)
         case .persisted(let ticket): perform(.persisted(ticket), at: now, into: &outbox)
-        case .restarted: perform(.restarted, at: now, into: &outbox)
+        case .restarted:
+            perform(.restarted, at: now, into: &outbox)
+            if node.isOpen { perform(.command(.reach(links)), at: now, into: &outbox) }
         }
     }
 

@@ -5,7 +5,13 @@ extension ChannelMember {
     /// A world of a channel, drawn from a seed: members that lie, forget soon and are away for long must end equal.
     package static func world(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
         var drawer = WorldDrawer(seed: seed)
-        if drawer.dice.isSo(15, "is settled") { drawer.drawSettledJournal() } else { drawer.drawJournal() }
+        if drawer.dice.isSo(25, "is settled") {
+            drawer.drawSettledJournal()
+        } else if drawer.dice.isSo(15, "has false states") {
+            drawer.drawFalseStates()
+        } else {
+            drawer.drawJournal()
+        }
         return try Scenario.parse(Array(drawer.text.utf8), knowing: vocabulary).drawn(seed: seed)
     }
 
@@ -58,10 +64,34 @@ extension WorldDrawer {
         workloads.append(
             "workload journal\n  clients \(nodes)  rate 5/s  until \(storm)ms"
                 + "  \(dice.one(of: ["", "mix add 50% log 50%"], "mix"))\n")
-        timeline.append("at \(dawn)ms  partition halves")
+        if dice.isSo(45, "is open") {
+            // The groups begin without knowing of each other.
+            cluster.append("journal open on  witnesses \(dice.one(of: ["0", "0", "0", "1", "3"], "witnesses"))")
+            timeline.append("at 0s  \(dice.one(of: ["partition halves", "isolate random 1"], "apart"))")
+        } else {
+            timeline.append("at \(dawn)ms  partition halves")
+        }
         if dice.isSo(30, "restarts") {
             timeline.append("every ~5s \(window)  crash random 1 losing unsynced for \(lasting("restarts"))")
         }
+        endJournal()
+    }
+
+    /// A member returns when the others have forgotten, and they offer it false states.
+    fileprivate mutating func drawFalseStates() {
+        drawNodes([3, 4, 5, 7])
+        begin("A channel with false states", running: "journal")
+        title = "A channel of \(nodes) with false states"
+        dawn = 1_000
+        let away = dice.number(3, 6, "away") * 1_000
+        storm = dawn + away + 3_000
+        calm = 60_000
+        cluster.append("journal interval 250ms  forget 256B  silence 500ms")
+        if dice.isSo(30, "has few witnesses") { cluster.append("journal witnesses 3") }
+        drawNetwork(roundTrip: 50, patience: 200)
+        workloads.append("workload journal\n  clients \(nodes)  rate 10/s  until \(storm)ms  mix add 50% log 50%\n")
+        timeline.append("at \(dawn)ms  isolate random 1 for \(away)ms")
+        timeline.append("at \(dawn)ms  byzantine random \(dice.number(2, nodes, "liars")) forges for \(storm - dawn)ms")
         endJournal()
     }
 
@@ -76,7 +106,7 @@ extension WorldDrawer {
             (70, "forget", ["256B", "1KiB", "4KiB"]), (60, "silence", ["500ms", "1s", "3s"]),
             (50, "others", ["1", "\(nodes - 1)"]), (30, "fanout", ["1", "2"]), (30, "interval", ["250ms", "500ms"]),
             (20, "receipt", ["1ms", "500ms"]), (20, "message-limit", ["8KiB"]), (10, "waiting", ["16", "64"]),
-            (35, "witnesses", ["0", "0", "1", "3"]),
+            (35, "witnesses", ["0", "0", "1", "3"]), (25, "open", ["on"]),
         ]
         for (share, name, values) in choices where dice.isSo(share, "has " + name) {
             cluster.append("journal \(name) \(dice.one(of: values, name))")

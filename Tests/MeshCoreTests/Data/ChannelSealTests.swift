@@ -127,6 +127,18 @@ struct ChannelSealTests {
         #expect(cluster.isConverged && cluster.nodes[2].refusedStateCount == 0)
     }
 
+    @Test("of a member that began alone reach others that were never away")
+    func loner() {
+        var cluster = ChannelCluster(3, seed: 1, settings: Self.settings, isOpen: true)
+        cluster.isolated = [2]
+        Self.count(in: &cluster, at: [0, 1, 2])
+        cluster.run(for: .seconds(70))
+        #expect(cluster.nodes[2].heldBytes == 0)
+        cluster.isolated = []
+        cluster.run(for: .seconds(10))
+        #expect(cluster.isConverged && cluster.nodes[0].content(of: "count")?.counter.value == 40)
+    }
+
     @Test("of members that began apart become one", arguments: 1...5 as ClosedRange<UInt64>)
     func apart(seed: UInt64) throws {
         var cluster = ChannelCluster(4, seed: seed, settings: Self.settings, isOpen: true)
