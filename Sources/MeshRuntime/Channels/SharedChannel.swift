@@ -47,7 +47,7 @@ public struct SharedChannel: Sendable {
 
     /// Names the members that vouch for the states which stand for forgotten edits; this node keeps the list.
     ///
-    /// It then takes a state only with the seals of most of them, see ``MeshCore/Channel/Node/witnesses``. Name the
+    /// It then takes a state only with the seals of most of them, see `Channel.Node.witnesses`. Name the
     /// same ones on every node, and on a new one before any other call.
     public func setWitnesses(_ nodes: [NodeID]) async throws(MeshError) {
         try await Mesh.answer { [name, host] reply in host.post(.setWitnesses(name, nodes, reply)) }
