@@ -1,6 +1,6 @@
 /// Batches that every member holds become a state.
 ///
-/// Their names stay, about 200 bytes each. So no old batch comes back as a new one, two nodes have equal items whatever
+/// Their names stay, about 800 bytes each. So no old batch comes back as a new one, two nodes have equal items whatever
 /// they have forgotten, and a batch that names forgotten ones still has its place.
 extension Channel.Node {
     /// The reasons to look whether something can be forgotten.

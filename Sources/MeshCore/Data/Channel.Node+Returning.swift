@@ -10,8 +10,6 @@ extension Channel.Node {
     }
 
     /// Whether others may have forgotten batches that this node never held.
-    ///
-    /// All others hold what everybody forgets, so a liar cannot give them a false state.
     func isAway(at now: Instant) -> Bool { now < memory.returnEnd || lacksContact(at: now) }
 
     private func lacksContact(at now: Instant) -> Bool {
