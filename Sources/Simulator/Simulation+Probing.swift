@@ -21,6 +21,11 @@ extension Simulation {
         if isOn { codeFaults.append(fault) }
     }
 
+    /// Whether a fault in the code of a machine is switched on.
+    public func hasFault(_ name: StaticString, at node: NodeID) -> Bool {
+        codeFaults.contains(CodeFault(Bytes(stringLiteral: name), host: position(node)))
+    }
+
     /// Steps a machine whose code may ask for faults and make assertions.
     @inlinable
     @inline(never)

@@ -40,39 +40,34 @@ struct ChannelTests {
         #expect(streams.output == "messages\n")
     }
 
-    @Test("A newcomer takes a state only from the witnesses that it was told of")
-    func witnesses() throws {
-        let nodes = try NodeProcesses(["a", "b", "c"])
-        func mesh(_ words: String...) throws -> String {
-            let result = try MeshCommand.run(["channel"] + words, folder: nodes.folder)
-            return result.output + result.error
-        }
-        func status(of node: String, has text: String) throws -> Bool {
+    @Test("A newcomer takes the state of a restarted node, which lacks the replaced values")
+    func state() throws {
+        let nodes = try NodeProcesses(["a", "b"])
+        for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
+        func health(of node: String, until isReady: (_ edits: Int, _ bytes: Int) -> Bool) throws -> Bool {
+            var client = try ControlClient(folder: nodes.path(node))
             for _ in 0..<600 {
-                if try mesh("status", node).contains(text) { return true }
+                let body = try client.ask("GET", "/channels/c?health").body
+                let health = try #require(try JSONSerialization.jsonObject(with: Data(body)) as? [String: Any])
+                if isReady(health["edits"] as? Int ?? 0, health["bytes"] as? Int ?? 0) { return true }
                 usleep(50_000)
             }
             return false
         }
-        for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
-        let ids = try ["a", "b"].map { name in
-            var client = try ControlClient(folder: nodes.path(name))
-            let status = try JSONSerialization.jsonObject(with: Data(client.ask("GET", "/status").body))
-            return try #require((status as? [String: Any])?["id"] as? String)
+        let stream = "/channels/c/" + String(repeating: "s", count: 600)
+        var client = try ControlClient(folder: nodes.path("a"))
+        var value = ""
+        for _ in 0..<40 {
+            value = (0..<300).map { _ in UUID().uuidString }.joined()
+            #expect(try client.ask("PATCH", stream, Array("key=\(value)".utf8)).status == 200)
         }
-        #expect(try mesh("witnesses", "a", "project", "somebody").contains("write the witnesses as"))
-        for name in ["a", "b"] { #expect(try mesh("witnesses", name, "project", ids.joined(separator: ",")) == "") }
-        let entry = String(repeating: "x", count: 10_000)
-        for _ in 0..<20 { #expect(try mesh("append", "a", "project", "log", entry, "--held", "1") == "") }
-        nodes.kill("b")
-        try nodes.start("b")
-        #expect(try status(of: "b", has: "witnesses: n"))
-
-        #expect(try mesh("witnesses", "c", "project", "n1,n2,\(ids[0])") == "")
-        #expect(try status(of: "c", has: "states refused"))
-        #expect(try !mesh("status", "c").contains("20 entries"))
-        #expect(try mesh("witnesses", "c", "project", ids.joined(separator: ",")) == "")
-        #expect(try status(of: "c", has: "20 entries"))
+        #expect(try health(of: "a") { $1 < 100_000 }, "of 432,000 that were written")
+        nodes.kill("a")
+        try nodes.start("a")
+        while nodes.leads("a") == nil { usleep(20_000) }
+        #expect(try health(of: "b") { edits, _ in edits == 40 })
+        client = try ControlClient(folder: nodes.path("b"))
+        #expect(String(decoding: try client.ask("GET", stream + "?keys").body, as: UTF8.self).contains(value))
     }
 
     @Test("The keys of a map are written together, listed and followed")

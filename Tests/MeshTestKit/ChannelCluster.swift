@@ -25,7 +25,7 @@ public struct ChannelCluster {
     private let settings: Channel.Settings
     private let isOpen: Bool
 
-    /// - Parameter isOpen: Whether nodes become members with their first item; there are no witnesses then.
+    /// - Parameter isOpen: Whether nodes become members with their first item.
     public init(_ count: Int, seed: UInt64, settings: Channel.Settings = Channel.Settings(), isOpen: Bool = false) {
         self.isOpen = isOpen
         self.dice = Dice(seed: seed)

@@ -64,7 +64,8 @@ public struct ChannelWorld {
         // Two copies that write as one author fork.
         let author = forks && dice.number(below: 3) == 0 ? 1 : UInt64(place + 1)
         let time = Channel.Stamp(milliseconds: UInt64(dice.number(below: step + 2)))
-        guard let batch = copies[place].batch(wishes, by: NodeID(author), time: time) else { return }
+        guard var batch = copies[place].batch(wishes, by: NodeID(author), time: time) else { return }
+        batch.signature = Self.signature(of: batch.mark)
         take(batch, at: place)
         if !forks { history.add(batch) }
         for to in copies.indices where to != place && dice.number(below: 3) > 0 {
@@ -96,7 +97,7 @@ public struct ChannelWorld {
             if count > 0, dice.number(below: 3) == 0 {
                 return Channel.Wish("list", .drop(at: dice.number(below: count), count: 1))
             }
-            let elements = (0...dice.number(below: 3)).map { Bytes("i\(editCount).\($0)") }
+            let elements = (0...dice.number(below: 3)).map { self.value("i\(editCount).\($0)") }
             return Channel.Wish("list", .place(elements, at: dice.number(below: count + 1)))
         case _:
             if dice.number(below: 4) == 0 { return Channel.Wish("map", .clear(value)) }
@@ -104,9 +105,14 @@ public struct ChannelWorld {
         }
     }
 
+    /// Every other one is long enough to become a hole.
+    private func value(_ text: String) -> Bytes { Bytes(editCount % 2 == 0 ? text : text + " with a hash of its own") }
+
+    private static func signature(of mark: Channel.Mark) -> Bytes { Bytes(mark.description) }
+
     private mutating func simple(_ kind: Int, _ value: Bytes) -> Channel.Edit {
         switch kind {
-        case 0: return .write(dice.number(below: 6) == 0 ? nil : Bytes("w\(editCount)"))
+        case 0: return .write(dice.number(below: 6) == 0 ? nil : self.value("w\(editCount)"))
         case 1: return dice.number(below: 5) == 0 ? .reset : .add(Int64(dice.number(below: 9)) - 3)
         case _: return dice.number(below: 3) == 0 ? .remove(value) : .insert(value)
         }
@@ -128,31 +134,61 @@ public struct ChannelWorld {
         return nil
     }
 
-    /// Joins the states of copies that are still apart.
-    private func brokenLaw() -> String? {
-        func join(_ left: Channel.Copy, _ right: Channel.Copy) -> Channel.Copy {
-            var both = left
-            both.merge(right)
+    /// A copy that has forgotten all its batches.
+    private struct State {
+        var copy = Channel.Copy()
+        var chronicle = Channel.Chronicle()
+
+        /// Takes another state as a member does, and drops what is replaced; `nil` if it would be refused.
+        func joined(with other: State) -> State? {
+            guard let offer = try? Channel.Offer(Channel.Excerpt(other.chronicle.excerpt(behind: []).bytes)),
+                offer.claims(beyond: copy).allSatisfy({ $0.signature == signature(of: $0.mark) }),
+                let (copy, news) = try? offer.applied(to: copy)
+            else { return nil }
+            var both = State(copy: copy, chronicle: chronicle)
+            for (batches, written) in news { both.chronicle.add(batches, of: copy, as: written) }
+            both.chronicle.thin(by: Channel.Census(of: copy))
             return both
         }
-        var states: [Channel.Copy] = []
+    }
+
+    /// Joins the states of copies that are still apart, and their images.
+    private func brokenLaw() -> String? {
+        var states: [State] = []
         var byBatches = Channel.Copy()
         for place in [0, 1, copies.count - 1] {
             // Without the batches that wait.
-            var state = Channel.Copy()
+            var state = State()
+            var batches: [Channel.Batch] = []
             for batch in held[place] {
-                guard case .applied(let applied) = state.take(batch) else { continue }
-                for next in applied { _ = byBatches.take(next.batch) }
+                if case .applied(let applied) = state.copy.take(batch) { batches += applied.map { $0.batch } }
             }
-            states.append(join(Channel.Copy(), state))
+            for batch in batches { _ = byBatches.take(batch) }
+            state.chronicle.add(batches, of: state.copy)
+            state.chronicle.thin(by: Channel.Census(of: state.copy))
+            states.append(state)
         }
-        let two = join(states[0], states[1])
-        let image = two.image
-        if join(states[1], states[0]).image != image { return "joining is not commutative" }
-        if join(two, states[1]).image != image { return "joining is not idempotent" }
-        let three = join(two, states[2]).image
-        if join(states[0], join(states[1], states[2])).image != three { return "joining is not associative" }
-        return byBatches.image == three ? nil : "whole states give something else than their batches"
+        let whole = byBatches.image
+        return Self.brokenLaw(states, whole, image: { $0.copy.image }) { $0.joined(with: $1) }
+            ?? Self.brokenLaw(states.map { $0.copy }, whole, image: { $0.image }) { left, right in
+                var both = left
+                both.merge(right)
+                return both
+            }
+    }
+
+    private static func brokenLaw<Value>(
+        _ values: [Value], _ whole: [UInt8], image: (Value) -> [UInt8], join: (Value, Value) -> Value?
+    ) -> String? {
+        guard let two = join(values[0], values[1]), let other = join(values[1], values[0]),
+            let again = join(two, values[1]), let three = join(two, values[2]), let later = join(values[1], values[2]),
+            let back = join(values[0], later)
+        else { return "a true state is refused" }
+        let joined = image(two)
+        if image(other) != joined { return "joining is not commutative" }
+        if image(again) != joined { return "joining is not idempotent" }
+        if image(three) != whole { return "whole states give something else than their batches" }
+        return image(back) == whole ? nil : "joining is not associative"
     }
 
     private func judge() -> String? {

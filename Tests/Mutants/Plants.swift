@@ -198,8 +198,10 @@ struct Plant {
         Plant(.orderNeverAskedFor, "", .channel("long-gap"), ["journal-convergence"]),
         Plant(.lastHolderDistrusted, "", .channel("last-holder"), ["journal-convergence"]),
         Plant(.onlyPresentAsked, "", .channel("one-appears"), ["journal-convergence"]),
-        Plant(.stateTakenUnsealed, "", .channels, ["journal-no-loss", "journal-convergence", "journal-causality"]),
-        Plant(.lonerNeverAsked, "", .channels, ["journal-convergence"]),
+        Plant(.stateNotJudged, "", .channels, ["journal-authenticity", "journal-no-loss", "journal-no-resurrection"]),
+        Plant(.onlyHeadsJudged, "", .channels, ["journal-authenticity", "journal-no-loss"]),
+        Plant(.holesBelieved, "", .channels, ["journal-no-loss", "journal-equality"]),
+        Plant(.laterValueDropped, "", .channels, ["journal-no-loss", "journal-convergence"]),
     ]
 }
 #endif

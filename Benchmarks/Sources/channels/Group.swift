@@ -13,18 +13,37 @@ struct Group: ~Copyable {
     init(entries: Int, perCall size: Int) {
         _ = first.step(.command(.reach([NodeID(2)])), at: now)
         _ = second.step(.command(.reach([NodeID(1)])), at: now)
-        var random = Random(seed: 1).bits(.init(1), 1)
-        for call in 0..<entries / size {
-            let wishes = (0..<size).map { _ in
-                random = random &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
-                let text = String(repeating: String(random, radix: 16), count: 7)
-                return Channel.Wish("log", .append(Bytes(Array(text.utf8.prefix(100)))))
-            }
+        for (call, wishes) in Self.calls(entries, of: size).enumerated() {
             now = now + .milliseconds(1)
             carry(first.step(.command(.append(id: UInt64(call), wishes, others: 0)), at: now), from: 1)
             if call % 1_000 == 999 { turn() }
         }
         for _ in 0..<5 { turn() }
+    }
+
+    /// Entries that no compression shortens.
+    private static func calls(_ entries: Int, of size: Int) -> [[Channel.Wish]] {
+        var random = Random(seed: 1).bits(.init(1), 1)
+        func byte() -> UInt8 {
+            random = random &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            return UInt8(random >> 56)
+        }
+        return (0..<entries / size).map { _ in
+            (0..<size).map { _ in Channel.Wish("log", .append(Bytes((0..<100).map { _ in byte() }))) }
+        }
+    }
+
+    /// The time in which a member makes a state of all entries at once, and the size of that state.
+    private static func snapshot(_ entries: Int, perCall size: Int) -> (milliseconds: Double, size: Int) {
+        var settings = Channel.Settings()
+        settings.maxHeldBytes = 1
+        var member = Member(1, settings)
+        var now = Instant.zero
+        for (call, wishes) in calls(entries, of: size).enumerated() {
+            now = now + .milliseconds(1)
+            _ = member.step(.command(.append(id: UInt64(call), wishes, others: 0)), at: now)
+        }
+        return (milliseconds { member.forget(at: now) }, member.node.stateBytes)
     }
 
     /// Lets timers run out, and carries every message to its end.
@@ -65,9 +84,8 @@ struct Group: ~Copyable {
             }
         }
         guard third.node.image == first.node.image else { fatalError("the newcomer has something else") }
-        var imageSize = 0
-        let writing = milliseconds { imageSize = first.node.image.count }
-        row(["\(size)", whole(joining), "\(turns)", "\(third.checkCount)", whole(writing), "\(imageSize)"])
+        let (writing, stateSize) = Self.snapshot(third.node.content(of: "log")?.log.entries.count ?? 0, perCall: size)
+        row(["\(size)", whole(joining), "\(turns)", "\(third.checkCount)", whole(writing), "\(stateSize)"])
     }
 
     /// Lets a liar hide its first batch, and show each of the first two members another half of the rest.

@@ -7,9 +7,14 @@ struct Member: ~Copyable {
     private(set) var checkCount = 0
     private var outbox = Outbox<Effect<Channel.Node>>()
 
-    init(_ id: UInt64) {
-        node = Channel.Node(
-            id: NodeID(id), members: [], isOpen: true, settings: Channel.Settings(), random: Random(seed: id))
+    init(_ id: UInt64, _ settings: Channel.Settings = Channel.Settings()) {
+        node = Channel.Node(id: NodeID(id), members: [], isOpen: true, settings: settings, random: Random(seed: id))
+    }
+
+    /// Lets a member that is alone make a state of all its batches.
+    mutating func forget(at now: Instant) {
+        for timer in [Channel.Timer.receipt, .round] { _ = step(.timer(timer), at: now) }
+        guard node.heldBytes == 0 else { fatalError("\(node.heldBytes) bytes are not forgotten") }
     }
 
     /// Gives an input, answers every question of the machine, and returns what it sends.

@@ -43,10 +43,13 @@ struct Trace {
     /// Types everything with so many edits in a call, lets another member follow, and prints the least times.
     func replay(editsPerCall size: Int, rounds: Int) {
         var (typing, following) = (Double.infinity, Double.infinity)
-        var imageSize = 0
+        var stateSize = 0
         for _ in 0..<rounds {
             let calls = calls(of: size)
-            var author = Member(1)
+            var settings = Channel.Settings()
+            settings.maxHeldBytes = 1
+            // An id as long as a real one.
+            var author = Member(0x9e37_79b9_7f4a_7c15, settings)
             var reader = Member(2)
             var now = Instant.zero
             _ = author.step(.command(.reach([NodeID(2)])), at: now)
@@ -62,13 +65,14 @@ struct Trace {
             following = min(
                 following,
                 milliseconds {
-                    for letter in sent { _ = reader.step(.receive(letter.message, from: NodeID(1)), at: now) }
+                    for letter in sent { _ = reader.step(.receive(letter.message, from: author.node.id), at: now) }
                 })
             for node in [author.node, reader.node] where node.content(of: "text")?.text.elements != end {
                 fatalError("the text is another one")
             }
-            imageSize = author.node.image.count
+            author.forget(at: now)
+            stateSize = author.node.stateBytes
         }
-        row(["\(size)", whole(typing), whole(following), "\(imageSize)"])
+        row(["\(size)", whole(typing), whole(following), "\(stateSize)"])
     }
 }

@@ -12,13 +12,13 @@ let usage = """
     sequential_traces/ascii_only/automerge-paper.json of github.com/josephg/editing-traces.
       type ms    processor time of the author: every edit by its index
       follow ms  processor time of the other member for the same edits
-      image B    the state that new members get: the text, the places of removed characters, and the names of all calls
+      state B    the state that new members get: all edits, compressed, with one signature
 
     newcomer: two members have a log with entries of 100 bytes, 100,000 by default, and a third one joins.
       join ms    processor time of all three until the new one has everything
       rounds     how often it began a comparison, one a second
       checks     signatures that the new one checked, 59 us each
-      image ms   processor time to write the whole state
+      state ms   processor time of a member that makes a state of all entries at once, and forgets them
 
     liar: a member hides its first batch, and gives each of two others half of the 100,000 that follow it.
       waiting    batches that one of the two keeps, and their size
@@ -42,7 +42,7 @@ arguments.finish()
 if isTrace {
     guard let trace = Trace(path) else { arguments.fail("\(path) has no trace") }
     print("\(trace.edits.count) edits, \(trace.end.count) bytes at the end")
-    row(["a call", "type ms", "follow ms", "image B"])
+    row(["a call", "type ms", "follow ms", "state B"])
     for size in asked == .max ? [1, 100, 1_000] : [asked] { trace.replay(editsPerCall: size, rounds: rounds) }
 } else if verb == "liar" {
     row(["batches", "waiting", "B", "minute 1 B", "minute 2 B"])
@@ -51,7 +51,7 @@ if isTrace {
         group.crowd(with: count)
     }
 } else {
-    row(["a call", "join ms", "rounds", "checks", "image ms", "image B"])
+    row(["a call", "join ms", "rounds", "checks", "state ms", "state B"])
     for size in asked == .max ? [1, 100] : [asked] {
         var group = Group(entries: entries, perCall: size)
         group.join(perCall: size)

@@ -4,14 +4,13 @@ import MeshRuntime
 
 /// `mesh channel append | read | watch`: data that several nodes change at once.
 enum ChannelVerb {
-    private static let words = ["append", "read", "watch", "members", "status", "pause", "resume", "witnesses"]
+    private static let words = ["append", "read", "watch", "members", "status", "pause", "resume"]
 
     static let verb = Verb(
         name: "channel",
         summary: "add to a stream of a channel, or read it, through a running node",
         operands: "append FOLDER CHANNEL STREAM [TEXT] | read FOLDER [CHANNEL [STREAM]] | watch FOLDER CHANNEL STREAM "
-            + "| members FOLDER CHANNEL | status FOLDER | pause FOLDER CHANNEL | resume FOLDER CHANNEL "
-            + "| witnesses FOLDER CHANNEL NODES",
+            + "| members FOLDER CHANNEL | status FOLDER | pause FOLDER CHANNEL | resume FOLDER CHANNEL",
         options: [
             Option(name: "--held", value: "N", summary: "append: wait until N other nodes hold it, too"),
             Option(name: "--json", value: nil, summary: "read, watch and status: every field, as JSON"),
@@ -22,9 +21,6 @@ enum ChannelVerb {
             place, standard input is the entry. "read" without a stream or a channel lists them, and "members" lists who
             is here. "status" shows the size and health of each channel. After "pause" a channel exchanges nothing with
             other nodes, until "resume" or a restart.
-            "witnesses" names the members that vouch for the state which stands for forgotten entries, as n7,n8,n9 or
-            none. The node then takes a state only with the seals of most of them. Name the same on every node, and on
-            a new one before any other command.
             Exit status: 1 if fewer than N nodes hold the entry in time; it is appended nevertheless.
             """,
         examples: [
@@ -38,7 +34,7 @@ enum ChannelVerb {
         let operands = arguments.operands
         let counts = [
             "append": 4...5, "read": 2...4, "watch": 4...4, "members": 3...3, "status": 2...2, "pause": 3...3,
-            "resume": 3...3, "witnesses": 4...4,
+            "resume": 3...3,
         ]
         guard let word = operands.first, let count = counts[word], count.contains(operands.count) else {
             throw UsageError(
@@ -46,7 +42,7 @@ enum ChannelVerb {
                 hint: "write \"mesh channel append a project messages hello\"")
         }
         var client = try await NodeFolder(operands[1]).connect()
-        let names = operands[2...].prefix(word == "witnesses" ? 1 : 2)
+        let names = operands[2...].prefix(2)
         let path = "/channels" + names.map { "/" + ControlClient.encoded(Bytes($0)) }.joined()
         switch word {
         case "append":
@@ -64,12 +60,6 @@ enum ChannelVerb {
                 Terminal.print("\(member["node"] ?? "")  \(member["status"] ?? "")")
             }
         case "pause", "resume": _ = try client.expect("POST", path + "?\(word)")
-        case "witnesses":
-            let nodes = ControlClient.encoded(Bytes(operands[3] == "none" ? "" : operands[3]))
-            let answer = try client.ask("POST", path + "?witnesses=\(nodes)")
-            guard answer.status == 200 else {
-                throw UsageError(ControlClient.reason(answer), hint: "\"mesh status\" shows the ids of the nodes")
-            }
         case "status":
             let body = try client.expect("GET", path + "?health")
             guard !arguments.has("--json") else {
@@ -107,10 +97,11 @@ enum ChannelVerb {
         if number("waiting") > 0 { parts.append("\(number("waiting")) edits wait for missing ones") }
         let forkers = channel["forkers"] as? [String] ?? []
         if !forkers.isEmpty { parts.append("forked: \(forkers.joined(separator: ", "))") }
-        let witnesses = channel["witnesses"] as? [String] ?? []
-        if !witnesses.isEmpty { parts.append("witnesses: \(witnesses.joined(separator: " "))") }
+        if channel["unproven"] as? Bool == true {
+            parts.append("unproven state: copy its folder in log/channels to a new node")
+        }
         if number("refused") > 0 {
-            parts.append("\(number("refused")) states refused: a peer lies, or has other witnesses")
+            parts.append("\(number("refused")) states refused: a peer lies, or has an unproven state")
         }
         return parts.joined(separator: ", ")
     }

@@ -256,20 +256,24 @@ public enum Mutant: UInt8, CaseIterable, Sendable {
     case unseenAdditionRemoved
     /// A log keeps its latest 100 entries.
     case logTruncated
-    /// A returning member unites its set with that of a state, so that removed elements come back.
+    /// Of two images the sets are united, so that removed elements come back.
     case statesUnited
-    /// Of two states the one that knows more of an author counts, although they have different sides of a fork.
+    /// Of two images the one that knows more of an author counts, although they have different sides of a fork.
     case largerSumTaken
     /// A member that lacks more batches than may wait gets them by comparisons alone, a few at a time.
     case orderNeverAskedFor
-    /// The only running member that holds forgotten batches is never asked for its state.
+    /// A member is asked for its state only if a second one claims forgotten batches too.
     case lastHolderDistrusted
     /// Members compare with those that have appeared and with nobody else.
     case onlyPresentAsked
-    /// A state is taken without a look at its seals.
-    case stateTakenUnsealed
-    /// A member that began an open channel alone is never asked for what it has forgotten.
-    case lonerNeverAsked
+    /// A state is taken without a look at its signatures.
+    case stateNotJudged
+    /// A batch of a state needs no signature if that of another author names it.
+    case onlyHeadsJudged
+    /// A state is taken although it lacks a value that nothing has replaced.
+    case holesBelieved
+    /// A value that was written after the count of those that are shown is dropped as replaced.
+    case laterValueDropped
 
     /// The planted bug, for the whole process.
     public nonisolated(unsafe) static var planted: Mutant?

@@ -17,6 +17,8 @@ extension Channel {
         private var queues = SortedMap<NodeID, [Place]>()
         private(set) var count = 0
 
+        var all: [Batch] { batches.values.flatMap { $0 } }
+
         func count(of author: NodeID) -> Int { queues[author]?.count ?? 0 }
 
         func contains(_ batch: Batch) -> Bool {

@@ -12,7 +12,7 @@ extension Channel {
         public func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(stream, change) }
 
         public init(from reader: inout WireReader) throws(WireError) {
-            self.stream = try reader.bytes(limit: Batch.streamLimit)
+            self.stream = try reader.bytes(limit: Frame.byteLimit)
             self.change = try Change(from: &reader, depth: 0)
         }
     }
@@ -38,11 +38,13 @@ extension Channel {
         public let mark: Mark
         /// How many numbers the operations take.
         package let count: Int
+        /// Whether the mark covers values by their hashes, so that they can become holes.
+        let hashesValues: Bool
+        /// The numbers of the values that are hashes, ascending; only a batch of a ``Chronicle`` has some.
+        let holes: [UInt32]
         /// The size on the wire without the signature.
         private let contentCount: Int
 
-        /// The longest name of a stream, 512 bytes.
-        static let streamLimit = 512
         /// The longest signature, 512 bytes.
         static let signatureLimit = 512
         /// The most batches that another one names as seen.
@@ -51,6 +53,17 @@ extension Channel {
         package init(
             author: NodeID, first: UInt32, time: Stamp, previous: Mark, seen: [Mark], operations: [Operation]
         ) {
+            self.init(
+                author: author, first: first, time: time, previous: previous, seen: seen, operations: operations,
+                hashesValues: operations.hasHashableValues, holes: [])
+        }
+
+        init(
+            author: NodeID, first: UInt32, time: Stamp, previous: Mark, seen: [Mark], operations: [Operation],
+            hashesValues: Bool, holes: [UInt32]
+        ) {
+            self.hashesValues = hashesValues
+            self.holes = holes
             self.author = author
             self.first = first
             self.time = time
@@ -62,9 +75,21 @@ extension Channel {
             self.count = count
             var writer = WireWriter()
             writer.field(author)
+            if hashesValues { writer.byte(0) }
             writer.number(UInt64(first))
-            writer.fields(time, previous, seen, operations)
-            self.contentCount = writer.count
+            writer.fields(time, previous, seen)
+            if hashesValues {
+                var counter = WireWriter.counting()
+                counter.field(operations)
+                self.contentCount = writer.count + counter.count
+                writer.field(
+                    operations.replacingValues(from: first) {
+                        holes.position(of: $1).isPresent ? $0 : Self.hash(of: $0)
+                    })
+            } else {
+                writer.field(operations)
+                self.contentCount = writer.count
+            }
             // The mark of a receipt ends with another byte, so that no signature fits both.
             writer.byte(0)
             self.mark = Mark(hashing: writer.bytes)
@@ -78,20 +103,31 @@ extension Channel {
 
         public init(from reader: inout WireReader) throws(WireError) {
             let author = try reader.node()
+            // A zero in front of the first number says that values are hashed.
+            var ahead = reader
+            let hashesValues = try ahead.byte() == 0
+            if hashesValues { reader = ahead }
             let first = try reader.operationNumber()
             let time = try Stamp(from: &reader)
-            guard time < .limit else { throw .invalid("the time of a batch") }
             let previous = try Mark(from: &reader)
             let seen: [Mark] = try reader.list(each: 16, limit: Self.seenLimit)
+            let operations: [Operation] = try reader.list(each: 2, limit: Frame.byteLimit)
+            self.init(
+                author: author, first: first, time: time, previous: previous, seen: seen, operations: operations,
+                hashesValues: hashesValues, holes: [])
+            try check()
+            self.signature = try reader.bytes(limit: Self.signatureLimit)
+        }
+
+        /// Refuses what no author writes.
+        func check() throws(WireError) {
+            guard time < .limit else { throw .invalid("the time of a batch") }
             for place in 1..<max(seen.count, 1) where seen[place - 1] >= seen[place] {
                 throw .invalid("seen batches out of order")
             }
-            let operations: [Operation] = try reader.list(each: 2, limit: Frame.byteLimit)
-            self.init(author: author, first: first, time: time, previous: previous, seen: seen, operations: operations)
             guard count > 0, UInt64(first) + UInt64(UInt(count)) <= UInt64(UInt32.max) else {
                 throw .invalid("the numbers of a batch")
             }
-            self.signature = try reader.bytes(limit: Self.signatureLimit)
         }
     }
 }
@@ -99,6 +135,7 @@ extension Channel {
 extension Channel.Batch: Hashable, Traceable, Listed {
     public func list<Sink: FieldSink>(into sink: inout Sink) {
         sink.field(author)
+        if hashesValues { sink.byte(0) }
         sink.number(UInt64(first))
         sink.fields(time, previous, seen, operations)
         sink.field(signature)

@@ -36,8 +36,6 @@ extension Channel {
         case dismiss([NodeID])
         /// Shows this node to the other members, with a status and capabilities, as long as it runs.
         case appear(status: Bytes, capabilities: [Bytes])
-        /// Names the members that vouch for states, see ``Node/witnesses``; the disk keeps them.
-        case witnesses([NodeID])
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -47,7 +45,6 @@ extension Channel {
             case .reach(let nodes): sink.tag(3, nodes)
             case .dismiss(let nodes): sink.tag(4, nodes)
             case .appear(let status, let capabilities): sink.tag(5, status, capabilities)
-            case .witnesses(let nodes): sink.tag(6, nodes)
             }
         }
 
@@ -69,7 +66,6 @@ extension Channel {
             case 5:
                 let status = try reader.bytes(limit: Frame.byteLimit)
                 self = .appear(status: status, capabilities: try reader.byteStrings(limit: Frame.byteLimit))
-            case 6: self = .witnesses(try reader.list(limit: Frame.byteLimit))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -84,7 +80,6 @@ extension Channel {
             case .reach(let nodes): "reach \(nodes.count) nodes"
             case .dismiss(let nodes): "dismiss \(nodes.map { $0.description }.joined(separator: ", "))"
             case .appear(let status, _): "appear \(status)"
-            case .witnesses(let nodes): "witnesses \(nodes.map { $0.description }.joined(separator: ", "))"
             }
         }
     }

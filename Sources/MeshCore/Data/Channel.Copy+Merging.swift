@@ -1,4 +1,4 @@
-/// Two states become one, as if every batch had arrived at the first.
+/// Two states become one, as if every batch had arrived at the first; an ``Channel/Inheritance`` may have several.
 ///
 /// Both know which batches they contain. So what only one of them shows is new to the other, or was taken back there.
 extension Channel.Copy {

@@ -1,35 +1,31 @@
 extension Channel {
     /// Some batches of a graph, with everything that their authors had seen.
-    struct Cut: Equatable, Sendable {
-        /// The last number on each branch.
-        private var clock: [UInt32]
+    struct Cut: Sendable {
+        /// The last number on each branch; 0 on those behind its end.
+        private var clock: [UInt32] = []
 
-        /// The past of some batches; unknown ones are left out.
-        init(_ heads: [Mark], in graph: Graph) {
-            self.clock = [UInt32](repeating: 0, count: graph.branches.count)
-            add(heads, in: graph)
-        }
+        init() {}
 
         init(everythingIn graph: Graph) { self.clock = graph.branches.map { $0.last } }
 
-        func contains(_ vertex: Graph.Vertex) -> Bool { clock[Int(vertex.branch)] >= vertex.last }
+        private subscript(branch: Int) -> UInt32 { branch < clock.count ? clock[branch] : 0 }
 
-        mutating func add(_ heads: [Mark], in graph: Graph) {
-            for head in heads {
-                guard let place = graph.place(of: head), !contains(graph.vertices[place]) else { continue }
-                for branch in clock.indices { clock[branch] = max(clock[branch], graph.clock(of: place, branch)) }
-            }
+        func contains(_ dot: Dot) -> Bool { self[Int(dot.branch)] >= dot.number }
+
+        func contains(_ vertex: Graph.Vertex) -> Bool { self[Int(vertex.branch)] >= vertex.last }
+
+        func covers(_ other: Cut) -> Bool { other.clock.indices.allSatisfy { self[$0] >= other[$0] } }
+
+        /// Adds the batch at a place, and its past.
+        mutating func add(_ place: Int, in graph: Graph) {
+            guard !contains(graph.vertices[place]) else { return }
+            while clock.count < graph.branches.count { clock.append(0) }
+            for branch in clock.indices { clock[branch] = max(clock[branch], graph.clock(of: place, branch)) }
         }
 
-        /// Keeps the batches up to the last number on each branch.
-        mutating func limit(to other: [UInt32]) {
-            for branch in clock.indices { clock[branch] = branch < other.count ? min(clock[branch], other[branch]) : 0 }
-        }
-
-        func joined(with other: Cut) -> Cut {
-            var joined = self
-            for branch in clock.indices { joined.clock[branch] = max(clock[branch], other.clock[branch]) }
-            return joined
+        /// Keeps the batches that another cut has too.
+        mutating func limit(to other: Cut) {
+            for branch in clock.indices { clock[branch] = min(clock[branch], other[branch]) }
         }
     }
 }

@@ -28,6 +28,9 @@ extension Channel {
         /// Empties what is under a key of the map; concurrent edits stay.
         case clear(Bytes)
 
+        /// The number of maps around its view.
+        var depth: Int { if case .at(_, let edit) = self { 1 + edit.depth } else { 0 } }
+
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
             case .write(let value): sink.tag(0, value)

@@ -48,8 +48,6 @@ extension Channel {
         private var table = Table()
         /// The latest batches: those that no other one had seen.
         private(set) var heads: [Int32] = []
-        /// The order of arrival after a state replaced the graph; empty if it is that of ``vertices``.
-        private var arrivals: [Int32] = []
         /// The sum of all marks: equal graphs have equal sums.
         private(set) var sum: UInt64 = 0
 
@@ -180,20 +178,6 @@ extension Channel {
                 }
                 guard next < vertices.count, body(vertices[next]) else { return }
                 cursors[Int(vertices[next].branch)] += 1
-            }
-        }
-
-        /// When a batch arrived at this node, as a number that later ones exceed.
-        func arrival(of place: Int) -> Int { place < arrivals.count ? Int(arrivals[place]) : place }
-
-        /// Lets batches that another graph had keep their arrivals, so that readers do not get them twice.
-        mutating func keepArrivals(of old: Graph) {
-            guard !old.vertices.isEmpty else { return }
-            var next = old.vertices.count
-            arrivals = vertices.map { vertex in
-                if let place = old.place(of: vertex.mark) { return Int32(old.arrival(of: place)) }
-                defer { next += 1 }
-                return Int32(next)
             }
         }
 

@@ -1,11 +1,10 @@
 extension Channel {
-    /// What nodes exchange: a batch, or a member's latest receipt or seal.
+    /// What nodes exchange: a batch, or a member's latest receipt.
     public struct Item: Hashable, Listed, WireCodable {
         /// What an item is.
         public enum Kind: Hashable, Sendable {
             indirect case batch(Batch)
             indirect case receipt(Receipt)
-            indirect case seal(Seal)
             /// A batch that every member holds, without its operations; the name of the item tells which.
             case forgotten
         }
@@ -23,14 +22,6 @@ extension Channel {
             self.kind = .receipt(receipt)
             var writer = WireWriter()
             writer.big(receipt.author.rawValue)
-            self.name = Bytes(writer.take())
-        }
-
-        init(_ seal: Seal) {
-            self.kind = .seal(seal)
-            var writer = WireWriter()
-            writer.big(seal.author.rawValue)
-            writer.byte(0xff)
             self.name = Bytes(writer.take())
         }
 
@@ -59,12 +50,14 @@ extension Channel {
             }
         }
 
+        /// What takes the place of this batch.
+        var forgotten: Item { Item(forgotten: name) }
+
         var author: NodeID {
             switch kind {
             case .forgotten: Forgotten(name: name).author
             case .batch(let batch): batch.author
             case .receipt(let receipt): receipt.author
-            case .seal(let seal): seal.author
             }
         }
 
@@ -73,7 +66,6 @@ extension Channel {
             case .forgotten: Forgotten(name: name).mark
             case .batch(let batch): batch.mark
             case .receipt(let receipt): receipt.mark
-            case .seal(let seal): seal.statement.mark
             }
         }
 
@@ -82,7 +74,6 @@ extension Channel {
             case .forgotten: Bytes()
             case .batch(let batch): batch.signature
             case .receipt(let receipt): receipt.signature
-            case .seal(let seal): seal.signature
             }
         }
 
@@ -95,14 +86,12 @@ extension Channel {
             case .receipt(var receipt):
                 receipt.signature = signature
                 return Item(receipt)
-            case .seal(let seal): return Item(Seal(author: seal.author, seal.statement, signature: signature))
             case .forgotten: return self
             }
         }
 
         /// Whether it takes the place of another item with its name.
         func supersedes(_ other: Item) -> Bool {
-            if case .seal(let new) = kind, case .seal(let old) = other.kind { return old.statement < new.statement }
             guard case .receipt(let new) = kind, case .receipt(let old) = other.kind else { return false }
             return old.number == new.number ? old.mark < new.mark : old.number < new.number
         }
@@ -112,7 +101,6 @@ extension Channel {
             case .batch(let batch): sink.tag(0, batch)
             case .receipt(let receipt): sink.tag(1, receipt)
             case .forgotten: sink.tag(2, Forgotten(name: name))
-            case .seal(let seal): sink.tag(3, seal)
             }
         }
 
@@ -121,7 +109,6 @@ extension Channel {
             case 0: self.init(try Batch(from: &reader))
             case 1: self.init(try Receipt(from: &reader))
             case 2: self.init(forgotten: Self.name(try Forgotten(from: &reader)))
-            case 3: self.init(try Seal(from: &reader))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -130,7 +117,6 @@ extension Channel {
             switch kind {
             case .batch(let batch): batch.description
             case .receipt(let receipt): receipt.description
-            case .seal(let seal): seal.description
             case .forgotten: "\(Forgotten(name: name)), forgotten"
             }
         }
@@ -223,7 +209,6 @@ extension Channel.Item: Reconciliation.Named, Traceable {
         switch kind {
         case .batch(let batch): batch.byteCount + 1
         case .receipt(let receipt): 32 + 16 * receipt.seen.count + receipt.signature.count
-        case .seal(let seal): 48 + 16 * seal.statement.heads.count + seal.signature.count
         case .forgotten: 32
         }
     }
@@ -235,7 +220,6 @@ extension Channel.Item: Reconciliation.Named, Traceable {
             hash.mix(receipt.number)
             for mark in receipt.seen { hash.mix(mark.low) }
         }
-        if case .seal(let seal) = kind { hash.mix(seal.statement.mark.low) }
         return hash.finish()
     }
 }

@@ -21,8 +21,9 @@ extension Channel {
         case want([UInt64])
         /// Asks a member for the state that stands for the batches it has forgotten, from a byte on.
         ///
-        /// The mark is that of the state whose first part is here; the empty one at first.
-        case recall(Mark, from: Int)
+        /// The mark is that of the state whose first part is here; the empty one at first. The state may lack what
+        /// comes before the last operations that the sender has applied.
+        case recall(Mark, from: Int, behind: [Reference])
         /// A part of that state, its mark and its size.
         case state(Mark, size: Int, from: Int, Bytes)
         /// A sign of life of the sender or of another member.
@@ -53,7 +54,7 @@ extension Channel {
             case .want(let hashes):
                 sink.tag(6)
                 sink.hashes(hashes)
-            case .recall(let mark, let start): sink.tag(7, mark, start)
+            case .recall(let mark, let start, let ends): sink.tag(7, mark, start, ends)
             case .state(let mark, let size, let start, let part): sink.tag(8, mark, size, start, part)
             case .here(let presence): sink.tag(9, presence)
             case .behind(let ends): sink.tag(10, ends)
@@ -70,7 +71,10 @@ extension Channel {
             case 4: self = .symbols(try Reconciliation.Symbols(from: &reader))
             case 5: self = .more(try Reconciliation.More(from: &reader))
             case 6: self = .want(try reader.hashes())
-            case 7: self = .recall(try Mark(from: &reader), from: try reader.smallNumber())
+            case 7:
+                self = .recall(
+                    try Mark(from: &reader), from: try reader.smallNumber(),
+                    behind: try reader.list(each: 3, limit: Frame.byteLimit))
             case 8:
                 self = .state(
                     try Mark(from: &reader), size: try reader.smallNumber(), from: try reader.smallNumber(),
@@ -91,7 +95,7 @@ extension Channel {
             case .symbols(let piece): piece.description
             case .more(let wish): wish.description
             case .want(let hashes): "want \(hashes.count)"
-            case .recall(let mark, let start): "recall \(mark) from \(start)"
+            case .recall(let mark, let start, behind: _): "recall \(mark) from \(start)"
             case .state(let mark, let size, let start, let part):
                 "state \(mark) \(start)..<\(start + part.count) of \(size)"
             case .here(let presence): "here \(presence)"

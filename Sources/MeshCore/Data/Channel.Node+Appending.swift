@@ -20,8 +20,7 @@ extension Channel.Node {
         var place = all.count
         while found.count < all.count - position.entries, place > 0 {
             place -= 1
-            let arrival = copy.graph.arrival(of: copy.graph.place(of: all[place].dot))
-            if arrival >= position.batches { found.append(all[place]) }
+            if copy.graph.place(of: all[place].dot) >= position.batches { found.append(all[place]) }
         }
         return (copy.whole(found.reversed()), next)
     }
@@ -42,7 +41,10 @@ extension Channel.Node {
     public var heldBytes: Int { memory.heldBytes }
 
     /// The size of the state that stands for the forgotten ones.
-    public var stateBytes: Int { memory.archive.bytes.count }
+    public var stateBytes: Int { memory.chronicle.byteCount + (memory.inheritance?.state.count ?? 0) }
+
+    /// Whether a part of that state is of a build that kept no proofs, so that no peer can take it.
+    public var hasUnprovenState: Bool { memory.inheritance != nil }
 
     /// A hash of the applied batches: nodes with equal ones have equal contents.
     public var stateHash: UInt64 { copy.graph.sum }
@@ -59,6 +61,9 @@ extension Channel.Node {
         // A member that is alone can still write for itself.
         guard unsigned.count < settings.maxWaiting, others == 0 || holders.open.count < settings.maxWaiting else {
             return outbox.output(.refused(id: request, .crowded))
+        }
+        guard wishes.allSatisfy({ $0.edit.depth <= Channel.Change<Channel.Reference>.depthLimit }) else {
+            return outbox.output(.refused(id: request, .tooDeep))
         }
         joinHeads(at: now, into: &outbox)
         let leftovers = copy.leftovers(of: wishes)
@@ -141,10 +146,9 @@ extension Channel.Node {
             confirm(into: &outbox)
             setReceiptTimer(at: now, into: &outbox)
         case .receipt(let receipt): holders.note(receipt, copy.graph)
-        case .seal, .forgotten: break
+        case .forgotten: break
         }
         push([item], except: nil, at: now, into: &outbox)
-        if case .seal = item.kind { finishDraft(at: now, into: &outbox) }
     }
 }
 
@@ -154,6 +158,13 @@ extension Channel.Node {
 
     /// Whether a batch is part of the contents.
     public func hasApplied(_ mark: Channel.Mark) -> Bool { copy.graph.place(of: mark) != nil }
+
+    /// The forgotten batches, causes first; the last one of each author has its signature.
+    ///
+    /// - Complexity: O(size of the state).
+    package var forgottenBatches: [Channel.Batch] {
+        (try? Channel.Offer(memory.chronicle.excerpt(behind: [])))?.batches ?? []
+    }
 
     /// Some of the held items, for liars in simulations.
     package func items(_ count: Int, from bits: UInt64) -> [Channel.Item] {

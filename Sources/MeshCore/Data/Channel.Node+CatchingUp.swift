@@ -37,11 +37,10 @@ extension Channel.Node {
         askForSequel(from: partner, into: &outbox)
     }
 
-    func askForSequel(from peer: NodeID, into outbox: inout Effects) {
-        // A reference has at most 16 bytes.
-        let room = (settings.bodyLimit - Reconciliation.listOverhead) / 16
-        outbox.send(.behind(Array(copy.graph.ends.prefix(room))), to: peer)
-    }
+    func askForSequel(from peer: NodeID, into outbox: inout Effects) { outbox.send(.behind(shortEnds), to: peer) }
+
+    /// The last applied operations of as many authors as fit a message; a reference has at most 16 bytes.
+    var shortEnds: [Channel.Reference] { Array(copy.graph.ends.prefix((settings.bodyLimit - 64) / 16)) }
 
     /// Sends the first batches behind the last operations of a peer, as many as fit a message.
     func handleBehind(_ ends: [Channel.Reference], from peer: NodeID, into outbox: inout Effects) {

@@ -4,14 +4,14 @@ extension Channel {
         struct Holder: Sendable {
             /// The number of the member's latest receipt.
             var number: UInt64 = 0
-            /// The last number on each branch that the member holds.
-            var clock: [UInt32] = []
+            /// The batches that the member holds.
+            var cut = Cut()
             /// Batches of its latest receipt that are not known here.
             var missing: [Mark] = []
-            /// The time since when it owes a receipt; `nil` if it holds everything.
-            var owing: Instant?
-            /// The time since when its receipts name batches that are not known here.
-            var ahead: Instant?
+            /// The batches that were here when it last lacked some, and when that was; `nil` if it holds everything.
+            ///
+            /// Receipts for less do not count, so that no liar delays forgetting for longer than a silent member.
+            var debt: (cut: Cut, since: Instant)?
         }
 
         struct Open: Sendable {
@@ -29,7 +29,6 @@ extension Channel {
             var holder = members[receipt.author] ?? Holder()
             holder.number = receipt.number
             holder.missing = receipt.seen
-            holder.owing = nil
             holder.resolve(graph)
             members[receipt.author] = holder
         }
@@ -41,31 +40,21 @@ extension Channel {
             }
         }
 
-        /// Forgets what depends on the order of branches; the receipts follow again.
-        mutating func forgetClocks() { members = SortedMap() }
-
-        /// Notes since when members owe receipts for the latest batches, and since when they hold unknown ones.
+        /// Notes since when members owe receipts.
         mutating func review(_ list: [NodeID], _ graph: Graph, at now: Instant) {
+            let all = Cut(everythingIn: graph)
             for member in list {
                 var holder = members[member] ?? Holder()
-                let isBehind = graph.heads.contains { head in
-                    let vertex = graph.vertices[Int(head)]
-                    return Int(vertex.branch) >= holder.clock.count || holder.clock[Int(vertex.branch)] < vertex.last
-                }
-                holder.owing = isBehind ? holder.owing ?? now : nil
-                holder.ahead = holder.missing.isEmpty ? nil : holder.ahead ?? now
+                if let debt = holder.debt, !holder.cut.covers(debt.cut) { continue }
+                holder.debt = holder.cut.covers(all) ? nil : (all, now)
                 members[member] = holder
             }
         }
 
         /// Whether a member has owed a receipt since before a time.
         func isSilent(_ member: NodeID, since time: Instant) -> Bool {
-            members[member]?.owing.map { $0 < time } ?? false
-        }
-
-        /// Whether a member besides one has held batches that are not known here since before a time.
-        func isAnyAhead(except peer: NodeID, since time: Instant) -> Bool {
-            zip(members.keys, members.values).contains { $0 != peer && $1.ahead.map { $0 < time } ?? false }
+            guard let holder = members[member], let debt = holder.debt else { return false }
+            return debt.since < time && !holder.cut.covers(debt.cut)
         }
 
         /// The batches that all of some members hold.
@@ -74,20 +63,14 @@ extension Channel {
             #if MUTANTS
             if Mutant.batchForgottenEarly.isPlanted { return cut }
             #endif
-            for member in list { cut.limit(to: members[member]?.clock ?? []) }
+            for member in list { cut.limit(to: members[member]?.cut ?? Cut()) }
             return cut
         }
 
         /// The number of members besides this one that hold a batch.
         func count(holding place: Int, except id: NodeID, _ graph: Graph) -> Int {
             let vertex = graph.vertices[place]
-            var count = 0
-            for (member, holder) in zip(members.keys, members.values) where member != id {
-                if Int(vertex.branch) < holder.clock.count, holder.clock[Int(vertex.branch)] >= vertex.last {
-                    count += 1
-                }
-            }
-            return count
+            return zip(members.keys, members.values).count { $0 != id && $1.cut.contains(vertex) }
         }
     }
 }
@@ -97,14 +80,9 @@ extension Channel.Holders.Holder {
     fileprivate mutating func resolve(_ graph: Channel.Graph) {
         missing.removeAll { mark in
             guard let place = graph.place(of: mark) else { return false }
-            while clock.count < graph.branches.count { clock.append(0) }
-            for branch in 0..<clock.count {
-                let number = graph.clock(of: place, branch)
-                if number > clock[branch] { clock[branch] = number }
-            }
+            cut.add(place, in: graph)
             return true
         }
-        if missing.isEmpty { ahead = nil }
     }
 }
 

@@ -39,7 +39,7 @@ extension Channel.Node {
                 continue
             }
             if case .forgotten = item.kind {
-                recall(from: peer, at: now, into: &outbox)
+                recall(item.mark, from: peer, at: now, into: &outbox)
                 continue
             }
             guard item.wireCount + Reconciliation.listOverhead <= settings.bodyLimit else {
@@ -103,7 +103,7 @@ extension Channel.Node {
     #endif
 
     mutating func handleJudged(_ ticket: UInt64, _ verdicts: [Bool], at now: Instant, into outbox: inout Effects) {
-        if memory.offer?.ticket == ticket { return handleVerdicts(onSeals: verdicts, at: now, into: &outbox) }
+        if handleVerdicts(onState: ticket, verdicts, at: now, into: &outbox) { return }
         guard let place = parcels.waiting.firstIndex(where: { $0.ticket == ticket }) else { return }
         let parcel = parcels.waiting.remove(at: place)
         let before = batchCount
@@ -120,9 +120,6 @@ extension Channel.Node {
         }
         confirm(into: &outbox)
         finish(parcel, taken, at: now, into: &outbox)
-        if taken.contains(where: { if case .seal = $0.kind { true } else { false } }) {
-            forget(.seal, at: now, into: &outbox)
-        }
         guard parcel.way == .sequel, batchCount > before else { return }
         lag.noteProgress()
         askForSequel(from: parcel.sender, into: &outbox)
@@ -149,14 +146,8 @@ extension Channel.Node {
         case .receipt(let receipt):
             keep(item, into: &outbox)
             holders.note(receipt, copy.graph)
-            if receipt.author == id {
-                // Only this node signs such receipts, so it has lost a part of its disk.
-                memory.lost = receipt.seen
-                setReceiptTimer(at: now, into: &outbox)
-            }
-            return true
-        case .seal:
-            keep(item, into: &outbox)
+            // Only this node signs such receipts, so it has lost a part of its disk.
+            if receipt.author == id { setReceiptTimer(at: now, into: &outbox) }
             return true
         case .forgotten: return false
         case .batch(let batch):
@@ -174,7 +165,6 @@ extension Channel.Node {
                 trimBacklog(of: batch.author, into: &outbox)
             case .applied(let applied):
                 keep(item, into: &outbox)
-                if batch.author != id { noteContact(at: now) }
                 for next in applied { report(next, into: &outbox) }
                 holders.resolve(copy.graph)
                 setReceiptTimer(at: now, into: &outbox)

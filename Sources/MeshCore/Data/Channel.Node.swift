@@ -32,7 +32,6 @@ extension Channel {
         var parcels = Parcels()
         var holders = Holders()
         var memory = Memory()
-        var sealing = Sealing()
         var company = Company()
         var lag = Lag()
         var hasReceiptTimer = false
@@ -43,17 +42,12 @@ extension Channel {
         /// - Parameters:
         ///   - members: The nodes that may write and that receipts count for; with or without this node.
         ///   - isOpen: Whether the authors of genuine items join the members. This node is then one of them.
-        ///   - witnesses: The members that vouch for states; without a list all, and in an open channel none.
         ///   - settings: Settings that pass ``Settings/check()``.
         ///   - random: The source of this node's choices.
-        public init(
-            id: NodeID, members: [NodeID], isOpen: Bool = false, witnesses: [NodeID]? = nil, settings: Settings,
-            random: Random
-        ) {
+        public init(id: NodeID, members: [NodeID], isOpen: Bool = false, settings: Settings, random: Random) {
             self.id = id
             self.members = (isOpen && !members.contains(id) ? members + [id] : members).sorted()
             self.isOpen = isOpen
-            self.sealing.witnesses = (witnesses ?? (isOpen ? [] : members)).sorted()
             self.settings = settings
             self.random = random
             self.comparer = Reconciliation.Comparer(settings.comparisonLimits)
@@ -75,7 +69,6 @@ extension Channel {
                 members.removeAll { dismissed.position(of: $0).isPresent }
             case .command(.appear(let status, let capabilities)):
                 handleAppear(status, capabilities, at: now, into: &outbox)
-            case .command(.witnesses(let nodes)): handleWitnesses(nodes, into: &outbox)
             case .persisted: break
             case .restarted: handleRestarted(at: now, into: &outbox)
             }
@@ -84,13 +77,7 @@ extension Channel {
         /// Applies what a disk held; see ``StateMachine/restore(_:)``.
         public mutating func restore(_ stable: Stable) {
             comparer.replica = Reconciliation.Replica(stable.store, comparer.limits.key)
-            // A record that this node wrote and its disk verified can be read.
-            if let floor = stable.floor { memory.archive = (try? Archive(floor.state)) ?? Archive() }
-            if let witnesses = stable.witnesses { sealing.witnesses = witnesses }
-            rebuild(on: memory.archive.copy)
-            var last = Stamp.zero
-            for vertex in copy.graph.vertices where vertex.author != id { last = max(last, vertex.stamp) }
-            if last > .zero { memory.contact = .zero + .milliseconds(Int64(clamping: last.milliseconds)) }
+            rebuild(from: stable)
         }
 
         /// Uses another generator for all later decisions.
@@ -111,9 +98,7 @@ extension Channel {
         ///
         /// It has most of what comparisons would bring, with a signature to check each. They go on in the last four of
         /// 32 rounds: a liar can send a state without an end.
-        var isStateFlowing: Bool {
-            memory.offer != nil || memory.arriving?.isFlowing == true && comparer.round % 32 < 28
-        }
+        var isStateFlowing: Bool { comparer.round % 32 < 28 && isAnySourceFlowing }
 
         /// Whether an author may write.
         func admits(_ author: NodeID) -> Bool { isOpen || members.position(of: author).isPresent }
@@ -129,10 +114,7 @@ extension Channel {
             switch message {
             case .push(let items): handleItems(items, .push, from: peer, at: now, into: &outbox)
             case .digest(let hash, let ask):
-                if hash == comparer.replica.hash {
-                    noteContact(at: now)
-                    memory.agreement = now
-                }
+                if hash == comparer.replica.hash { memory.agreement = now }
                 comparer.handleDigest(hash, ask: ask, from: peer, into: &outbox)
             case .summary(let spans):
                 guard !isStateFlowing else { return }
@@ -143,7 +125,8 @@ extension Channel {
             case .symbols(let piece): comparer.handleSymbols(piece, from: peer, into: &outbox)
             case .more(let wish): comparer.handleMore(wish, from: peer, into: &outbox)
             case .want(let hashes): comparer.handleWant(hashes, from: peer, into: &outbox)
-            case .recall(let mark, let start): handleRecall(mark, from: start, by: peer, at: now, into: &outbox)
+            case .recall(let mark, let start, let ends):
+                handleRecall(mark, from: start, behind: ends, by: peer, at: now, into: &outbox)
             case .state(let mark, let size, let start, let part):
                 handleState(mark, size: size, from: start, part, by: peer, at: now, into: &outbox)
             case .here(let presence): handleHere(presence, from: peer, at: now, into: &outbox)
@@ -163,8 +146,9 @@ extension Channel {
         private mutating func handleRound(at now: Instant, into outbox: inout Effects) {
             outbox.setTimer(.round, at: now + settings.interval)
             holders.review(members, copy.graph, at: now)
-            forget(.round, at: now, into: &outbox)
-            awaitState(into: &outbox)
+            forget(at: now, into: &outbox)
+            awaitStates(into: &outbox)
+            endLoans()
             dismissGuests(at: now, into: &outbox)
             comparer.nextRound(into: &outbox)
             comparer.round &+= 1
@@ -173,8 +157,8 @@ extension Channel {
             let free = candidates.filter { comparer.isFree($0) }
             guard let partner = partner(among: free, at: now) else { return }
             // A new node asks for a state first, instead of the name of every forgotten batch.
-            if isOpen, comparer.replica.count == 0, isAway(at: now) {
-                return askForState(from: partner, isPromised: false, at: now, into: &outbox)
+            if isOpen, comparer.replica.count == 0, memory.agreement == nil {
+                return recall(.none, from: partner, at: now, into: &outbox)
             }
             comparer.open(with: partner, into: &outbox)
         }
@@ -226,7 +210,6 @@ extension Channel {
         mutating func keep(_ item: Item, into outbox: inout Effects) {
             comparer.replica.put(item)
             if case .batch(let batch) = item.kind { memory.heldBytes += batch.byteCount }
-            if case .seal(let seal) = item.kind { sealing.seals[seal.author] = seal }
             persist(.keep(item), into: &outbox)
         }
 

@@ -17,7 +17,7 @@ extension Channel {
         case forked(author: NodeID, number: UInt64)
         /// Something from a peer was not taken.
         case ignored(Ignored, from: NodeID)
-        /// The contents were replaced as a whole, because this node had lost a part of its disk.
+        /// The state of a peer has brought batches that were forgotten there; any stream may have changed.
         case recalled
         /// A member is here, for the first time, again or with other words.
         case appeared(Presence)
@@ -74,6 +74,8 @@ extension Channel {
         case notMember
         /// Too many appends wait for signatures or for other holders; try again when some are reported.
         case crowded
+        /// A view stands in more than 8 maps.
+        case tooDeep
 
         public var description: String {
             switch self {
@@ -81,6 +83,7 @@ extension Channel {
             case .tooLarge: "the edits are larger than a message"
             case .notMember: "this node is no member of the channel"
             case .crowded: "too many appends wait for other members; try again later, or wait for none"
+            case .tooDeep: "a view stands in more than 8 maps; join some of their keys"
             }
         }
     }
@@ -95,8 +98,10 @@ extension Channel {
         case malformed
         /// Too many batches of its author wait for others; it will be offered again.
         case crowded
-        /// A state lacks the seals of most witnesses.
-        case unsealed
+        /// A state is damaged, its signatures do not fit, or it lacks a value that counts.
+        case unproven
+        /// A state builds on one that nothing proves, see ``Node/hasUnprovenState``.
+        case inherited
 
         public var description: String {
             switch self {
@@ -104,7 +109,8 @@ extension Channel {
             case .stranger: "an author who is no member"
             case .malformed: "a malformed batch"
             case .crowded: "too much waits for missing batches"
-            case .unsealed: "a state that too few witnesses have sealed"
+            case .unproven: "a state that its signatures do not prove"
+            case .inherited: "a state of an earlier build, which nothing proves"
             }
         }
     }

@@ -32,7 +32,7 @@ extension Channel {
     }
 
     /// An operation as this node names it in memory: a number on a branch of the ``Graph``.
-    struct Dot: Hashable, Sendable {
+    struct Dot: Hashable, Comparable, Sendable {
         let branch: Int32
         let number: UInt32
 
@@ -40,6 +40,8 @@ extension Channel {
         static var root: Dot { Dot(branch: -1, number: 0) }
 
         func advanced(by count: Int) -> Dot { Dot(branch: branch, number: number + UInt32(count)) }
+
+        static func < (left: Dot, right: Dot) -> Bool { (left.branch, left.number) < (right.branch, right.number) }
     }
 
     /// Orders concurrent operations alike on all nodes, causes before their effects.

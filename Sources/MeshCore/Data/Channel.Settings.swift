@@ -23,7 +23,7 @@ extension Channel {
 
         /// The size of the batches that every member holds at which they become a state and are forgotten; 64 KiB.
         ///
-        /// It is at least the size of the last such state, so that writing states costs no more than writing batches.
+        /// It is at least the size of the state, so that forgetting costs no more than writing batches.
         public var maxHeldBytes = 64 << 10
 
         /// The most batches of an author that wait for others; 16,384.

@@ -8,6 +8,7 @@
 ///   reordered one enters nowhere, and whoever relays it can only delay it.
 /// - A batch is applied after everything that its author had seen. Whatever lacks something waits for it.
 /// - An author who signs two batches under one number has forked. Both are kept, so that all nodes stay equal.
+/// - Batches that all members hold become a state without their signatures and replaced values, which proves itself.
 /// - Operations commute, so the order of arrival does not matter.
 ///
 /// Source: Kleppmann, "Making CRDTs Byzantine Fault Tolerant", PaPoC 2022. Deviation: inside an

@@ -55,6 +55,9 @@ extension Reconciliation {
             return old?.item
         }
 
+        /// Gives items another form with the same name and hash, which no comparison notices.
+        mutating func reform(_ form: (Item) -> Item?) { store.reform(form) }
+
         /// Removes and returns an item.
         mutating func remove(_ name: Bytes) -> Item? {
             guard let old = store.remove(name) else { return nil }

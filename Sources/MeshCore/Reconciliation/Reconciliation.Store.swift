@@ -91,6 +91,17 @@ extension Reconciliation {
             return old
         }
 
+        /// Gives items another form with the same name and hash; `form` returns `nil` for those that stay.
+        ///
+        /// - Complexity: O(count).
+        mutating func reform(_ form: (Item) -> Item?) {
+            for chunk in chunks.indices {
+                for slot in chunks[chunk].slots.indices {
+                    if let item = form(chunks[chunk].slots[slot].item) { chunks[chunk].slots[slot].item = item }
+                }
+            }
+        }
+
         /// The position of a name, or the one at which it would be inserted.
         func find(_ name: Bytes) -> (place: Place, isPresent: Bool) {
             guard !chunks.isEmpty else { return (Place(chunk: 0, slot: 0), false) }

@@ -22,7 +22,6 @@ final class ChannelHost: Sendable {
         case list(Reply<[Bytes]>)
         case command(Bytes, Channel.Command)
         case setPaused(Bytes, Bool, Reply<Void>)
-        case setWitnesses(Bytes, [NodeID], Reply<Void>)
         case health(Reply<[SharedChannel.Health]>)
         /// Waits until another node has the same content of every channel; answered with the number of channels.
         case agree(since: Moment, Reply<Int>)
@@ -33,7 +32,7 @@ final class ChannelHost: Sendable {
             case .inspect(_, let body): body(.failure(error))
             case .list(let reply): reply(.failure(error))
             case .agree(since: _, let reply): reply(.failure(error))
-            case .setPaused(_, _, let reply), .setWitnesses(_, _, let reply): reply(.failure(error))
+            case .setPaused(_, _, let reply): reply(.failure(error))
             case .health(let reply): reply(.failure(error))
             case .command: break
             }

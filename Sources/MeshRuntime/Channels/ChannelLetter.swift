@@ -4,8 +4,8 @@ import MeshCore
 ///
 /// It travels in the frames for messages of the embedding program, which nodes without channels ignore.
 package struct ChannelLetter: Sendable {
-    /// The first byte; others are of a newer build.
-    private static let version: UInt8 = 1
+    /// The first byte; others are of builds with other messages.
+    private static let version: UInt8 = 2
 
     let content: [UInt8]
     let peer: NodeID

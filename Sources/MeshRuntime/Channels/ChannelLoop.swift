@@ -96,10 +96,6 @@ struct ChannelLoop: ~Copyable {
                     if isPaused { paused.insert(name) } else { paused.remove(name) }
                     channel.take(.command(.reach(isPaused ? [] : linked)), at: now)
                 })
-        case .setWitnesses(let name, let nodes, let reply):
-            let result = channel(name).map { $0.take(.command(.witnesses(nodes)), at: now) }
-            let failures = settle(at: now)
-            reply(failures[name].map { .failure(.storage($0)) } ?? result)
         case .health(let reply):
             reply(
                 .success(
@@ -109,10 +105,7 @@ struct ChannelLoop: ~Copyable {
         }
     }
 
-    /// - Returns: The channels whose disks have failed.
-    @discardableResult
-    private mutating func settle(at now: Moment) -> [Bytes: FileError] {
-        var failures: [Bytes: FileError] = [:]
+    private mutating func settle(at now: Moment) {
         var letters: [ChannelLetter] = []
         for (name, channel) in channels {
             let before = letters.count
@@ -123,11 +116,9 @@ struct ChannelLoop: ~Copyable {
                 // The other channels go on; the next request opens this one again.
                 try? channel.close(.storage(error))
                 channels[name] = nil
-                failures[name] = error
             }
         }
         host.send(letters)
-        return failures
     }
 
     /// The channel with a name, which this node joins now if it has not before.

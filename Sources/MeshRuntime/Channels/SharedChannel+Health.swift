@@ -43,9 +43,9 @@ extension SharedChannel {
         public let waitingCount: Int
         /// Members that have signed two batches with one number: a copied folder, a lost disk, or a lie.
         public let forkers: [NodeID]
-        /// The members that vouch for states; without any, every peer is believed.
-        public let witnesses: [NodeID]
-        /// The states of peers that were refused since the start: a lie, or other witnesses there than here.
+        /// Whether it has a state of a build that kept no proofs; a new node then needs a copy of the channel's folder.
+        public let hasUnprovenState: Bool
+        /// The states of peers that were refused since the start: a lie, or ``hasUnprovenState`` there.
         public let refusedStateCount: Int
         /// The last time at which another member had the same content.
         public let lastAgreement: Instant?
@@ -60,7 +60,7 @@ extension SharedChannel {
             byteCount = node.heldBytes + node.stateBytes
             waitingCount = node.waitingCount
             forkers = node.forkers
-            witnesses = node.witnesses
+            hasUnprovenState = node.hasUnprovenState
             refusedStateCount = node.refusedStateCount
             lastAgreement = node.lastAgreement
         }

@@ -45,14 +45,6 @@ public struct SharedChannel: Sendable {
     /// The names of all streams, ascending.
     public var streams: [Bytes] { get async throws(MeshError) { try await look { $0.streams } } }
 
-    /// Names the members that vouch for the states which stand for forgotten edits; this node keeps the list.
-    ///
-    /// It then takes a state only with the seals of most of them, see `Channel.Node.witnesses`. Name the
-    /// same ones on every node, and on a new one before any other call.
-    public func setWitnesses(_ nodes: [NodeID]) async throws(MeshError) {
-        try await Mesh.answer { [name, host] reply in host.post(.setWitnesses(name, nodes, reply)) }
-    }
-
     /// Edits streams, all at once or not at all.
     ///
     /// - Returns: The number of other nodes that hold the edits for certain.

@@ -38,7 +38,6 @@ extension ControlHandler {
                     try await channel.resume()
                     return ["paused": .flag(false)]
                 }
-            case "POST" where has("witnesses"): setWitnesses(of: channel, request)
             case _: return refuse()
             }
             return nil
@@ -81,19 +80,9 @@ extension ControlHandler {
     }
 
     private func refuse() -> Follower? {
-        let way = "use GET for a channel, POST with ?pause, ?resume or ?witnesses, and GET, POST or PATCH for a stream"
+        let way = "use GET for a channel, POST with ?pause or ?resume, and GET, POST or PATCH for a stream"
         reply(HTTPResponse(405, way))
         return nil
-    }
-
-    private func setWitnesses(of channel: SharedChannel, _ request: HTTPRequest) {
-        let words = request.query.first { $0.name == "witnesses" }?.value.split(separator: UInt8(ascii: ",")) ?? []
-        let nodes = words.compactMap { NodeID(text: String(decoding: $0, as: UTF8.self)) }
-        guard nodes.count == words.count else { return reply(HTTPResponse(400, "write the witnesses as n7,n8,n9")) }
-        perform {
-            try await channel.setWitnesses(nodes)
-            return ["witnesses": .list(nodes.map { .node($0) })]
-        }
     }
 
     private static func refusal(_ error: any Error) -> HTTPResponse {
@@ -161,7 +150,7 @@ extension SharedChannel.Health {
             "name": .bytes(name), "paused": .flag(isPaused), "here": .count(presentCount),
             "streams": .count(streamCount), "entries": .count(entryCount), "edits": .count(batchCount),
             "bytes": .count(byteCount), "waiting": .count(waitingCount), "forkers": .list(forkers.map { .node($0) }),
-            "witnesses": .list(witnesses.map { .node($0) }), "refused": .count(refusedStateCount),
+            "unproven": .flag(hasUnprovenState), "refused": .count(refusedStateCount),
             "agreed": lastAgreement.map { .number(UInt64(clamping: $0.nanoseconds / 1_000_000)) } ?? .null,
         ]
     }

@@ -276,7 +276,7 @@ extension Scenario.ActionKind {
                 "fault", .fault, .fault, of: .protocols, needs: [.own],
                 onProcesses: "real nodes do not lie",
                 (.lie(.forks, by: n3), "signs two contents with one number: half of the members get the other one"),
-                (.lie(.withholds, by: n3), "shows half of its batches to nobody"),
+                (.lie(.withholds, by: n3), "shows half of its batches, and its state, to nobody"),
                 (.lie(.forges, by: n3), "sends batches and states with another content under the old signatures"),
                 (.lie(.replays, by: n3), "sends old batches again and again"))
         case .upgrade:

@@ -5,7 +5,7 @@ extension Scenario {
     public enum Lie: UInt8, Equatable, Sendable, CaseIterable {
         /// Signs two batches with one number, and shows half of the members another one than the rest.
         case forks
-        /// Shows nobody half of its batches, although later ones name them.
+        /// Shows nobody its state, and half of its batches, although later ones name them.
         case withholds
         /// Sends batches and states with another content under the old signatures.
         case forges

@@ -12,8 +12,8 @@ struct ChannelLedger: Sendable {
 
     /// What a stream, or a key of a map, must show.
     struct Expected: Sendable {
-        /// The batches of the register's values.
-        var writes: [Int] = []
+        /// The values of the register, and their batches.
+        var writes: [(place: Int, value: Bytes)] = []
         /// The batches that keep each element in the set.
         var elements = SortedMap<Bytes, [Int]>()
         var logCount = 0
@@ -57,8 +57,8 @@ struct ChannelLedger: Sendable {
     private func book(_ change: Channel.Change<Channel.Reference>, _ place: Int, in expected: inout Expected) {
         switch change {
         case .write(let value, over: _):
-            expected.writes.removeAll { pasts[place].contains($0) }
-            if value != nil { expected.writes.append(place) }
+            expected.writes.removeAll { pasts[place].contains($0.place) }
+            if let value { expected.writes.append((place, value)) }
         case .insert(let value, over: _): expected.elements[value, default: []].append(place)
         case .remove(let value, over: _): expected.elements[value, default: []].removeAll { pasts[place].contains($0) }
         case .append: expected.logCount += 1
@@ -75,6 +75,11 @@ extension ChannelLedger.Expected {
     func difference(from content: Channel.Content) -> (text: String, isBack: Bool)? {
         let (values, entries) = (content.register.values.count, content.log.entries.count)
         if values != writes.count { return ("has \(values) values instead of \(writes.count)", values > writes.count) }
+        // Longer values may stand in pieces.
+        for value in content.register.values
+        where value.count <= 1_024 && !writes.contains(where: { $0.value == value }) {
+            return ("has \(value), which is none of its values", false)
+        }
         if entries != logCount { return ("has \(entries) entries instead of \(logCount)", false) }
         if let sum, sum != content.counter.value { return ("is \(content.counter.value) instead of \(sum)", false) }
         for (value, keepers) in zip(elements.keys, elements.values)

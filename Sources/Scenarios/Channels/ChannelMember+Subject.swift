@@ -7,8 +7,6 @@ extension ChannelMember: Subject {
         public var channel = Channel.Settings()
         /// The number of other members that must hold an append before it is reported; 0.
         public var others = 0
-        /// The number of members, from the first on, that vouch for states; all.
-        public var witnesses = 1_000_000
         /// Whether nodes become members with their first edit or receipt, as real ones do; off.
         public var isOpen = false
 
@@ -19,8 +17,6 @@ extension ChannelMember: Subject {
             try fields.field("others", &others)
             if others < 0 { fields.object("\(others) other holders are not possible; choose 0 or more") }
             try fields.field("open", &isOpen)
-            try fields.field("witnesses", &witnesses)
-            if witnesses < 0 { fields.object("\(witnesses) witnesses are not possible; choose 0 or more") }
         }
     }
 
@@ -30,7 +26,7 @@ extension ChannelMember: Subject {
         let settings = plan.settings
         let node = Channel.Node(
             id: plan.id, members: settings.isOpen ? [] : plan.nodes, isOpen: settings.isOpen,
-            witnesses: Array(plan.nodes.prefix(settings.witnesses)), settings: settings.channel, random: plan.random)
+            settings: settings.channel, random: plan.random)
         return ChannelMember(node, others: settings.others, links: settings.isOpen ? plan.nodes : [])
     }
 

@@ -28,13 +28,14 @@ extension ChannelMember {
             Promise("journal-authenticity", "a batch is stored only with the signature of its author")
         }
         public static var convergence: Promise {
-            Promise("journal-convergence", "after a quiet time all running nodes have every reported append")
+            Promise("journal-convergence", "after a quiet time all honest nodes have every reported append")
         }
 
         public static var promises: [Promise] {
             [equality, causality, holding, noLoss, noResurrection, stability, authenticity]
         }
         public static var eventualPromises: [Promise] { [convergence] }
+        public static var outlastedFaults: [StaticString] { ChannelMember.faults }
 
         public private(set) var violations: [Violation] = []
         private var ledger = ChannelLedger()
@@ -107,6 +108,11 @@ extension ChannelMember {
         private mutating func notePresent(_ machine: Channel.Node, _ occasion: Occasion) {
             let account = ledger.account(of: machine)
             accounts[occasion.node] = account
+            let invented = machine.batchCount - ledger.batches.indices.count { account.applied.contains($0) }
+            if invented > 0 {
+                let text = "\(occasion.node) has \(invented) batches that nobody has made"
+                report(Self.authenticity, text, [occasion.evidence("has applied \(machine.batchCount) batches")])
+            }
             checkViews(account.streams.keys, of: machine, occasion)
         }
 
@@ -142,20 +148,19 @@ extension ChannelMember {
             }
         }
 
-        /// Once members can have been silent for long enough, up to half of them may lack what is forgotten.
+        /// Once members can have been silent for long enough, any of them may lack what is forgotten.
         private mutating func checkStability(
             of marks: [Channel.Mark], _ occasion: Occasion, _ simulation: borrowing Simulation<ChannelMember>
         ) {
-            let mayBeSilent = occasion.time - .zero > simulation[occasion.node].node.settings.silence / 2
+            guard occasion.time - .zero <= simulation[occasion.node].node.settings.silence / 2 else { return }
             let members = simulation[occasion.node].node.members
-            let excused = wipes + (mayBeSilent ? members.count / 2 : 0)
             var disks: [Channel.Stable] = []
             for id in members where id != occasion.node { disks.append(simulation.stable(of: id)) }
             for mark in marks {
                 guard let place = ledger.places[mark] else { continue }
                 let batch = ledger.batches[place]
                 let lacking = disks.count { !$0.holds(batch) }
-                guard lacking > excused else { continue }
+                guard lacking > wipes else { continue }
                 let text = "\(batch) is forgotten, and missing on \(lacking) of the other disks"
                 return report(Self.stability, text, [occasion.evidence("forgets \(marks.count) batches")])
             }
@@ -181,8 +186,12 @@ extension ChannelMember {
         ) -> Violation? {
             var first: (node: NodeID, image: [UInt8])?
             var running: [NodeID] = []
-            for id in simulation.nodes where simulation.status(of: id) == .running { running.append(id) }
-            // Nobody can get what only lost disks and absent nodes hold.
+            for id in simulation.nodes where simulation.status(of: id) == .running {
+                var isHonest = true
+                for lie in Self.outlastedFaults where simulation.hasFault(lie, at: id) { isHonest = false }
+                if isHonest { running.append(id) }
+            }
+            // Nobody can get what only lost disks, absent nodes and liars hold.
             let gone = wipes + simulation.nodeCount - running.count
             let owed = reported.filter { $0.holders > gone || (wipes == 0 && running.contains($0.evidence.node)) }
             for id in running {

@@ -46,7 +46,7 @@ public struct ChannelMember: StateMachine {
     }
 
     /// Steps the node, and answers its questions about signatures.
-    private mutating func perform(
+    mutating func perform(
         _ input: consuming Input<Channel.Node>, at now: Instant, into outbox: inout Effects
     ) {
         var inner = outbox.lend(Effect<Channel.Node>.self)
@@ -78,91 +78,6 @@ public struct ChannelMember: StateMachine {
         digest.field(mark)
         hash.mix(digest.value)
         return Bytes(hexadecimalDigits(hash.finish()))
-    }
-}
-
-// MARK: - Lies
-
-extension ChannelMember {
-    /// Sends a message, unless this node withholds or forges.
-    private func send(_ message: consuming Channel.Message, to peer: NodeID, into outbox: inout Effects) {
-        if case .state(_, _, from: 0, let bytes) = message, outbox.fault("forges"),
-            let archive = forged(archive: bytes)
-        {
-            return outbox.send(.state(archive.mark, size: archive.bytes.count, from: 0, archive.bytes), to: peer)
-        }
-        guard case .push(let items) = message else { return outbox.send(message, to: peer) }
-        if outbox.fault("withholds") {
-            // Half of its batches, so that others name what nobody can get.
-            let shown = items.filter { !Self.isHidden($0, by: node.id) }
-            if !shown.isEmpty { outbox.send(.push(shown), to: peer) }
-            return
-        }
-        if outbox.fault("forges"), let forged = Self.forged(items[0]) { outbox.send(.push([forged]), to: peer) }
-        outbox.send(.push(items), to: peer)
-    }
-
-    private static func isHidden(_ item: Channel.Item, by author: NodeID) -> Bool {
-        guard case .batch(let batch) = item.kind else { return false }
-        return batch.author == author && batch.first % 2 == 1
-    }
-
-    /// The same batch with another content under the old signature.
-    private static func forged(_ item: Channel.Item) -> Channel.Item? {
-        guard case .batch(let batch) = item.kind else { return nil }
-        var changed = Channel.Batch(
-            author: batch.author, first: batch.first, time: batch.time, previous: batch.previous, seen: batch.seen,
-            operations: [Channel.Operation("count", .add(1_000_000))])
-        changed.signature = batch.signature
-        return Channel.Item(changed)
-    }
-
-    /// A state that fits one message with a batch that another member never wrote, under the old seals and its own.
-    ///
-    /// Where its own seal is enough, a member is believed, and the promises do not cover its lies.
-    private func forged(archive bytes: Bytes) -> Channel.Archive? {
-        let own = Channel.Archive.Signature(node.id, Bytes())
-        guard !node.isSealed(by: [own]), let old = (try? Channel.Archive(bytes))?.parts.first,
-            var copy = try? Channel.Copy(image: old.state), let victim = node.members.first(where: { $0 != node.id }),
-            let batch = copy.batch([Channel.Wish("count", .add(1_000_000))], by: victim, time: .zero)
-        else { return nil }
-        _ = copy.take(batch)
-        var part = Channel.Archive.Part(Bytes(copy.image))
-        let signature = Self.signature(of: Channel.Statement(of: copy, state: part.mark).mark, by: node.id)
-        part.seals = old.seals.filter { $0.author != node.id } + [Channel.Archive.Signature(node.id, signature)]
-        part.seals.sort { $0.author < $1.author }
-        return Channel.Archive([part])
-    }
-
-    /// Sends old batches again.
-    private func replay(at now: Instant, into outbox: inout Effects) {
-        let items = node.items(8, from: UInt64(bitPattern: now.nanoseconds))
-        guard !items.isEmpty else { return }
-        for peer in node.members where peer != node.id { outbox.send(.push(items), to: peer) }
-    }
-
-    /// Signs two batches with one number, and shows half of the members another one than the rest.
-    private mutating func fork(
-        _ id: UInt64, _ wishes: [Channel.Wish], at now: Instant, into outbox: inout Effects
-    ) {
-        var twin = self
-        let other = wishes + [Channel.Wish("log", .append("another content"))]
-        var sends: [(Channel.Message, NodeID)] = []
-        var inner = outbox.lend(Effect<ChannelMember>.self)
-        twin.perform(.command(.append(id: id, other, others: 0)), at: now, into: &inner)
-        while !inner.isEmpty {
-            if case .send(let message, to: let peer) = inner.take(), peer.rawValue % 2 == 0 {
-                sends.append((message, peer))
-            }
-        }
-        perform(.command(.append(id: id, wishes, others: others)), at: now, into: &inner)
-        while !inner.isEmpty {
-            let effect = inner.take()
-            if case .send(_, to: let peer) = effect, peer.rawValue % 2 == 0 { continue }
-            outbox.append(effect)
-        }
-        outbox.takeBack(inner)
-        for (message, peer) in sends { outbox.send(message, to: peer) }
     }
 }
 

@@ -37,7 +37,8 @@ extension WorldDrawer {
         ]
         workloads.append(
             "workload journal\n  clients \(nodes * 2)  rate \(dice.one(of: [10, 20, 40] as [Int64], "rate"))/s"
-                + "  keys \(dice.one(of: ["2", "10"], "keys"))  until \(storm)ms  \(dice.one(of: mixes, "mix"))\n")
+                + "  keys \(dice.one(of: ["2", "10"], "keys"))  until \(storm)ms  \(dice.one(of: mixes, "mix"))"
+                + "\(dice.isSo(60, "has values with hashes") ? "  values 24B" : "")\n")
         drawSwarm(share: strategy == .uniform ? 100 : 25, hasDisk: dice.isSo(50, "disk faults"))
         if dice.isSo(50, "long absence") {
             let start = dice.number(dawn, storm / 2, "absent from")
@@ -50,7 +51,7 @@ extension WorldDrawer {
         endJournal()
     }
 
-    /// Members that are past their first 60 rounds, in which they take the state of any peer, split for long.
+    /// Members that have known each other for long split for long, or begin apart.
     fileprivate mutating func drawSettledJournal() {
         drawNodes([3, 4, 5, 5, 5, 7])
         begin("A settled channel", running: "journal")
@@ -66,7 +67,7 @@ extension WorldDrawer {
                 + "  \(dice.one(of: ["", "mix add 50% log 50%"], "mix"))\n")
         if dice.isSo(45, "is open") {
             // The groups begin without knowing of each other.
-            cluster.append("journal open on  witnesses \(dice.one(of: ["0", "0", "0", "1", "3"], "witnesses"))")
+            cluster.append("journal open on")
             timeline.append("at 0s  \(dice.one(of: ["partition halves", "isolate random 1"], "apart"))")
         } else {
             timeline.append("at \(dawn)ms  partition halves")
@@ -87,9 +88,11 @@ extension WorldDrawer {
         storm = dawn + away + 3_000
         calm = 60_000
         cluster.append("journal interval 250ms  forget 256B  silence 500ms")
-        if dice.isSo(30, "has few witnesses") { cluster.append("journal witnesses 3") }
+        if dice.isSo(40, "is open") { cluster.append("journal open on") }
         drawNetwork(roundTrip: 50, patience: 200)
-        workloads.append("workload journal\n  clients \(nodes)  rate 10/s  until \(storm)ms  mix add 50% log 50%\n")
+        workloads.append(
+            "workload journal\n  clients \(nodes)  rate 10/s  until \(storm)ms  keys 50  values 24B"
+                + "  mix add 20% log 10% write 10% note 50% place 10%\n")
         timeline.append("at \(dawn)ms  isolate random 1 for \(away)ms")
         timeline.append("at \(dawn)ms  byzantine random \(dice.number(2, nodes, "liars")) forges for \(storm - dawn)ms")
         endJournal()
@@ -97,7 +100,15 @@ extension WorldDrawer {
 
     private mutating func endJournal() {
         timeline.append("at \(storm)ms  heal everything")
-        drawLeftBehind([("crash", " losing unsynced")])
+        if nodes > 2, dice.isSo(25, "has endless lies") {
+            let liars = "n\(dice.number(3, nodes, "first endless liar"))..n\(nodes)"
+            timeline.append("at \(storm)ms  byzantine \(liars) forges")
+            for lie in ["withholds", "replays"] where dice.isSo(40, "endless " + lie) {
+                timeline.append("at \(storm)ms  byzantine \(liars) \(lie)")
+            }
+        } else {
+            drawLeftBehind([("crash", " losing unsynced")])
+        }
         expect += ["always journal-safety", "always journal-convergence"]
     }
 
@@ -106,7 +117,7 @@ extension WorldDrawer {
             (70, "forget", ["256B", "1KiB", "4KiB"]), (60, "silence", ["500ms", "1s", "3s"]),
             (50, "others", ["1", "\(nodes - 1)"]), (30, "fanout", ["1", "2"]), (30, "interval", ["250ms", "500ms"]),
             (20, "receipt", ["1ms", "500ms"]), (20, "message-limit", ["8KiB"]), (10, "waiting", ["16", "64"]),
-            (35, "witnesses", ["0", "0", "1", "3"]), (25, "open", ["on"]),
+            (25, "open", ["on"]),
         ]
         for (share, name, values) in choices where dice.isSo(share, "has " + name) {
             cluster.append("journal \(name) \(dice.one(of: values, name))")

@@ -6,7 +6,7 @@ extension BasicRun {
     /// The running nodes that no fault of the timeline concerns: all links between them are as they should be.
     ///
     /// A fault of links is blamed on its smaller side. `nil` when faults concern half of all nodes or more, or all
-    /// links.
+    /// links. Nodes with a fault that the promises outlast do not count.
     var soundNodes: [NodeID]? {
         let up = upNodes
         let isAnyPaused = simulation.nodes.contains { simulation.status(of: $0) == .paused }
@@ -17,7 +17,8 @@ extension BasicRun {
             broken.formUnion(blamed)
         }
         let sound = up.filter { !broken.contains(place($0)) }
-        return sound.count * 2 > simulation.nodeCount ? sound : nil
+        let outlasted = up.count { id in Tested.Judge.outlastedFaults.contains { simulation.hasFault($0, at: id) } }
+        return sound.count * 2 > simulation.nodeCount - outlasted ? sound : nil
     }
 
     /// The nodes that a fault concerns, as positions; `nil` when these are all.

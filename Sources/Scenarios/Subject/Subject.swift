@@ -246,6 +246,8 @@ public protocol PromiseJudge: Observer {
     static var eventualPromises: [Promise] { get }
     /// The time without faults and operations that they need; 10 s.
     static var settlingTime: Interval { get }
+    /// Faults in the code that need not end for them, on however many nodes; the judge asks who has one.
+    static var outlastedFaults: [StaticString] { get }
     /// The broken promises, each with the events that broke it.
     var violations: [Violation] { get }
 
@@ -261,6 +263,8 @@ extension PromiseJudge {
     public static var eventualPromises: [Promise] { [] }
     /// 10 s.
     public static var settlingTime: Interval { .seconds(10) }
+    /// None.
+    public static var outlastedFaults: [StaticString] { [] }
     /// `nil`: there are no eventual promises.
     public func violation(of promise: Promise, atEndOf simulation: borrowing Simulation<Machine>) -> Violation? { nil }
     /// Does nothing.

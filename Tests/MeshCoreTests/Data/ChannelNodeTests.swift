@@ -107,19 +107,16 @@ struct ChannelNodeTests {
         #expect(cluster.nodes.prefix(2).allSatisfy { $0.batchCount == 9 && $0.waitingCount == 0 })
     }
 
-    @Test("ask for no state on the word of one member, as long as they were never away")
-    func singleClaim() throws {
-        var cluster = ChannelCluster(3, seed: 1)
-        cluster.append([Channel.Wish("count", .add(1))], at: 0)
-        cluster.run(for: .seconds(70))
-        // The name of a forgotten batch n3:1 that never existed.
-        var reader = WireReader([2, 3, 1] + [UInt8](repeating: 7, count: 16))
-        let claim = Channel.Message.push([try Channel.Item(from: &reader)])
-        let before = cluster.sentBytes
-        cluster.deliver(claim, from: 2, to: 0)
-        #expect(cluster.sentBytes == before)
-        cluster.deliver(claim, from: 1, to: 0)
-        #expect(cluster.sentBytes > before)
+    @Test("store only what they can read again")
+    func limits() {
+        var cluster = ChannelCluster(2, seed: 1)
+        let name = Bytes([UInt8](repeating: 110, count: 2_000))
+        func nest(_ depth: Int) -> Channel.Edit { depth == 0 ? .add(1) : .at("k", nest(depth - 1)) }
+        cluster.append([Channel.Wish(name, nest(8))], at: 0, id: 1, others: 1)
+        cluster.append([Channel.Wish("deep", nest(9))], at: 0, id: 2)
+        cluster.run(for: .seconds(1))
+        #expect(cluster.reported == [1] && cluster.nodes[1].streams == [name])
+        #expect(cluster.outputs.contains { if case .refused(id: 2, .tooDeep) = $0.output { true } else { false } })
     }
 
     @Test("get a state of many parts over a link that loses some")
@@ -127,8 +124,10 @@ struct ChannelNodeTests {
         var settings = Channel.Settings()
         settings.maxMessageBytes = 4_096
         var cluster = ChannelCluster(2, seed: 1, settings: settings)
-        for _ in 0..<200 {
-            cluster.append([Channel.Wish("log", .append(Bytes([UInt8](repeating: 7, count: 1_000))))], at: 0)
+        var dice = Dice(seed: 1)
+        for _ in 0..<210 {
+            let noise = (0..<1_000).map { _ in UInt8(truncatingIfNeeded: dice.bits()) }
+            cluster.append([Channel.Wish("log", .append(Bytes(noise)))], at: 0)
         }
         cluster.run(for: .seconds(5))
         #expect(cluster.nodes[0].stateBytes > 50 * 4_096)

@@ -1,0 +1,293 @@
+import MeshCore
+import MeshTestKit
+import Testing
+
+@Suite("States of a channel")
+struct ChannelStateTests {
+    private static var settings: Channel.Settings {
+        var settings = Channel.Settings()
+        settings.maxHeldBytes = 500
+        settings.silence = .seconds(3)
+        return settings
+    }
+
+    private static func noise(_ count: Int, seed: UInt64) -> Bytes {
+        var dice = Dice(seed: seed)
+        return Bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: dice.bits()) })
+    }
+
+    /// Adds 1 to a counter and writes a register 40 times, and waits until that is forgotten.
+    private static func count(in cluster: inout ChannelCluster, at places: [Int]) {
+        for turn in 0..<40 {
+            let wishes = [Channel.Wish("count", .add(1)), Channel.Wish("name", .write("a value with a hash"))]
+            cluster.append(wishes, at: places[turn % places.count])
+        }
+        cluster.run(for: .seconds(8))
+    }
+
+    /// Five members that have forgotten, of which the last one has lost its disk and reaches nobody.
+    private static func wiped() -> ChannelCluster {
+        var cluster = ChannelCluster(5, seed: 1, settings: settings)
+        count(in: &cluster, at: [0, 1, 2])
+        cluster.crash(4, wiped: true)
+        cluster.isolated = [4]
+        cluster.start(4)
+        return cluster
+    }
+
+    /// The name of a forgotten batch n3:1 that never existed.
+    private static func claim() throws -> Channel.Message {
+        var reader = WireReader([2, 3, 1] + [UInt8](repeating: 7, count: 16))
+        return .push([try Channel.Item(from: &reader)])
+    }
+
+    /// Lets the first member offer a state to the last one.
+    private static func offer(_ state: Bytes, in cluster: inout ChannelCluster) throws {
+        cluster.deliver(try claim(), from: 0, to: 4)
+        cluster.deliver(.state(.none, size: state.count, from: 0, state), from: 0, to: 4)
+    }
+
+    /// A state of any batches, without the values that these or some further edits replace.
+    private static func state(of batches: [Channel.Batch], thinnedBy wishes: [Channel.Wish] = []) throws -> Bytes {
+        var (copy, chronicle) = (Channel.Copy(), Channel.Chronicle())
+        for batch in batches { _ = copy.take(batch) }
+        chronicle.add(batches, of: copy)
+        _ = copy.take(try #require(copy.batch(wishes, by: NodeID(9), time: .zero)))
+        chronicle.thin(by: Channel.Census(of: copy))
+        return chronicle.excerpt(behind: []).bytes
+    }
+
+    private static func expectRefusal(of state: Bytes, in cluster: ChannelCluster) throws {
+        var cluster = cluster
+        try offer(state, in: &cluster)
+        #expect(cluster.nodes[4].batchCount == 0 && cluster.nodes[4].refusedStateCount == 1)
+        cluster.isolated = []
+        cluster.run(for: .seconds(10))
+        #expect(cluster.isConverged)
+    }
+
+    @Test("are taken from a single member, which hands them on after a restart")
+    func survivor() {
+        var cluster = Self.wiped()
+        for place in 0...3 { cluster.crash(place) }
+        cluster.start(3)
+        cluster.isolated = []
+        cluster.run(for: .seconds(20))
+        cluster.crash(3)
+        cluster.crash(4)
+        cluster.start(4)
+        cluster.crash(0, wiped: true)
+        cluster.start(0)
+        cluster.run(for: .seconds(20))
+        #expect(cluster.isConverged && cluster.nodes[0].content(of: "count")?.counter.value == 40)
+    }
+
+    @Test("are refused with an invented edit, although all other members sign batches that have seen it")
+    func invented() throws {
+        let cluster = Self.wiped()
+        var batches = cluster.nodes[0].forgottenBatches
+        var copy = Channel.Copy()
+        for batch in batches { _ = copy.take(batch) }
+        for (author, signer) in [(3, 1), (1, 1), (2, 2), (4, 4)] as [(UInt64, UInt64)] {
+            var batch = try #require(copy.batch([Channel.Wish("count", .add(1))], by: NodeID(author), time: .zero))
+            batch.signature = Bytes("\(signer) signs \(batch.mark)")
+            _ = copy.take(batch)
+            batches.append(batch)
+        }
+        try Self.expectRefusal(of: Self.state(of: batches), in: cluster)
+    }
+
+    @Test("are refused without a value that counts")
+    func hollow() throws {
+        var cluster = Self.wiped()
+        let batches = cluster.nodes[0].forgottenBatches
+        try Self.expectRefusal(of: Self.state(of: batches, thinnedBy: [Channel.Wish("name", .write(nil))]), in: cluster)
+        try Self.offer(Self.state(of: batches), in: &cluster)
+        #expect(cluster.nodes[4].image == cluster.nodes[0].image)
+    }
+
+    @Test("are refused with a batch twice, which would lose its signature")
+    func twice() throws {
+        let cluster = Self.wiped()
+        let batches = cluster.nodes[0].forgottenBatches
+        try Self.expectRefusal(of: Self.state(of: batches + batches.suffix(1)), in: cluster)
+    }
+
+    @Test("with any changed bit give the true contents or nothing")
+    func changedBits() throws {
+        let cluster = Self.wiped()
+        let state = try Self.state(of: cluster.nodes[0].forgottenBatches).storage
+        let image = cluster.nodes[0].image
+        for place in 0..<8 * state.count {
+            var (bytes, trial) = (state, cluster)
+            bytes[place / 8] ^= 1 << (place % 8)
+            try Self.offer(Bytes(bytes), in: &trial)
+            #expect(trial.nodes[4].batchCount == 0 || trial.nodes[4].image == image)
+        }
+    }
+
+    @Test("reach a member while all but one of the others send false ones without an end", arguments: [false, true])
+    func endlessLies(isSlow: Bool) throws {
+        var cluster = Self.wiped()
+        let claim = try Self.claim()
+        cluster.isolated = [0, 1, 2]
+        var rounds = 0
+        while rounds < 200, cluster.nodes[4].image != cluster.nodes[3].image {
+            for liar in 0...2 {
+                cluster.deliver(claim, from: liar, to: 4)
+                cluster.deliver(
+                    .state(.none, size: isSlow ? 1_000 : 1, from: isSlow ? rounds : 0, "x"), from: liar, to: 4)
+            }
+            cluster.run(for: .seconds(1))
+            rounds += 1
+        }
+        #expect(rounds < (isSlow ? 120 : 60))
+    }
+
+    @Test("lose the values that were replaced, and keep the others")
+    func thinning() {
+        var cluster = ChannelCluster(2, seed: 1, settings: Self.settings)
+        for turn in 0..<200 as Range<UInt64> {
+            let value = Self.noise(1_000, seed: turn)
+            let wishes = [
+                Channel.Wish("s", .at(Bytes("k\(turn % 2)"), .write(value))), Channel.Wish("s", .place([value], at: 0)),
+            ]
+            cluster.append(wishes + (turn > 2 ? [Channel.Wish("s", .drop(at: 2, count: 1))] : []), at: 0)
+            cluster.run(for: .milliseconds(100))
+        }
+        cluster.run(for: .seconds(5))
+        #expect(cluster.nodes[0].stateBytes + cluster.nodes[0].heldBytes < 60_000, "of 400,000 that were written")
+        #expect(cluster.nodes[0].content(of: "s", at: .zero + .seconds(5)) == nil)
+        cluster.crash(0)
+        cluster.start(0)
+        cluster.crash(1, wiped: true)
+        cluster.start(1)
+        cluster.run(for: .seconds(5))
+        #expect(cluster.isConverged)
+        #expect(cluster.nodes[1].content(of: "s")?.map["k1"]?.register.value == Self.noise(1_000, seed: 199))
+    }
+
+    @Test("show earlier times whose values are all there")
+    func earlier() {
+        var cluster = ChannelCluster(1, seed: 1, settings: Self.settings)
+        for _ in 0..<100 {
+            cluster.append([Channel.Wish("count", .add(1))], at: 0)
+            cluster.run(for: .milliseconds(100))
+        }
+        #expect(cluster.nodes[0].forgottenBatches.count > 50)
+        #expect(cluster.nodes[0].content(of: "count", at: .zero + .milliseconds(1_950))?.counter.value == 20)
+    }
+
+    @Test("bring a member that was away little more than it lacks")
+    func excerpt() {
+        var cluster = ChannelCluster(2, seed: 1, settings: Self.settings)
+        for turn in 0..<300 as Range<UInt64> {
+            if turn == 100 { cluster.run(for: .seconds(3)) }
+            cluster.append([Channel.Wish("log", .append(Self.noise(10_000, seed: turn)))], at: 0)
+        }
+        cluster.run(for: .seconds(3))
+        cluster.isolated = [1]
+        Self.count(in: &cluster, at: [0])
+        // A question makes the first member forget.
+        cluster.deliver(.recall(.none, from: 0, behind: []), from: 1, to: 0)
+        cluster.run(for: .seconds(2))
+        let before = cluster.sentBytes
+        cluster.isolated = []
+        cluster.run(for: .seconds(15))
+        #expect(cluster.nodes[0].heldBytes == 0 && cluster.nodes[0].stateBytes > 3_000_000)
+        #expect(cluster.isConverged && cluster.sentBytes - before < 100_000)
+    }
+
+    @Test("are made although a liar writes receipts for nothing, also with ever new keys", arguments: [false, true])
+    func emptyReceipts(hasNewKeys: Bool) throws {
+        var cluster = ChannelCluster(2, seed: 1, settings: Self.settings, isOpen: true)
+        cluster.crash(1)
+        for _ in 0..<40 { cluster.append([Channel.Wish("count", .add(1))], at: 0) }
+        for number in 1...8 as ClosedRange<UInt64> {
+            let author = hasNewKeys ? 1 + number : 2
+            var text = WireWriter()
+            text.fields(NodeID(author), number, 0)
+            var hash = WireReader(SHA256.hash(text.bytes + [1]))
+            let mark = try (0..<4).map { _ in try hash.byte() }.map {
+                String($0 >> 4, radix: 16) + String($0 & 15, radix: 16)
+            }
+            text.field(Bytes("\(author) signs " + mark.joined()))
+            var reader = WireReader([1] + text.bytes)
+            cluster.deliver(.push([try Channel.Item(from: &reader)]), from: 1, to: 0)
+            cluster.run(for: .seconds(1))
+        }
+        #expect(cluster.nodes[0].heldBytes == 0 && cluster.nodes[0].members.count == (hasNewKeys ? 9 : 2))
+    }
+
+    @Test("of two sides of a fork become one, although neither side knows of it")
+    func hiddenFork() throws {
+        var cluster = ChannelCluster(3, seed: 1, settings: Self.settings)
+        cluster.crash(2)
+        cluster.isolated = [0, 1]
+        for side in 0...1 {
+            var liar = Channel.Copy()
+            for _ in 0..<30 {
+                let wish = Channel.Wish("count", .add(Int64(1 + side)))
+                var batch = try #require(liar.batch([wish], by: NodeID(3), time: .zero))
+                _ = liar.take(batch)
+                batch.signature = Bytes("3 signs \(batch.mark)")
+                cluster.deliver(.push([Channel.Item(batch)]), from: 2, to: side)
+            }
+        }
+        cluster.run(for: .seconds(8))
+        #expect(cluster.nodes.allSatisfy { $0.heldBytes == 0 })
+        cluster.isolated = []
+        cluster.run(for: .seconds(15))
+        #expect(cluster.isConverged && cluster.nodes[0].content(of: "count")?.counter.value == 90)
+        #expect(cluster.nodes.allSatisfy { $0.refusedStateCount == 0 })
+    }
+
+    @Test("of members that began apart become one", arguments: 1...5 as ClosedRange<UInt64>)
+    func apart(seed: UInt64) {
+        var cluster = ChannelCluster(4, seed: seed, settings: Self.settings, isOpen: true)
+        cluster.isolated = [0, 1, 2, 3]
+        for place in 0..<4 { Self.count(in: &cluster, at: [place]) }
+        #expect(cluster.nodes.allSatisfy { $0.heldBytes == 0 })
+        cluster.isolated = []
+        cluster.run(for: .seconds(20))
+        #expect(cluster.isConverged && cluster.nodes[0].content(of: "count")?.counter.value == 160)
+    }
+
+    @Test("without proofs open whole and grow, and reach another node as a copy of the disk", arguments: 0...2)
+    func inheritance(tableRows: Int) throws {
+        var first = ChannelCluster(2, seed: 1, settings: Self.settings, isOpen: true)
+        first.isolated = [0, 1]
+        for place in 0...1 { Self.count(in: &first, at: [place]) }
+        let images = first.nodes.prefix(max(1, tableRows)).map { Bytes($0.image) }
+        var state = WireWriter()
+        if tableRows > 0 {
+            state.byte(0)
+            state.number(tableRows)
+            for image in images { state.fields(Channel.Mark.none, image.count, 1, NodeID(1), "seal" as Bytes) }
+        }
+        for image in images { state.block(image) }
+        // A list of witnesses, a seal, and a floor.
+        var records = WireWriter(behind: [3, 1, 1] + [0, 3, 1, 40, 0] + [UInt8](repeating: 7, count: 16) + [0] + [1])
+        records.fields(Bytes(state.take()), 0, 0)
+        var reader = WireReader(records.take())
+        var cluster = ChannelCluster(3, seed: 1, settings: Self.settings, isOpen: true)
+        cluster.crash(0)
+        while reader.remaining > 0 { cluster.store(try Channel.Stable.Record(from: &reader), at: 0) }
+        cluster.start(0)
+        Self.count(in: &cluster, at: [0])
+        Self.count(in: &cluster, at: [0])
+        #expect(cluster.nodes[0].hasUnprovenState && !cluster.nodes[0].forgottenBatches.isEmpty)
+        #expect(cluster.nodes[2].batchCount == 0 && cluster.nodes[2].refusedStateCount > 0)
+        for place in 1...2 {
+            cluster.crash(place, wiped: true)
+            for record in cluster.disks[0].records { cluster.store(record, at: place) }
+            cluster.start(place)
+        }
+        cluster.isolated = [2]
+        for _ in 0..<3 { Self.count(in: &cluster, at: [0, 1]) }
+        cluster.isolated = []
+        cluster.run(for: .seconds(15))
+        #expect(cluster.isConverged)
+        #expect(cluster.nodes[2].content(of: "count")?.counter.value == 200 + 40 * Int64(images.count))
+    }
+}
