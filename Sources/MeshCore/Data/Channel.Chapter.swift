@@ -7,7 +7,7 @@ extension Channel {
         private(set) var bytes: Bytes
         /// The last operation of each author.
         let ends: [Reference]
-        /// The values of the second part; `nil` for a hole. Empty if all are holes.
+        /// The values of the second part, with `nil` for a hole; empty if all are holes.
         private var values: [Dot?] = []
 
         /// The size of batches at which a chapter ends, 64 KiB.
