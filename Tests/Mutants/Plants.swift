@@ -198,6 +198,7 @@ struct Plant {
         Plant(.orderNeverAskedFor, "", .channel("long-gap"), ["journal-convergence"]),
         Plant(.lastHolderDistrusted, "", .channel("last-holder"), ["journal-convergence"]),
         Plant(.onlyPresentAsked, "", .channel("one-appears"), ["journal-convergence"]),
+        Plant(.comparisonsPausedByLiars, "", .channel("promised-states"), ["journal-convergence"]),
         Plant(.stateNotJudged, "", .channels, ["journal-authenticity", "journal-no-loss", "journal-no-resurrection"]),
         Plant(.onlyHeadsJudged, "", .channels, ["journal-authenticity", "journal-no-loss"]),
         Plant(.holesBelieved, "", .channels, ["journal-no-loss", "journal-equality"]),

@@ -274,6 +274,8 @@ public enum Mutant: UInt8, CaseIterable, Sendable {
     case holesBelieved
     /// A value that was written after the count of those that are shown is dropped as replaced.
     case laterValueDropped
+    /// Comparisons pause in most rounds while a state is promised, so that liars keep two honest members apart.
+    case comparisonsPausedByLiars
 
     /// The planted bug, for the whole process.
     public nonisolated(unsafe) static var planted: Mutant?

@@ -22,6 +22,18 @@ extension Channel {
         /// The states that peers are fetching.
         var loans = SortedMap<NodeID, Loan>()
         var refusalCount = 0
+        var patience = Patience()
+
+        /// How long comparisons may still pause for states, which a liar can promise without an end.
+        ///
+        /// That is 8 rounds in a row, and one of four in the long run. So any two members have rounds in common.
+        struct Patience: Sendable {
+            private var spent = 0
+
+            var isLeft: Bool { spent < 24 }
+
+            mutating func count(isWaiting: Bool) { spent = isWaiting ? min(spent + 3, 96) : max(spent - 1, 0) }
+        }
 
         /// The state of a peer on its way here.
         struct Source: Sendable {

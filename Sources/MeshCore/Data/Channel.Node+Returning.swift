@@ -34,6 +34,7 @@ extension Channel.Node {
 
     /// Asks the next peer, asks once more for a part that is late, and gives up what is late for long or not needed.
     mutating func awaitStates(into outbox: inout Effects) {
+        memory.patience.count(isWaiting: isAnySourceFlowing)
         for place in 0..<memory.sources.count { memory.sources[at: place].idleRounds += 1 }
         for (peer, source) in memory.sources where source.isAbandoned || hasApplied(source.wanted) {
             memory.sources[peer] = nil

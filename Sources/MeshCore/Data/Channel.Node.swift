@@ -94,11 +94,13 @@ extension Channel {
             return here.isEmpty ? all : here
         }
 
-        /// Whether a state is arriving.
-        ///
-        /// It has most of what comparisons would bring, with a signature to check each. They go on in the last four of
-        /// 32 rounds: a liar can send a state without an end.
-        var isStateFlowing: Bool { comparer.round % 32 < 28 && isAnySourceFlowing }
+        /// Whether comparisons pause, because an arriving state has most of what they would bring.
+        var isStateFlowing: Bool {
+            #if MUTANTS
+            if Mutant.comparisonsPausedByLiars.isPlanted { return comparer.round % 32 < 28 && isAnySourceFlowing }
+            #endif
+            return memory.patience.isLeft && isAnySourceFlowing
+        }
 
         /// Whether an author may write.
         func admits(_ author: NodeID) -> Bool { isOpen || members.position(of: author).isPresent }
