@@ -9,12 +9,13 @@ public enum Recording {
     ///
     /// It increases whenever a message, a setting, the format itself or a machine's reaction to an input changes.
     /// Recordings of earlier versions stay readable; a replay reports where a machine reacts differently.
-    public static var version: UInt32 { 2 }
+    public static var version: UInt32 { 3 }
 
     /// The released commit whose machines behave as in recordings of a version; `nil` for an unreleased version.
     public static func commit(of version: UInt32) -> StaticString? {
         switch version {
         case 1: "c5b3f83"
+        case 2: "57d61206"
         default: nil
         }
     }

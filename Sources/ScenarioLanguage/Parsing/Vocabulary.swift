@@ -90,13 +90,13 @@ extension Scenario.Vocabulary {
                 "raft-leader-completeness", "raft-state-machine-safety", "raft-monotonic", "raft-durability",
                 "raft-single-vote", "raft-vote-persisted", "raft-quorum-commit", "raft-one-change",
                 "raft-committed-stays", "raft-order", "raft-match", "raft-no-lost-write", "raft-no-storm",
-                "raft-settles",
+                "raft-settles", "raft-stability",
             ]
         ),
         ([.swim, .heartbeat], ["membership-safety", "swim-safety", "swim-transitions", "swim-incarnations"]),
         ([.raft, .own], ["linearizable"]),
         ([.raft], ["exactly-once"]),
-        ([.swim, .heartbeat], ["swim-completeness", "swim-accuracy"]),
+        ([.swim, .heartbeat], ["swim-completeness", "swim-accuracy", "swim-stability"]),
         (
             [.swim],
             [
@@ -108,12 +108,12 @@ extension Scenario.Vocabulary {
             [.gossip],
             [
                 "gossip-safety", "gossip-one-value", "gossip-monotonic", "gossip-durability", "gossip-no-resurrection",
-                "gossip-convergence", "gossip-no-lost-write",
+                "gossip-convergence", "gossip-no-lost-write", "gossip-stability",
             ]
         ),
         ([.broadcast, .plumtree], ["broadcast-safety", "broadcast-once", "broadcast-sent"]),
         ([.broadcast], ["broadcast-path", "broadcast-hops", "broadcast-direct"]),
-        ([.broadcast, .plumtree], ["broadcast-reaches-all"]),
+        ([.broadcast, .plumtree], ["broadcast-reaches-all", "broadcast-stability"]),
         ([.plumtree], ["plumtree-tree"]),
     ]
 

@@ -4,6 +4,7 @@ import Simulator
 extension MeshNode.Configuration {
     /// Returns how long a cluster of this size must be fault-free before an eventual property can be checked.
     func recoveryTime(for property: Property, nodeCount: Int) -> Interval {
+        if StabilityProperties.all.contains(property) { return .zero }
         if property == RaftProperties.settles {
             return (raft?.electionTimeoutMax ?? .milliseconds(300)) * 10 + .seconds(1)
         }

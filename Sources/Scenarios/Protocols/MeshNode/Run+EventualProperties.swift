@@ -5,6 +5,10 @@ import Simulator
 extension Run {
     /// Checks a property that must hold only after a fault-free period.
     func checkEventual(_ property: Property, _ faultFreeTime: Interval) -> CheckResult {
+        if let result = checkStability(property) {
+            if case .broken(let violation) = result { return .broken(violation) }
+            return .holds
+        }
         let needed = scenario.cluster.configuration.recoveryTime(for: property, nodeCount: simulation.nodeCount)
         var faultFreeTime = faultFreeTime
         if property == GossipProperties.convergence || property == GossipProperties.noLostWrite {

@@ -16,6 +16,7 @@ extension Run {
     }
 
     func untestedReasonInProtocols(for property: Property) -> UntestedReason? {
+        if case .untested(let reason)? = checkStability(property) { return reason }
         if [LinearizabilityProperties.linearizable, ExactlyOnceProperties.exactlyOnce, RaftProperties.noLostWrite]
             .contains(property)
         {

@@ -29,14 +29,15 @@ public enum ScenarioProperties {
         case _:
             return
                 (RaftProperties.all + [RaftProperties.settles] + MembershipProperties.all + GossipProperties.all
-                + BroadcastProperties.all).filter { $0.key == name }
+                + BroadcastProperties.all + StabilityProperties.all).filter { $0.key == name }
         }
     }
 
-    /// Returns whether a property can be checked only after a fault-free period.
+    /// Returns whether a property can be checked only at the end of a run, after a fault-free period.
     static func isEventual(_ property: Property) -> Bool {
         property == GossipProperties.convergence || property == GossipProperties.noLostWrite
             || property == RaftProperties.settles || property == BroadcastProperties.reachesAll
             || property == BroadcastProperties.tree || MembershipProperties.afterFaultFreePeriod.contains(property)
+            || StabilityProperties.all.contains(property)
     }
 }

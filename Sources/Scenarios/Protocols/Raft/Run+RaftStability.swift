@@ -1,0 +1,6 @@
+import MeshCore
+import Simulator
+
+extension Run {
+    func checkRaftStability() -> StabilityResult { .untested(UntestedReason("not written yet", "")) }
+}
