@@ -142,42 +142,7 @@ struct MutantSpec {
         MutantSpec(.amnesiacStaleAckCounted, "", .rottenGroup, ["raft-match", "raft-quorum-commit"]),
     ]
 
-    private static let others: [MutantSpec] =
-        [
-            MutantSpec(.noRefutation, "", "membership", ["swim-accuracy"]),
-            MutantSpec(.suspicionNeverExpires, "", "watchers", ["swim-completeness"]),
-            MutantSpec(.incarnationReused, "dart-gossip TODO 12", "watchers", ["swim-accuracy", "swim-contradiction"]),
-            MutantSpec(.viewNeverShown, "", "watchers", ["swim-accuracy", "swim-completeness"]),
-            MutantSpec(.buddyLeftOut, "", "sleepers", ["swim-contradiction"]),
-            MutantSpec(.deathToldAgain, "edge-mesh", "watchers", ["swim-transitions"]),
-            MutantSpec(
-                .tombstoneForgotten, "dart-gossip: compacted entries come back", "watchers",
-                ["swim-no-resurrection", "swim-completeness"]),
-            MutantSpec(.rumoursNeverEnd, "", "watchers", ["swim-silence"]),
-            MutantSpec(.helperAnswersItself, "", "watchers", ["swim-completeness"]),
-            MutantSpec(.retransmitOffByOne, "", "tellers", ["swim-copies"]),
-            MutantSpec(.accusesAfterTimeAlone, "consul #5928", "timeAlone", ["expectation"]),
-            MutantSpec(.sameAccuserCounted, "", "loneAccusers", ["swim-patience"]),
-            MutantSpec(.presentLifeRefused, "", "shortLives", ["swim-accuracy"]),
-            MutantSpec(.oldMetadataKept, "", "tellers", ["swim-metadata"]),
-            MutantSpec(.noTieBreak, "", "gossip", ["gossip-convergence"]),
-            MutantSpec(.storedBeforeDurable, "", "gossip", ["gossip-durability"]),
-            MutantSpec(
-                .sizesCompared, "", "lostNews", ["gossip-convergence", "gossip-no-lost-write"]),
-            MutantSpec(
-                .middleTakenForKnown, "dart-gossip handleDeltaResponse", "lostNews",
-                ["gossip-convergence", "gossip-no-lost-write"]),
-            MutantSpec(
-                .expiryForgotten, "PeerPigeon: every ttl is ignored", "endings",
-                ["gossip-no-resurrection", "gossip-convergence"]),
-            MutantSpec(.limitsApart, "", "packets", ["gossip-convergence", "gossip-no-lost-write"]),
-            MutantSpec(.payloadsAskedAgain, "", "thinNewcomers", ["expectation"]),
-            MutantSpec(.expiryByDate, "", "skewedEndings", ["expectation"]),
-            MutantSpec(.stampsNeverGoBack, "", "wrongClocks", ["expectation", "gossip-convergence"]),
-            MutantSpec(
-                .deletionForgotten, "dart-gossip removeEntries", "endings",
-                ["gossip-no-resurrection", "gossip-convergence"]),
-        ] + broadcast + channels
+    private static let others: [MutantSpec] = failureDetection + gossip + broadcast + channels
 
     private static let channels: [MutantSpec] = [
         MutantSpec(
