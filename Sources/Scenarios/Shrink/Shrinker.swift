@@ -1,7 +1,7 @@
 import MeshCore
 import Simulator
 
-/// Searches for the smallest scenario that fails with a given signature (delta debugging).
+/// Searches for the smallest scenario that has a given failure (delta debugging).
 struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
     /// The smallest failing scenario so far, resolved for a single seed.
     private(set) var best: Scenario
@@ -15,7 +15,9 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
     private let original: Scenario
     /// The number of other seeds for a candidate that does not fail with its own.
     var otherSeeds: UInt64 = 0
-    private let signature: FailureSignature
+    /// The signature of the best scenario's failure.
+    private var signature: FailureSignature
+    private let identity: FailureIdentity
     private let constraints: ShrinkConstraints?
     /// The voters at the original failure.
     private let originalVoters: VoterSet
@@ -41,12 +43,13 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         }
         let resolved = original.sampled(seed: seed)
         let (events, failure) = Self.outcome(of: resolved, events: UInt64.max)
-        guard let (report, signature) = failure else { return nil }
+        guard let (report, signature) = failure, let identity = FailureIdentity(report) else { return nil }
         self.original = original
         self.best = resolved
         self.length = resolved.text.count
         self.report = report
         self.signature = signature
+        self.identity = identity
         self.constraints = FailureSignature.brokenClaim(report).flatMap { ShrinkConstraints($0, in: resolved) }
         self.originalVoters = VoterSet(report)
         self.budget = budget
@@ -169,12 +172,12 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         runs += 1
         let (spent, failure) = Self.outcome(of: read, events: events)
         eventCount += spent
-        let isKept = failure.map { $0.signature == signature && isFair($0.report) } ?? false
+        let isKept = failure.map { FailureIdentity($0.report) == identity && isFair($0.report) } ?? false
         known[digest.value] = isKept
         if isKept, let failure {
             best = read
             length = text.count
-            report = failure.report
+            (report, signature) = failure
         }
         observer.didTry(
             ShrinkProgress(

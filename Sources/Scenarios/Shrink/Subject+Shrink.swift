@@ -36,6 +36,7 @@ public struct ShrinkResult: Sendable {
     /// The smallest scenario found; with its single seed, it violates the same property.
     public var scenario: Scenario
 
+    /// The signature of that scenario's failure.
     public var signature: FailureSignature
 
     public var report: Report
@@ -52,8 +53,8 @@ extension Subject {
     ///
     /// The shrinker resolves the scenario's ranges, replaces nemeses and reactions with exact lines, and removes or
     /// simplifies everything that the failure does not need: timeline lines, nodes, settings, network, disk, workloads
-    /// and times. Each candidate is printed, parsed and run, and is kept if it fails with the same
-    /// ``FailureSignature``. The result is deterministic.
+    /// and times. Each candidate is printed, parsed and run, and is kept if the same check reports a violation of the
+    /// same property, whatever its text. The result is deterministic.
     ///
     /// Source: Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input*, TSE 2002; as in Hypothesis,
     /// blocks of decreasing size are deleted from the end.

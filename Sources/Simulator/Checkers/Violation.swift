@@ -45,18 +45,49 @@ public struct Violation: Equatable, Sendable {
     public var text: String
     /// The events that led to the violation, earliest first; the last is where it was detected.
     public var evidence: [Evidence]
+    package var site: Site
 
-    public init(_ property: Property, _ text: String, evidence: [Evidence]) {
+    /// The check that found a violation. Shrinking keeps the property and the site, while the text may change.
+    package struct Site: Equatable, Sendable {
+        var file: Bytes
+        var line: UInt
+        /// Distinguishes the checks that one line of source reports, such as the assertions of a machine.
+        package var label: Bytes = ""
+    }
+
+    /// Creates a violation.
+    ///
+    /// The shrinker treats the violations of a property that come from the same `file` and `line` as one failure. A
+    /// function that reports for several checks should pass on the location of its caller.
+    public init(
+        _ property: Property, _ text: String, evidence: [Evidence], file: StaticString = #fileID, line: UInt = #line
+    ) {
         self.property = property
         self.text = text
         self.evidence = evidence
+        self.site = Site(file: Bytes(stringLiteral: file), line: line)
+    }
+
+    /// Returns the violation with a label for its site.
+    package func labeled(_ label: Bytes) -> Violation {
+        var violation = self
+        violation.site.label = label
+        return violation
+    }
+
+    /// Compares the property, the text and the evidence.
+    public static func == (left: Violation, right: Violation) -> Bool {
+        left.property == right.property && left.text == right.text && left.evidence == right.evidence
     }
 }
 
 extension [Violation] {
     /// Adds a violation unless the property already has one, because later ones are usually consequences.
-    mutating func addFirst(_ property: Property, _ text: String, _ evidence: [Evidence]) {
-        if !contains(where: { $0.property == property }) { append(Violation(property, text, evidence: evidence)) }
+    package mutating func addFirst(
+        _ property: Property, _ text: String, _ evidence: [Evidence], file: StaticString = #fileID, line: UInt = #line
+    ) {
+        guard !contains(where: { $0.property == property }) else { return }
+        append(Violation(property, text, evidence: evidence, file: file, line: line))
     }
 }
 

@@ -21,9 +21,9 @@ enum ShrinkSubcommand {
         ],
         details: """
             Removes timeline lines, nodes, settings, faults and clients, and rounds the remaining values, as long as
-            the same property still breaks in the same way. Random and reactive faults become explicit timeline
-            lines. The result is a scenario that fails under "mesh replay". If the budget is a number of runs, the
-            result is the same on every machine.
+            the same check still finds the same property broken. Random and reactive faults become explicit
+            timeline lines. The result is a scenario that fails under "mesh replay". If the budget is a number of
+            runs, the result is the same on every machine.
             FILE may also be a failure bundle, which is a folder written by "mesh fuzz --out".
             """,
         exitStatuses: [
@@ -80,12 +80,7 @@ enum ShrinkSubcommand {
     private static func write(_ shrunk: ShrinkResult, of file: ScenarioFile, seed: UInt64, to path: String?) throws {
         let text = shrunk.text(from: file.scenario, seed: seed)
         try Files.write(Array(text.utf8), to: path ?? "-")
-        Terminal.error(
-            "\(shrunk.signature.property): "
-                + "\(file.scenario.timeline.count) -> \(shrunk.scenario.timeline.count) timeline lines, "
-                + "\(file.scenario.sampled(seed: seed).cluster.nodeCount) -> "
-                + "\(shrunk.scenario.cluster.nodeCount) nodes, \(shrunk.runs) runs"
-                + (shrunk.isMinimal ? "" : " (out of budget)"))
+        Terminal.error("\(shrunk.signature.property): \(shrunk.summary(from: file.scenario, seed: seed))")
         for line in shrunk.report.ineffectiveLines {
             Terminal.error("no effect: \(line.text)\n  \(line.reason): \(line.advice)")
         }

@@ -134,10 +134,8 @@ struct FailureBundle {
         text += "\nSeed \(job.seed), digest \(self.first.digest), \(self.first.events) events, "
         text += "ended at \(self.first.end); \(failure.count) runs failed the same way.\n"
         if let shrunk {
-            text += "Shrunk to \(shrunk.scenario.timeline.count) timeline lines, "
-            text +=
-                "\(shrunk.scenario.cluster.nodeCount) nodes and \(shrunk.report.events) events in \(shrunk.runs) runs, "
-            text += "digest \(shrunk.report.digest).\n"
+            text += "The scenario was \(shrunk.summary(from: job.scenario, seed: job.seed, isOutOfTime: isOutOfTime)). "
+            text += "The result has \(shrunk.report.events) events and the digest \(shrunk.report.digest).\n"
         }
         text += "Reproduce: \(CommandLineTool.current.withToolName(command))\n\n"
         let run = (shrunk?.scenario ?? scenario).run(seed: replaySeed, trace: .jsonLines)

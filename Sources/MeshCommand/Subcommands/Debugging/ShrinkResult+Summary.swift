@@ -1,0 +1,29 @@
+import MeshCore
+import Scenarios
+
+extension ShrinkResult {
+    /// Describes what the shrinker changed, such as `shrunk 4 -> 1 timeline lines, 5 -> 3 nodes (80 runs)`.
+    ///
+    /// - Parameter isOutOfTime: Whether a time limit ended the search, rather than the budget of runs.
+    func summary(from source: Scenario, seed: UInt64, isOutOfTime: Bool = false) -> String {
+        let original = source.sampled(seed: seed)
+        var reductions: [String] = []
+        func compare<Count: BinaryInteger>(_ before: Count, _ after: Count, _ what: String) {
+            if after < before { reductions.append("\(before) -> \(after) \(what)") }
+        }
+        compare(original.timeline.count, scenario.timeline.count, "timeline lines")
+        compare(original.cluster.nodeCount, scenario.cluster.nodeCount, "nodes")
+        compare(original.workloads.count, scenario.workloads.count, "workloads")
+        if scenario.end < original.end { reductions.append("\(original.end) -> \(scenario.end) duration") }
+        let limit = isMinimal ? "" : isOutOfTime ? ", out of time" : ", out of budget"
+        let effort = "(\(runs) \(runs == 1 ? "run" : "runs")\(limit))"
+        if !reductions.isEmpty { return "shrunk \(reductions.joined(separator: ", ")) \(effort)" }
+        return "\(isRewritten(from: original) ? "rewritten, but not shrunk" : "not shrunk") \(effort)"
+    }
+
+    private func isRewritten(from original: Scenario) -> Bool {
+        scenario.timeline != original.timeline || scenario.cluster != original.cluster
+            || scenario.network != original.network || scenario.disk != original.disk
+            || scenario.workloads != original.workloads || scenario.expectations != original.expectations
+    }
+}
