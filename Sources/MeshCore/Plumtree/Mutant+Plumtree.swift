@@ -4,7 +4,7 @@ extension Mutant {
     static var plumtreeMutants: [Mutant] {
         [
             .treeWithoutLazyRepair, .duplicatesNotPruned, .graftNotSent, .namesForgottenWithPayloads,
-            .silentRequestsAwaited, .lostMessagesAskedFor,
+            .silentRequestsAwaited, .lostMessagesAskedFor, .everyMessageChangesTree,
         ]
     }
 
@@ -20,5 +20,9 @@ extension Mutant {
     public static var silentRequestsAwaited: Mutant { Mutant(90) }
     /// A restarted node is asked for the messages that it lost before it is asked for those that it has.
     public static var lostMessagesAskedFor: Mutant { Mutant(91) }
+    /// Every duplicate prunes a link and every request grafts one, so concurrent messages keep splitting the tree.
+    ///
+    /// Source: riak_core #378.
+    public static var everyMessageChangesTree: Mutant { Mutant(127) }
 }
 #endif

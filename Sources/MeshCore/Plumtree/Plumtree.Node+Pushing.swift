@@ -25,23 +25,22 @@ extension Plumtree.Node {
                 // Do not back off again for further duplicates, which come from other neighbours.
                 recent[index].value.attempts = 1
             }
-            setEager(false, peer)
-            return outbox.send(.prune, to: peer)
+            return pruneIfRedundant(peer, duplicateOf: index, at: now, into: &outbox)
         }
         // An old message says nothing about the current tree, so leave the link unchanged.
         if index == nil, watermarks.covers(message) { return }
         guard payload.count <= settings.maxPayloadBytes, hops >= 1, hops < Plumtree.Announcement.hopLimit else {
             return
         }
+        let attempts = index.map { recent[$0].value.attempts } ?? 0
         if let index {
-            let attempts = recent[index].value.attempts
             if attempts > 0 { noteAnswer(attempts, requestedAt: recent[index].value.requestedAt) }
             recent[index].value = MessageState(payload: payload, hops: hops, age: age, parent: peer, attempts: attempts)
         } else {
             store(message, MessageState(payload: payload, hops: hops, age: age, parent: peer), at: now, into: &outbox)
         }
         outbox.output(.delivered(message, payload: payload, hops: hops))
-        setEager(true, peer)
+        if attempts == 0 { adoptParent(peer, of: message, into: &outbox) }
         push(message, hops: hops + 1, age: age, payload, notTo: peer, at: now, into: &outbox)
     }
 
@@ -51,12 +50,13 @@ extension Plumtree.Node {
         at now: Instant, into outbox: inout Effects
     ) {
         var hasLazy = false
-        for link in links where link.peer != peer {
-            guard link.isEager else {
+        for index in links.indices where links[index].peer != peer {
+            guard links[index].isEager else {
+                links[index].needsAnnouncements = true
                 hasLazy = true
                 continue
             }
-            outbox.send(.payload(message, hops: hops, age: UInt8(clamping: age), payload), to: link.peer)
+            outbox.send(.payload(message, hops: hops, age: UInt8(clamping: age), payload), to: links[index].peer)
         }
         guard hasLazy else { return }
         announcements.append(Plumtree.Announcement(id: message, hops: hops - 1))
@@ -66,14 +66,17 @@ extension Plumtree.Node {
         outbox.setTimer(.lazy, at: now + settings.lazyDelay)
     }
 
-    /// Sends the queued announcements over every lazy link.
+    /// Sends the queued announcements over every link that is lazy, or was when one of the messages was pushed.
     mutating func handleLazy(into outbox: inout Effects) {
         timers.lazy = false
         guard !announcements.isEmpty else { return }
         #if MUTANTS
         if Mutant.treeWithoutLazyRepair.isEnabled { return announcements = [] }
         #endif
-        for link in links where !link.isEager { outbox.send(.have(announcements), to: link.peer) }
+        for index in links.indices where !links[index].isEager || links[index].needsAnnouncements {
+            links[index].needsAnnouncements = false
+            outbox.send(.have(announcements), to: links[index].peer)
+        }
         announcements = []
     }
 }
@@ -84,6 +87,8 @@ extension Plumtree.Node {
     mutating func store(
         _ message: Broadcast.MessageID, _ state: MessageState, at now: Instant, into outbox: inout Effects
     ) {
+        var state = state
+        state.isReference = references.note(message, at: now, window: settings.referenceWindow)
         recent.append(message, state, sweep: sweep)
         if recent.count > settings.seenLimit {
             watermarks.raise(to: recent.dropFirst())

@@ -16,21 +16,6 @@ extension Plumtree.Node {
         }
     }
 
-    /// Replaces the eager link to the parent with a lazy link that offers a much shorter path.
-    ///
-    /// Source: "Epidemic Broadcast Trees", 3.8.
-    private mutating func optimizeTree(_ index: Int, _ hops: Int, _ peer: NodeID, into outbox: inout Effects) {
-        guard let parent = recent[index].value.parent, parent != peer,
-            recent[index].value.hops - (hops + 1) >= settings.optimizationThreshold, isLinked(to: peer)
-        else { return }
-        recent[index].value.parent = peer
-        recent[index].value.hops = hops + 1
-        setEager(true, peer)
-        setEager(false, parent)
-        outbox.send(.graft(nil), to: peer)
-        outbox.send(.prune, to: parent)
-    }
-
     /// Notes that anti-entropy has shown a peer to have a message.
     mutating func noteAvailability(
         of message: Broadcast.MessageID, from peer: NodeID, at now: Instant, into outbox: inout Effects
@@ -121,8 +106,7 @@ extension Plumtree.Node {
                     #if MUTANTS
                     if Mutant.graftNotSent.isEnabled { continue }
                     #endif
-                    setEager(true, announcer)
-                    outbox.send(.graft(message), to: announcer)
+                    request(index, from: announcer, into: &outbox)
                 } else if sweep - recent[index].sweep > Plumtree.Settings.sweeps {
                     // The payload's retention has passed; wait for a new announcement.
                     recent[index].value.due = UInt32.max
@@ -131,6 +115,7 @@ extension Plumtree.Node {
             }
             wait(for: message, at: now, into: &outbox)
         }
+        pruneAfterRequests(into: &outbox)
         if isAnyOverdue { window = window / 2 > Self.minWindow ? window / 2 : Self.minWindow }
     }
 

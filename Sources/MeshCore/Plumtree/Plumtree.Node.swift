@@ -39,6 +39,7 @@ extension Plumtree {
         /// Holds one reconciler while summaries are truncated and none otherwise, since most nodes never need its
         /// memory.
         var reconcilers: [Reconciliation.Reconciler<Plumtree.Message>] = []
+        var references: ReferenceSelector = ReferenceSelector()
         var timers = Timers()
 
         /// A link to a neighbour.
@@ -52,6 +53,10 @@ extension Plumtree {
             var lastHeardAt: UInt32 = 0
             /// The period in which an unresponsive peer may be asked again.
             var nextProbe: UInt32 = 0
+            /// Whether a queued announcement is for a message that was not pushed over the link.
+            var needsAnnouncements: Bool = false
+            /// Whether a request has just been sent over the link although it is to stay lazy.
+            var needsPrune: Bool = false
         }
 
         struct Timers: Sendable {
@@ -65,6 +70,8 @@ extension Plumtree {
             /// `nil` if the payload is missing or was dropped.
             var payload: Bytes?
             var isMissing = false
+            /// Whether the missing message was selected as a reference when it was announced.
+            var isReference: Bool = false
             var hops = 0
             /// The message's age on arrival, in sweeps.
             var age: UInt32 = 0

@@ -17,7 +17,7 @@ extension Plumtree {
 
         /// The number of hops that a lazy link must save to replace an eager one; 7 by default, as in iroh-gossip.
         ///
-        /// A small number makes the tree flatter, but less stable with alternating senders.
+        /// A small number makes the tree flatter. Links are replaced only while one sender's messages shape the tree.
         public var optimizationThreshold: Int
 
         /// The time between anti-entropy rounds, which visit the neighbours in turn; 5 s by default.
@@ -92,6 +92,9 @@ extension Plumtree {
 
         /// The period of the graft timer, which is the unit of all waits for missing messages.
         var graftPeriod: Interval { Interval(nanoseconds: graftTimeout.nanoseconds / 4 + 1) }
+
+        /// The approximate time between two messages that may change the tree; it covers a delivery and a graft.
+        package var referenceWindow: Interval { graftTimeout > .milliseconds(500) ? graftTimeout * 2 : .seconds(1) }
 
         /// The number of periods before a request is retried.
         var retryPeriods: UInt32 {

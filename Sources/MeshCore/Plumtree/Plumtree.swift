@@ -5,6 +5,8 @@
 /// - Lazy links carry only message ids, slightly delayed and in batches. A node that receives an id but not the message
 ///   **grafts**: it requests the message and makes the link eager, which repairs the tree.
 /// - A lazy link that offers a much shorter path replaces the eager one.
+/// - All senders share the tree. Only about one message per second, the **reference**, changes it in these ways; the
+///   others follow the tree, and are requested without changing it if they are missing.
 /// - Neighbours periodically exchange the ids of their recent messages (**anti-entropy**), and a new neighbour receives
 ///   them immediately. Nodes that joined late, were partitioned, or missed every copy and announcement therefore
 ///   receive the messages of the last ``Plumtree/Settings/payloadRetention``.
@@ -15,7 +17,7 @@
 ///
 /// Deviation: the paper has no anti-entropy; Partisan's Plumtree has a similar exchange. A message also carries its
 /// age, so that it is never forwarded after its retention, however often it was repaired, and never reaches a node that
-/// may have evicted its id.
+/// may have evicted its id. In the paper every message changes the tree, which never settles if messages overlap.
 public enum Plumtree {
     /// A run of consecutive message ids from one origin.
     public struct Run: Hashable, Traceable, FieldListable, WireCodable {
