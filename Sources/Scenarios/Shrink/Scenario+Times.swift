@@ -85,9 +85,7 @@ extension Scenario.Target {
         switch self {
         case .node, .nodes, .rest, .any: return true
         case .list(let parts): return parts.allSatisfy { $0.namesNodes }
-        case .group, .region, .leader, .previousLeader, .followers, .random, .minority, .majority, .all, .crashed,
-            .paused, .allBut:
-            return false
+        case _: return false
         }
     }
 }

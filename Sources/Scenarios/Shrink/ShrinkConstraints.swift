@@ -126,9 +126,7 @@ extension Scenario.Target {
         case .node(let node): return [node]
         case .nodes(from: let low, to: let high): return (low.rawValue...high.rawValue).map { NodeID($0) }
         case .list(let parts): return parts.flatMap { $0.namedNodes }
-        case .group, .region, .leader, .previousLeader, .followers, .random, .minority, .majority, .all, .rest,
-            .crashed, .paused, .any, .allBut:
-            return []
+        case _: return []
         }
     }
 }

@@ -64,7 +64,7 @@ extension Subject {
     ///   - seed: The seed under which it fails.
     ///   - budget: The maximum number of runs.
     ///   - observer: Is informed of each run and may end the search.
-    /// - Returns: `nil` if the run does not fail.
+    /// - Returns: `nil` if the run does not fail, or if the observer stops the search before that run ends.
     /// - Complexity: At most `budget` runs.
     public static func shrink<Listener: ShrinkObserver>(
         _ scenario: Scenario, seed: UInt64, budget: UInt64 = 2_000, observing observer: inout Listener
