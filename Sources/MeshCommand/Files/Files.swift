@@ -82,8 +82,8 @@ enum Files {
         }
     }
 
-    /// The maximum size of a scenario, 16 MiB, and of any other file, 4 GiB.
-    private static let (scenarioLimit, fileLimit) = (16 << 20, 4 << 30)
+    /// The maximum size of a scenario, 1 MiB, and of any other file, 4 GiB.
+    private static let (scenarioLimit, fileLimit) = (1 << 20, 4 << 30)
 
     /// Reads a whole file or pipe.
     ///
@@ -94,7 +94,7 @@ enum Files {
             let size = (try? FileManager.default.attributesOfItem(atPath: resolved(path)))?[.size] as? Int ?? 0
             let data = size > limit ? nil : try file.read(upToCount: limit + 1) ?? Data()
             guard let data, data.count <= limit else {
-                throw UsageError("\(path): larger than \(Amount.text(bytes: Int64(limit)))")
+                throw UsageError("\(path): larger than \(Scenario.Size(bytes: Int64(limit)))")
             }
             return [UInt8](data)
         } catch let error as UsageError {

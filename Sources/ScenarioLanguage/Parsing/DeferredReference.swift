@@ -21,6 +21,9 @@ struct DeferredReference {
         /// The value of a setting, identified by its index in ``Scenario/ExplicitSettings``.
         case setting(Int)
 
+        /// Clients that must exist and wait for responses.
+        case clients(Scenario.Clients)
+
         /// The groups of a partition, none of which may be a subset of another.
         case partition([[NamedTarget]])
     }

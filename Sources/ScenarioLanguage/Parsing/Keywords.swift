@@ -39,7 +39,7 @@ enum Keywords {
     ]
 
     static let memberships: [(word: Bytes, value: Scenario.Membership)] = [
-        ("alive", .alive), ("suspected", .suspected), ("dead", .dead), ("left", .left),
+        ("alive", .alive), ("suspected", .suspected), ("dead", .dead), ("left", .left), ("unknown", .unknown),
     ]
 
     static let memberRoles: [(word: Bytes, value: Scenario.MemberRole)] = [

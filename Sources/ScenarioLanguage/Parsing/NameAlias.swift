@@ -18,6 +18,12 @@ extension Parser {
         let groups = scenario.cluster.groups
         guard !groups.isEmpty else { return [] }
         var names: [(name: Bytes, meaning: NameAlias)] = []
+        // A group or region may be called "healthy", which then does not mean the healthy nodes.
+        if groups.contains(where: { $0.name == "healthy" }) {
+            names.append(("healthy", .target(.group("healthy"))))
+        } else if groups.contains(where: { $0.region == "healthy" }) {
+            names.append(("healthy", .target(.region("healthy"))))
+        }
         for reference in references {
             guard case .group(let name) = reference.kind, !groups.contains(where: { $0.name == name }),
                 !names.contains(where: { $0.name == name })

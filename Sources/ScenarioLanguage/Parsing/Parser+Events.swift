@@ -4,12 +4,19 @@ extension Parser {
     /// Parses the event operand of `when`, `never`, `sometimes` or `after`.
     package mutating func event() throws(Scenario.ParseError) -> Scenario.Event {
         offerCompletions { Parser.eventPhrases.map { [$0.first, $0.second] } + [["leader", "is"]] + $0.metricPhrases }
+        if current?.kind == .string {
+            throw error(
+                "expected an event such as \"leader elected\"; a coverage mark in code needs no line here, because "
+                    + "\"mesh fuzz\" reports those that no run reaches")
+        }
         if isMetricAhead || (isAhead("leader") && isAhead("is", by: 1)) { return .becameTrue(try condition()) }
         for phrase in Parser.eventPhrases {
-            if let event = try accept(phrase) { return event }
+            guard let event = try accept(phrase) else { continue }
+            guard event == .snapshotTaken || event == .snapshotInstalled, accept("on") else { return event }
+            return .reported(event, by: try target(.event))
         }
         if let event = try acceptVerb() { return event }
-        if let condition = try acceptCondition() { return .becameTrue(condition) }
+        if let condition = try acceptCondition() { return .becameTrue(try restricted(condition)) }
         if isAhead("all"), isAhead("know", by: 1) { return .becameTrue(try condition()) }
         return try nodeEvent()
     }
@@ -36,11 +43,13 @@ extension Parser {
     /// Parses an event of a node, such as `n3 crashed`, or a condition on it.
     private mutating func nodeEvent() throws(Scenario.ParseError) -> Scenario.Event {
         let subject = try subject("an event such as \"leader elected\" or \"n3 crashed\"")
-        if let condition = try acceptPredicate(of: subject) { return .becameTrue(condition) }
+        if let condition = try acceptPredicate(of: subject) { return .becameTrue(try restricted(condition)) }
+        if let (member, status) = try acceptView() { return Parser.event(member, status, seenBy: subject) }
         let word = current
         let event = try choose(Keywords.nodeEvents, "an event of the node such as \"crashed\"")
         if let word { requireProtocol(event, at: word) }
-        return .node(subject, event)
+        let plain = Scenario.Event.node(subject, event)
+        return plain.isBelief && accept("among") ? .reported(plain, by: try target(.event)) : plain
     }
 
     /// Records the protocol that an event of a node requires.
@@ -72,7 +81,7 @@ extension Parser {
         for candidate in Keywords.nodeEvents where isAhead(candidate.word) { return true }
         for candidate in Keywords.memberships where isAhead(candidate.word) { return true }
         for fact in vocabulary.custom?.facts ?? [] where isAhead(fact) { return true }
-        return isAhead("knows") || isAhead("know")
+        return isAhead("knows") || isAhead("know") || isAhead("considers") || isAhead("consider")
     }
 }
 
@@ -107,9 +116,13 @@ extension Parser {
         offerCompletions { [["leader", "is"]] + $0.metricPhrases }
         if isMetricAhead { return .compares(try comparison()) }
         if isAhead("leader"), isAhead("is", by: 1) { return try leaderCondition() }
-        if let condition = try acceptCondition() { return condition }
+        if let condition = try acceptCondition() { return try restricted(condition) }
         let subject = try subject("a condition such as \"one leader\" or \"converged\"")
-        if let condition = try acceptPredicate(of: subject) { return condition }
+        if let condition = try acceptPredicate(of: subject) { return try restricted(condition) }
+        if let (member, status) = try acceptView() {
+            return Parser.condition(
+                .membership(of: member, status, subject == .any ? .somewhere : .everywhere), subject)
+        }
         for candidate in Keywords.memberships { expectedWords.append(candidate.word) }
         throw expected("a condition of the node such as \"dead everywhere\" or \"knows\"")
     }
@@ -132,7 +145,7 @@ extension Parser {
                 advance()
                 return .membership(of: subject, membership.value, quantifier.value)
             }
-            if membership.value == .alive {
+            if membership.value == .alive || membership.value == .unknown {
                 advance()
                 throw expected("\"everywhere\", \"somewhere\" or \"nowhere\"")
             }
@@ -156,6 +169,9 @@ extension Parser {
 
     /// Parses a condition without a subject if one comes next.
     private mutating func acceptCondition() throws(Scenario.ParseError) -> Scenario.Condition? {
+        if let condition = try acceptAnswered() { return condition }
+        if let condition = try acceptConvergence() { return condition }
+        if let condition = try acceptDenial() { return condition }
         let start = position
         guard var form = ahead(among: Scenario.Condition.forms) else { return nil }
         if isAhead("nobody"), isAhead("knows", by: 1) { form = .nobodyKnows(key: Bytes()) }
@@ -180,10 +196,10 @@ extension Scenario.Condition {
         switch self {
         case .oneLeader, .noLeader, .leader: [.raft, .own]
         case .progress, .caughtUp, .voters, .asleep: [.raft]
-        case .converged, .knows, .nobodyKnows: [.gossip]
+        case .knows, .nobodyKnows: [.gossip]
         case .membership, .nobodySuspects: [.swim, .heartbeat]
         case .fact: [.own]
-        case .compares: []
+        case .compares, .converged, .protocolConverged, .among, .answered: []
         }
     }
 }

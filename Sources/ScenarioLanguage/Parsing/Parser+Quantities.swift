@@ -107,6 +107,10 @@ struct Dimension: Sendable {
     static let nodes = Dimension(
         name: "a number of nodes", example: "5", minimum: 1, maximum: 10_000, bounds: ("1", "10000"))
 
+    /// A number of clients: `clients 4`.
+    static let clients = Dimension(
+        name: "a number of clients", example: "4", minimum: 1, maximum: 10_000, bounds: ("1", "10000"))
+
     /// A positive integer: `fanout 3`.
     static let count = Dimension(
         name: "a number", example: "3", minimum: 1, maximum: 1_000_000, bounds: ("1", "1000000"))

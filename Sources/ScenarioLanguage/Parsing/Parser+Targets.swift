@@ -35,6 +35,13 @@ extension Parser {
         let target: Scenario.Target
         if let token = current, let first = nodeNumber(token) {
             target = try nodes(from: first, at: token)
+        } else if isShareAhead {
+            target = try shareTarget()
+            try check(target, is: use, from: tokens[start])
+        } else if !aliases.contains(where: { $0.name == "healthy" }), accept("healthy") {
+            _ = accept("nodes") || accept("node")
+            target = .healthy
+            try check(target, is: use, from: tokens[start])
         } else if let form = try accept(Parser.targetForms) {
             target = form
             try check(target, is: use, from: tokens[start])
@@ -174,8 +181,28 @@ extension Parser {
         return name == vocabulary.custom?.name || Keywords.protocols.contains { $0.word == name }
     }
 
+    /// Whether a percentage, or a range of percentages, comes next.
+    private var isShareAhead: Bool {
+        guard current?.kind == .number else { return false }
+        let last = isAhead("..", by: 1) && position + 2 < tokens.count ? 2 : 0
+        return bytes(of: tokens[position + last]).last == 0x25 || isAhead("%", by: last + 1)
+            || isAhead("percent", by: last + 1)
+    }
+
+    /// Parses `30%`, `30% of nodes` or `30% of eu`.
+    private mutating func shareTarget() throws(Scenario.ParseError) -> Scenario.Target {
+        let token = current
+        let share: Scenario.Setting<Ratio> = try setting(.share)
+        guard share.highest.millionths > 0 else { throw error("0% of the nodes is no node", at: token) }
+        let outer = namedTargets
+        defer { namedTargets = outer }
+        guard !isKindAhead, accept("of") else { return .share(share, of: .all) }
+        return .share(share, of: accept("nodes") ? .all : try oneTarget(.nodes))
+    }
+
     /// Parses the text after `random`: a number, a set, or both.
     private mutating func randomTarget() throws(Scenario.ParseError) -> Scenario.Target {
+        if isShareAhead { return try shareTarget() }
         var count: Scenario.Setting<Int64>?
         if let token = current, token.kind == .number { count = try setting(.count) }
         let outer = namedTargets

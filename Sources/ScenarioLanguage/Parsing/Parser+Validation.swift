@@ -12,6 +12,10 @@ extension Parser {
             check(reference)
         }
         checkVariations()
+        guard errors.isEmpty else { return }
+        for limit in scenario.exceededLimits.prefix(Scenario.ParseFailure.limit) {
+            report(at: limit.location, length: limit.length, limit.message)
+        }
     }
 
     /// Reports a missing title, cluster, node or protocol.
@@ -65,8 +69,22 @@ extension Parser {
             guard let duration = scenario.duration, moment > duration.highest else { return }
             report(reference, "this is after the end of the run, which lasts \(duration.highest)", nil)
         case .partition(let parts): checkPartition(parts)
+        case .clients(let clients): checkClients(clients, reference)
         case .setting: break
         }
+    }
+
+    private mutating func checkClients(_ clients: Scenario.Clients, _ reference: DeferredReference) {
+        var workloads = scenario.workloads
+        if case .workload(let number) = clients {
+            guard number >= 1, number <= UInt64(workloads.count) else {
+                let text = "there is no workload \(number): they count from 1, and the file has \(workloads.count)"
+                return report(reference, text, nil)
+            }
+            workloads = [workloads[Int(number) - 1]]
+        }
+        guard !workloads.contains(where: { $0.expectsAnswers }) else { return }
+        report(reference, "only the clients of \"workload kv\" and \"workload propose\" get answers", nil)
     }
 
     private mutating func report(_ reference: DeferredReference, _ message: String, _ suggestion: Bytes?) {
@@ -77,6 +95,9 @@ extension Parser {
     {
         let running = scenario.cluster.protocols
         guard !running.isEmpty, !names.contains(where: { running[$0] }) else { return }
+        if let custom = scenario.cluster.custom {
+            return report(reference, "\(what) is for the built-in protocols, which cannot run with \(custom.name)", nil)
+        }
         var list = ""
         let known = names.filter { $0 != .own || names.count == 1 }
         for name in known {
@@ -132,7 +153,11 @@ extension Parser {
     private func isSubset(_ group: [NamedTarget], of other: [NamedTarget]) -> Bool {
         group.allSatisfy { part in
             // Two random targets with the same text may select different nodes.
-            let isRandom = if case .random = part.target { true } else { false }
+            let isRandom =
+                switch part.target {
+                case .random, .share: true
+                case _: false
+                }
             if !isRandom, other.contains(where: { $0.target == part.target }) { return true }
             let ranges = numbers(of: part.target)
             let others = other.flatMap { numbers(of: $0.target) }

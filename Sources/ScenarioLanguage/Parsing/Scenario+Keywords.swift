@@ -16,6 +16,6 @@ extension Scenario {
         words +=
             Keywords.operations.map { $0.word } + Keywords.workloads.map { $0.word }
             + Keywords.keyChoices.map { $0.word }
-        return words
+        return words + ["healthy", "among", "considers", "answers"]
     }
 }

@@ -8,7 +8,7 @@ enum Synonyms {
     typealias Table = [(pattern: Bytes, replacement: Bytes)]
 
     static let all: [Table] = [
-        actions, links, clocksAndDisks, times, targets, events, conditions, comparisons, settings,
+        actions, links, clocksAndDisks, times, targets, events, conditions, views, comparisons, settings,
     ]
 
     private static let actions: Table = [
@@ -125,7 +125,9 @@ enum Synonyms {
         ("secondary", "follower"), ("backup", "follower"), ("backups", "followers"), ("secondaries", "followers"),
         ("dead", "crashed"), ("quorum", "majority"), ("of nodes", ""), ("of the nodes", ""), ("and", ","), ("a", ""),
         ("an", ""), ("the", ""), ("node", ""),
-        ("nodes", ""), ("server", ""),
+        ("nodes", ""), ("server", ""), ("half", "50%"), ("a third", "33.3333%"), ("one third", "33.3333%"),
+        ("two thirds", "66.6667%"), ("a quarter", "25%"), ("half the nodes", "50%"), ("of the cluster", ""),
+        ("any healthy", "healthy"), ("all healthy", "healthy"), ("every healthy", "healthy"),
     ]
 
     private static let events: Table = [
@@ -170,6 +172,33 @@ enum Synonyms {
         ("^ $ within # after $", "within $2 after $3 : $1"), ("^ $ within #", "within $2 : $1"),
         ("all nodes agree", "converged"), ("all agree", "converged"), ("^ all nodes agree", "at end : converged"),
         ("^ $", "always $1"),
+    ]
+
+    /// Windows, views of some nodes, and answers to clients.
+    private static let views: Table = [
+        ("before #", "until $1"), ("between # and #", "from $1 until $2"), ("since", "after"),
+        ("$ snapshot installed", "snapshot installed on $1"), ("$ installs a snapshot", "snapshot installed on $1"),
+        ("$ installs snapshot", "snapshot installed on $1"), ("$ snapshot taken", "snapshot taken on $1"),
+        ("$ takes a snapshot", "snapshot taken on $1"), ("installed at", "installed on"),
+        ("installed by", "installed on"), ("taken by", "taken on"),
+        ("on", "among"), ("by", "among"), ("at", "among"), ("in", "among"), ("according to", "among"),
+        ("dead on", "dead everywhere among"), ("alive on", "alive everywhere among"),
+        ("suspected on", "suspected everywhere among"), ("suspected by", "suspected everywhere among"),
+        ("unknown on", "unknown everywhere among"), ("unknown to", "unknown everywhere among"),
+        ("$ is unknown", "$1 unknown everywhere"), ("forgotten", "unknown"), (": $ unknown", ": $1 unknown everywhere"),
+        ("declares", "considers"), ("sees", "considers"), ("thinks $ is", "considers $1"),
+        ("$ suspects $", "$1 considers $2 suspected"),
+        ("^ no node considers", "never any considers"), ("^ nobody considers", "never any considers"),
+        ("^ no follower considers", "never followers consider"), ("^ no node of $ considers", "never $1 considers"),
+        ("^ no $ considers", "never $1 considers"), ("^ always no $ considers", "never $1 considers"),
+        ("^ no $ suspects $", "never $1 considers $2 suspected"),
+        ("membership converged", "swim converged"), ("channel converged", "converged"),
+        ("clients on", "clients of"), ("clients at", "clients of"), ("get responses", "get answers"),
+        ("are answered", "get answers"), ("are served", "get answers"), ("$ answers", "clients of $1 get answers"),
+        ("$ answers clients", "clients of $1 get answers"),
+        ("workload # gets answers", "clients of workload $1 get answers"),
+        ("^ clients $ answers", "at end : clients $1 answers"), ("^ eventually $", "always $1"),
+        ("log length", "raft log length"), ("log size", "raft log length"),
     ]
 
     private static let comparisons: Table = [
@@ -221,7 +250,12 @@ enum Synonyms {
         ("p95", "there are p50, p90 and p99"), ("p999", "there are p50, p90 and p99"),
         ("always one leader", alwaysChecker), ("always no leader", alwaysChecker), ("always nobody", alwaysChecker),
         ("^ nobody suspects", "write \"at end: nobody suspects n1\" or, for the whole run, \"never n1 suspected\""),
-        ("never $ after #", "\"never\" holds for the whole run; bound the number instead: leader changes <= 1"),
+        ("never $ for #", "give the start and the end of the window: never leader lost from 5s until 9s"),
+        (
+            "^ eventually $",
+            "write \"at end: CONDITION\", \"within 5s after heal: CONDITION\" or, for an event, \"sometimes EVENT\""
+        ),
+        ("memory", nodeMetrics), ("queue length", nodeMetrics),
         ("always all", alwaysChecker), ("always converged", alwaysChecker), ("always caught up", alwaysChecker),
         ("split brain", "\"always raft-election-safety\" detects two leaders in one term"),
         ("two leaders", "\"always raft-election-safety\" detects two leaders in one term"),
@@ -239,6 +273,8 @@ enum Synonyms {
         ("clients from", clientsAsk), ("from clients", clientsAsk),
     ]
 
+    private static let nodeMetrics =
+        "a node's state is measured by raft log length, raft uncommitted entries, gossip entries and swim rumors"
     private static let groupEvent = "write \"after change\", which comes after every change of the Raft group"
     private static let linkEvent = "write \"after degrade\", which comes after every change of links"
     private static let diskEvent = "write \"after disk\", which comes after every fault of a disk"

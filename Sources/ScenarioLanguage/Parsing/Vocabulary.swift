@@ -146,5 +146,6 @@ extension Scenario.Vocabulary {
         ),
         (.count, true, ["duplicates", "reach", "last hop"]),
         (.time, true, ["delivery time", "last delivery time"]),
+        (.count, true, ["raft log length", "raft uncommitted entries", "gossip entries", "swim rumors"]),
     ]
 }

@@ -21,6 +21,11 @@ extension ScenarioPrinter {
                 word("of")
                 self.target(set)
             }
+        case .share(let share, of: let set):
+            setting(share)
+            word("of")
+            if set == .all { word("nodes") } else { self.target(set) }
+        case .healthy: word("healthy")
         case .minority: word("minority")
         case .majority: word("majority")
         case .all: word("all")
@@ -48,7 +53,7 @@ extension Scenario.Target {
     var isPlural: Bool {
         switch self {
         case .node, .leader, .previousLeader, .minority, .majority, .any, .group, .region: return false
-        case .nodes, .followers, .all, .rest, .crashed, .paused, .allBut, .list: return true
+        case .nodes, .followers, .all, .rest, .crashed, .paused, .allBut, .list, .share, .healthy: return true
         case .random(let count, _): return count != .fixed(1)
         }
     }

@@ -37,7 +37,7 @@ enum VarySection {
         var cells = variation.values.count
         for earlier in parser.scenario.variations { cells *= earlier.values.count }
         guard cells <= cellLimit else {
-            throw parser.error("a table has at most \(cellLimit) cells, this one would have \(cells)", at: first)
+            throw parser.error("a table has at most \(cellLimit) cells; the lines up to here make \(cells)", at: first)
         }
         parser.scenario.variations.append(variation)
     }
@@ -80,7 +80,8 @@ enum VarySection {
             return Scenario.Quantity(value, in: unit)
         }
         switch variation.parameter {
-        case .nodes, .clients: return .count(try parser.quantity(.nodes))
+        case .nodes: return .count(try parser.quantity(.nodes))
+        case .clients: return .count(try parser.quantity(.clients))
         case .keys: return .count(try parser.quantity(.count))
         case .bandwidth: return .size(Scenario.Size(bytes: try parser.quantity(.bandwidth)))
         case .rate: return .rate(Scenario.Rate(millihertz: try parser.quantity(.rate)))

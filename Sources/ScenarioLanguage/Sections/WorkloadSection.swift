@@ -42,7 +42,7 @@ enum WorkloadSection {
 
 extension Scenario.Workload: SettingList {
     mutating func code<Coder: StatementCoder>(by c: inout Coder) throws(Coder.Failure) {
-        try c.field("clients", &clients, .nodes)
+        try c.field("clients", &clients, .clients)
         try c.field("rate", &rate, .rate)
         if try c.hasSetting("keys", keys != nil) {
             let count = try c.setting(keys?.count ?? .fixed(0), .count)

@@ -68,17 +68,24 @@ extension Scenario.Claim {
     /// The runner must consult ``Scenario/format`` for every claim that has such a description.
     fileprivate var format1Meaning: String? {
         guard case .within(_, let event, let condition) = self,
-            event == nil ? condition.mayHoldAtStart : condition != .progress
+            event == nil ? condition.mayHoldAtStart : !condition.countsFromEvent
         else { return nil }
         return "format 1 accepts this if it is already true; in \"format 2\" it must stay true or become true again"
     }
 }
 
 extension Scenario.Condition {
+    /// Whether only what happens after the event of a `within` can make the condition true.
+    package var countsFromEvent: Bool {
+        if case .answered = self { true } else { self == .progress }
+    }
+
     /// Whether the condition can be true before any node has taken a step.
     fileprivate var mayHoldAtStart: Bool {
         switch self {
-        case .oneLeader, .leader, .progress, .knows, .voters, .asleep, .fact: return false
+        case .oneLeader, .leader, .progress, .knows, .voters, .asleep, .fact, .answered: return false
+        case .among(let condition, _): return condition.mayHoldAtStart
+        case .protocolConverged: return true
         case .noLeader, .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects, .compares: return true
         }
     }
@@ -94,11 +101,11 @@ extension Scenario.Target {
     fileprivate var isRandom: Bool {
         switch self {
         // Followers are running by definition.
-        case .random(_, of: let set): return set != .followers
+        case .random(_, of: let set), .share(_, of: let set): return set != .followers
         case .allBut(let excluded): return excluded.isRandom
         case .list(let parts): return parts.contains { $0.isRandom }
         case .node, .nodes, .group, .region, .leader, .previousLeader, .followers, .minority, .majority, .all, .any,
-            .rest, .crashed, .paused:
+            .rest, .crashed, .paused, .healthy:
             return false
         }
     }

@@ -1,10 +1,11 @@
 public import MeshCore
 
 extension Scenario {
-    /// The length of a run: ``duration``, or the time of the last scheduled change plus a grace period.
+    /// The length of a run: ``duration``, or the time of the last scheduled change or window plus a grace period.
     ///
     /// The grace period is the longest `within` bound among the expectations, and at least 5 s. The run lasts at least
-    /// 10 s. A range that has not been sampled yet contributes its upper bound.
+    /// 10 s. A range that has not been sampled yet contributes its upper bound. The runner extends a run without a
+    /// duration further if a liveness property needs a longer fault-free period.
     ///
     /// - Complexity: O(statements).
     public var end: Interval {
@@ -13,7 +14,12 @@ extension Scenario {
         for expectation in expectations {
             if case .within(let bound, _, _) = expectation.claim { grace = max(grace, bound.highest) }
         }
-        return max(lastChange + grace, .seconds(10))
+        var last = lastChange
+        for expectation in expectations {
+            guard let window = expectation.claim.window else { continue }
+            last = max(last, window.until?.highest ?? window.from?.highest ?? .zero)
+        }
+        return max(last + grace, .seconds(10))
     }
 
     /// The time of the last scheduled start or end of a workload or timeline statement.
@@ -31,6 +37,16 @@ extension Scenario {
             if case .event(let event) = statement, case .start(let target) = event.action { targets.append(target) }
         }
         return targets
+    }
+}
+
+extension Scenario.Claim {
+    /// The window of `never` or `sometimes`, if it has one.
+    package var window: Scenario.Window? {
+        switch self {
+        case .never(.during(_, let window)), .sometimes(.during(_, let window)): window
+        case _: nil
+        }
     }
 }
 

@@ -4,13 +4,14 @@ extension SettingSampler {
     mutating func sample(_ target: Scenario.Target) -> Scenario.Target {
         switch target {
         case .random(let count, of: let set): return .random(sample(count), of: sample(set))
+        case .share(let share, of: let set): return .share(sample(share), of: sample(set))
         case .allBut(let excluded): return .allBut(sample(excluded))
         case .list(let parts):
             var sampled: [Scenario.Target] = []
             for part in parts { sampled.append(sample(part)) }
             return .list(sampled)
         case .node, .nodes, .group, .region, .leader, .previousLeader, .followers, .minority, .majority: return target
-        case .all, .rest, .crashed, .paused, .any: return target
+        case .all, .rest, .crashed, .paused, .any, .healthy: return target
         }
     }
 

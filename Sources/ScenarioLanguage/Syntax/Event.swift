@@ -29,6 +29,45 @@ extension Scenario {
 
         /// A condition became true: `commit >= 20`, `n3 dead everywhere`.
         case becameTrue(Condition)
+
+        /// One of these nodes reports a snapshot or a change of its view: `snapshot installed on n4`,
+        /// `n1 dead among healthy`.
+        indirect case reported(Event, by: Target)
+
+        /// The event happens within a window: `leader changes from 5s until 9s`.
+        ///
+        /// Only `never` and `sometimes` take a window. A condition that is already true when the window opens counts.
+        indirect case during(Event, Window)
+    }
+
+    /// The part of a run to which `never` or `sometimes` applies; both bounds are included.
+    public struct Window: Equatable, Sendable {
+        /// The event whose first occurrence opens the window: `after heal`.
+        public var after: Event?
+
+        /// The start of the window; `nil` means the start of the run.
+        public var from: Setting<Interval>?
+
+        /// The end of the window; `nil` means the end of the run.
+        public var until: Setting<Interval>?
+
+        public init(after: Event? = nil, from: Setting<Interval>? = nil, until: Setting<Interval>? = nil) {
+            self.after = after
+            self.from = from
+            self.until = until
+        }
+    }
+
+    /// The clients that a condition refers to.
+    public enum Clients: Equatable, Sendable {
+        /// The clients of each workload that waits for responses.
+        case all
+
+        /// The clients of one workload, numbered from 1 in the order of the file.
+        case workload(UInt64)
+
+        /// The clients that contact each of these nodes.
+        case of(Target)
     }
 
     /// Something that happens to a node.
@@ -85,7 +124,8 @@ extension Scenario {
         /// Every node that is up applied everything that is committed: `caught up`.
         case caughtUp
 
-        /// Every node that is up holds the same gossip state: `converged`.
+        /// Every node that is up holds the same gossip state or, without gossip, every protocol has converged:
+        /// `converged`.
         case converged
 
         /// Those of these nodes that are up have a key, optionally with this value: `all know "key"`,
@@ -113,6 +153,15 @@ extension Scenario {
         /// A value satisfies a comparison with a number or a word on those of these nodes that are up:
         /// `all epoch == 3`.
         case fact(Target, Bytes, Relation, FactValue)
+
+        /// The nodes that are up agree on the state of one built-in protocol: `swim converged`.
+        case protocolConverged(ProtocolName)
+
+        /// A condition on all nodes that are up holds for those of this set: `n1 dead nowhere among n2..n4`.
+        indirect case among(Condition, Target)
+
+        /// Clients got a response to a request made since the event: `clients of n4 get answers`.
+        case answered(Clients)
     }
 
     /// The status of a node as seen by another node's failure detector.
@@ -126,6 +175,9 @@ extension Scenario {
 
         /// It left gracefully.
         case left
+
+        /// It is not in the member list, because it was never heard of or its record has expired.
+        case unknown
     }
 
     /// How many of the nodes that are up must agree on a membership status.
@@ -160,7 +212,25 @@ extension Scenario.Event {
             let target = try c.target(target, as: .event)
             return try .node(target, c.choice(event, among: Keywords.nodeEvents, nil))
         case .becameTrue(let condition): return try .becameTrue(c.condition(condition))
+        case .reported(let event, by: let nodes):
+            let coded = try c.event(event)
+            return try .reported(coded, by: c.target(nodes, after: event.isBelief ? "among" : "on", as: .event))
+        case .during(let event, var window):
+            let coded = try c.event(event)
+            if let start = window.after {
+                try c.words("after")
+                window.after = try c.event(start)
+            }
+            window.from = try c.setting(window.from, .time, ifAfter: "from")
+            window.until = try c.setting(window.until, .time, ifAfter: "until")
+            return .during(coded, window)
         }
+    }
+
+    /// Whether the event is a change in one node's view of another.
+    var isBelief: Bool {
+        guard case .node(_, let event) = self else { return false }
+        return event == .suspected || event == .dead || event == .refuted || event == .left
     }
 }
 
@@ -192,6 +262,19 @@ extension Scenario.Condition {
             return try .nobodySuspects(c.target(target, after: "nobody suspects", as: .event))
         case .compares(let comparison): return try .compares(c.comparison(comparison))
         case .asleep: return try c.words("asleep", self)
+        case .protocolConverged(let name):
+            try c.words(Keywords.word(name, in: Keywords.protocols))
+            return try c.words("converged", self)
+        case .among(let condition, let nodes):
+            return try .among(c.condition(condition), c.target(nodes, after: "among", as: .event))
+        case .answered(var clients):
+            try c.words("clients")
+            switch clients {
+            case .all: break
+            case .workload(let number): _ = try c.number(number, "a number", after: "of workload")
+            case .of(let nodes): clients = try .of(c.target(nodes, after: "of"))
+            }
+            return try c.words("get answers", .answered(clients))
         case .fact(let target, let name, let relation, let value):
             let target = try c.target(target, as: .event)
             try c.words(name)

@@ -275,10 +275,10 @@ extension Scenario.Claim {
             return try .always(c.checker(checker))
         case .never(let event):
             try c.words("never")
-            return try .never(c.event(event))
+            return try .never(c.windowedEvent(event))
         case .sometimes(let event):
             try c.words("sometimes")
-            return try .sometimes(c.event(event))
+            return try .sometimes(c.windowedEvent(event))
         case .within(let bound, var event, let condition):
             try c.words("within")
             let bound = try c.moment(bound, .duration)

@@ -34,6 +34,8 @@ protocol StatementCoder {
         _ latency: Scenario.Latency?, plus added: Scenario.Setting<Interval>?
     ) throws(Failure) -> (Scenario.Latency?, Scenario.Setting<Interval>?)
     mutating func event(_ event: Scenario.Event) throws(Failure) -> Scenario.Event
+    /// An event with an optional window.
+    mutating func windowedEvent(_ event: Scenario.Event) throws(Failure) -> Scenario.Event
     mutating func condition(_ condition: Scenario.Condition) throws(Failure) -> Scenario.Condition
     mutating func comparison(_ comparison: Scenario.Comparison) throws(Failure) -> Scenario.Comparison
     /// The name of a checker.
@@ -127,6 +129,8 @@ extension StatementCoder {
     }
 
     mutating func event(_ event: Scenario.Event) throws(Failure) -> Scenario.Event { try event.coded(by: &self) }
+
+    mutating func windowedEvent(_ event: Scenario.Event) throws(Failure) -> Scenario.Event { try self.event(event) }
 
     mutating func condition(_ condition: Scenario.Condition) throws(Failure) -> Scenario.Condition {
         try condition.coded(by: &self)

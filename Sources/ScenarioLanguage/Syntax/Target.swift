@@ -55,6 +55,14 @@ extension Scenario {
 
         /// All of these together: `{n1, leader}`.
         case list([Target])
+
+        /// A share of a set, chosen at random: `30% of nodes`, `50% of eu`.
+        ///
+        /// The number of nodes is rounded to the nearest integer, but a positive share selects at least one.
+        case share(Setting<Ratio>, of: Target)
+
+        /// The running nodes that no active fault singles out: `healthy`.
+        case healthy
     }
 }
 
@@ -63,7 +71,8 @@ extension Scenario.Target {
     public var isKnownBeforeTheRun: Bool {
         switch self {
         case .node, .nodes, .group, .region, .all, .any: return true
-        case .leader, .previousLeader, .followers, .random, .minority, .majority, .rest, .crashed, .paused:
+        case .leader, .previousLeader, .followers, .random, .minority, .majority, .rest, .crashed, .paused, .share,
+            .healthy:
             return false
         case .allBut(let excluded): return excluded.isKnownBeforeTheRun
         case .list(let parts):

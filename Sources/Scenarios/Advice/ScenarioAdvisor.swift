@@ -106,6 +106,7 @@ extension Scenario.Event {
     fileprivate var needsTheTimeline: Bool {
         switch self {
         case .ran, .allClear: true
+        case .reported(let event, _), .during(let event, _): event.needsTheTimeline
         case .node(_, let event): event == .crashed || event == .restarted || event == .paused || event == .resumed
         case .leaderElected, .leaderChanges, .leaderLost, .snapshotTaken, .snapshotInstalled, .becameTrue: false
         }

@@ -35,7 +35,14 @@ extension BasicRun {
     }
 
     private func failureContext(for condition: Scenario.Condition) -> [FailureContext] {
-        Tested.Dialect.circumstances(against: condition, in: self)
+        switch condition {
+        case .answered(let clients):
+            let names = unanswered(clients, since: nil) ?? []
+            return names.first.map { [FailureContext(.lag, "the clients of \($0) get no answer")] } ?? []
+        case .converged where scenario.cluster.custom != nil:
+            return customDivergence.map { [FailureContext(.lag, $0)] } ?? []
+        case _: return Tested.Dialect.circumstances(against: condition, in: self)
+        }
     }
 
     /// Reports workloads that write until the run ends although the condition requires writes to have stopped.
@@ -43,9 +50,13 @@ extension BasicRun {
         let kinds: [Scenario.WorkloadKind]
         switch condition {
         case .caughtUp, .asleep: kinds = [.kv, .propose]
-        case .converged: kinds = [.gossip]
+        case .protocolConverged(.raft): kinds = [.kv, .propose]
+        case .converged: kinds = scenario.cluster.protocols.gossip ? [.gossip] : Scenario.WorkloadKind.allCases
+        case .protocolConverged(.gossip): kinds = [.gossip]
+        case .protocolConverged(.broadcast), .protocolConverged(.plumtree): kinds = [.broadcast]
+        case .among(let condition, _): return writesUntilTheEnd(condition)
         case .oneLeader, .noLeader, .leader, .progress, .knows, .nobodyKnows, .membership, .nobodySuspects, .voters,
-            .compares, .fact:
+            .compares, .fact, .protocolConverged, .answered:
             return []
         }
         guard scenario.workloads.contains(where: { kinds.contains($0.kind) && $0.until == nil }) else { return [] }

@@ -84,8 +84,9 @@ extension Scenario.Target {
             return left.isEmpty ? nil : (left.count == 1 ? left[0] : .list(left))
         case .allBut(let excluded): return excluded.without(removed).map { .allBut($0) } ?? .all
         case .random(let count, of: let set): return set.without(removed).map { .random(count, of: $0) }
+        case .share(let share, of: let set): return set.without(removed).map { .share(share, of: $0) }
         case .group, .region, .leader, .previousLeader, .followers, .minority, .majority, .all, .rest, .crashed,
-            .paused, .any:
+            .paused, .any, .healthy:
             return self
         }
     }

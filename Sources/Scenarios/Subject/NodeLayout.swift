@@ -57,7 +57,7 @@ public struct NodeLayout: Sendable {
             let excluded = fixed(target)
             return nodes.filter { !excluded.contains($0) }
         case .all, .any, .leader, .previousLeader, .followers, .random, .minority, .majority, .rest, .crashed,
-            .paused:
+            .paused, .share, .healthy:
             return nodes
         }
     }

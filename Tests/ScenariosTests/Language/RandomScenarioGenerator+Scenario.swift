@@ -48,6 +48,9 @@ extension RandomScenarioGenerator {
         if scenario.variations.contains(where: { $0.settingIndex != nil }) {
             scenario.cluster.settings = Scenario.ExplicitSettings()
         }
+        // Values and keys may not fit the generated settings.
+        if !scenario.exceededLimits.isEmpty { scenario.cluster.settings = Scenario.ExplicitSettings() }
+        if !scenario.workloads.contains(where: { $0.expectsAnswers }) { scenario.workloads.append(.init(.kv)) }
         return scenario
     }
 
@@ -153,7 +156,7 @@ extension RandomScenarioGenerator {
         workload.clients = maybe { $0.count() }
         workload.rate = maybe { $0.setting(below: 100_000_000) }
         workload.keys = maybe { Scenario.Keys(count: $0.count(), choice: $0.pick(Scenario.KeyChoice.allCases)) }
-        workload.valueSize = maybe { $0.size() }
+        workload.valueSize = maybe { $0.setting(below: 1 << 12) }
         if workload.kind == .kv || workload.kind == .propose {
             workload.reads = maybe { $0.pick(Scenario.ReadPath.allCases) }
             workload.sessions = maybe { $0.isOne(in: 2) }
@@ -275,8 +278,8 @@ extension RandomScenarioGenerator {
     private mutating func claim() -> Scenario.Claim {
         switch number(8) {
         case 0: return .always(pick(Scenario.Vocabulary.standard.checkers).name)
-        case 1: return .never(event())
-        case 2: return .sometimes(event())
+        case 1: return .never(windowedEvent())
+        case 2: return .sometimes(windowedEvent())
         case 3: return .within(time(), after: maybe { $0.event() }, condition())
         case 4: return .atEnd(condition())
         case 5: return .compares(comparison())

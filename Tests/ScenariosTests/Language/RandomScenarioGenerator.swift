@@ -118,7 +118,7 @@ extension RandomScenarioGenerator {
     }
 
     mutating func target(depth: Int = 0) -> Scenario.Target {
-        switch number(depth > 3 ? 9 : 14) {
+        switch number(depth > 3 ? 9 : 16) {
         case 0: return .leader
         case 1: return .previousLeader
         case 2: return .followers
@@ -129,6 +129,8 @@ extension RandomScenarioGenerator {
         case 7, 8: return namedTarget()
         case 9: return .random(setting(below: 5), of: .all)
         case 10: return .random(setting(below: 5), of: target(depth: depth + 1))
+        case 12: return .healthy
+        case 13: return .share(.fixed(Ratio(millionths: 1 + Int64(number(999_999)))), of: target(depth: depth + 1))
         case 11: return .allBut(target(depth: depth + 1))
         default: return .list(some(3, least: 1) { $0.target(depth: depth + 1) })
         }
@@ -141,8 +143,16 @@ extension RandomScenarioGenerator {
         return Scenario.Links(from: end(&self), to: end(&self), isBothWays: isOne(in: 2))
     }
 
+    mutating func windowedEvent() -> Scenario.Event {
+        var bounds = Scenario.Window(after: maybe { $0.event() })
+        (bounds.from, bounds.until) = window()
+        return bounds == Scenario.Window() ? event() : .during(event(), bounds)
+    }
+
     mutating func event() -> Scenario.Event {
-        switch number(10) {
+        switch number(12) {
+        case 10: return .reported(pick([.snapshotTaken, .snapshotInstalled]), by: target())
+        case 11: return .reported(.node(target(), pick([.suspected, .dead, .refuted, .left])), by: target())
         case 0: return .leaderElected
         case 1: return .leaderChanges
         case 2: return .leaderLost
@@ -160,7 +170,7 @@ extension RandomScenarioGenerator {
     }
 
     mutating func condition(depth: Int = 0) -> Scenario.Condition {
-        switch number(depth > 2 ? 12 : 13) {
+        switch number(depth > 2 ? 15 : 16) {
         case 0: return .oneLeader
         case 1: return .noLeader
         case 2: return .leader(isIn: target(), isNegated: isOne(in: 2))
@@ -174,6 +184,9 @@ extension RandomScenarioGenerator {
         case 9: return .nobodySuspects(isOne(in: 2) ? .any : target())
         case 10: return .voters(target())
         case 11: return .asleep
+        case 12: return .protocolConverged(pick(Scenario.ProtocolName.allCases.filter { $0 != .own }))
+        case 13: return .among(pick([.converged, .caughtUp, .membership(of: .all, .dead, .nowhere)]), target())
+        case 14: return .answered(isOne(in: 2) ? .all : .of(target()))
         default: return .compares(comparison(depth: depth + 1))
         }
     }

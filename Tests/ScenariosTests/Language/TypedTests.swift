@@ -130,6 +130,39 @@ enum Typed {
         ("expect within 5s after heal: there is a leader", "expect within 5s after heal: one leader"),
         ("expect elections at most 5", "expect elections <= 5"),
         ("expect p99 commit latency under 100ms", "expect p99 commit latency < 100ms"),
+        ("expect never n1 knows \"k\" after 7s", "expect never n1 knows \"k\" from 7s"),
+        ("expect never leader lost before 5s", "expect never leader lost until 5s"),
+        ("expect never leader lost between 2s and 5s", "expect never leader lost from 2s until 5s"),
+        ("expect never leader lost from 2s to 5s", "expect never leader lost from 2s until 5s"),
+        ("expect sometimes n4 snapshot installed", "expect sometimes snapshot installed on n4"),
+        ("expect sometimes n4 installs a snapshot", "expect sometimes snapshot installed on n4"),
+        ("expect no healthy node considers n1 dead", "expect never n1 dead among healthy"),
+        ("expect no healthy node suspects n1", "expect never n1 suspected among healthy"),
+        ("expect nobody considers n1 dead", "expect never n1 dead"),
+        ("expect never n2..n4 consider n1 dead", "expect never n1 dead among n2..n4"),
+        ("expect never n1 dead on n2", "expect never n1 dead among n2"),
+        ("expect never n1 dead on all", "expect never n1 dead everywhere"),
+        ("expect never n1 suspected by n2", "expect never n1 suspected among n2"),
+        ("expect at end: no healthy node considers n1 dead", "expect at end: n1 dead nowhere among healthy"),
+        ("expect at end: n2 considers n1 dead", "expect at end: n1 dead everywhere among n2"),
+        ("expect at end: n1 dead on n2", "expect at end: n1 dead everywhere among n2"),
+        ("expect at end: n1 is unknown", "expect at end: n1 unknown everywhere"),
+        ("expect at end: n1 unknown to n2", "expect at end: n1 unknown everywhere among n2"),
+        ("expect at end: membership converged", "expect at end: swim converged"),
+        ("expect at end: converged on n1..n3", "expect at end: converged among n1..n3"),
+        ("expect eventually gossip-convergence", "expect always gossip-convergence"),
+        ("expect max log length <= 9", "expect max raft log length <= 9"),
+        ("timeline at 2s crash 30% of the nodes", "timeline at 2s crash 30% of nodes cleanly"),
+        ("timeline at 2s crash random 30%", "timeline at 2s crash 30% of nodes cleanly"),
+        ("timeline at 2s crash half of the nodes", "timeline at 2s crash 50% of nodes cleanly"),
+        ("timeline at 2s crash a third of the nodes", "timeline at 2s crash 33.3333% of nodes cleanly"),
+        ("timeline at 2s crash 20..40% of followers", "timeline at 2s crash 20%..40% of followers cleanly"),
+        ("workload kv\nexpect at end: n4 answers", "workload kv\nexpect at end: clients of n4 get answers"),
+        ("workload kv\nexpect clients get answers", "workload kv\nexpect at end: clients get answers"),
+        (
+            "workload kv\nexpect at end: workload 1 gets answers",
+            "workload kv\nexpect at end: clients of workload 1 get answers"
+        ),
         ("expect all nodes agree", "expect at end: converged"),
         ("workload kv 100 writes/s", "workload kv rate 100/s"),
         ("timeline at 2s isolate leader and n2", "timeline at 2s isolate {leader, n2}"),
@@ -197,8 +230,16 @@ enum Typed {
         ("timeline at 2s crash n1; at 3s heal", "unexpected \";\""),
         ("workload kv mix put 50% foo 50%", "expected an operation and its share, such as \"put 50%\", found \"foo\""),
         (
-            "expect never leader changes after 5s",
-            "\"never\" holds for the whole run; bound the number instead: leader changes <= 1"
+            "expect never leader changes for 5s",
+            "give the start and the end of the window: never leader lost from 5s until 9s"
+        ),
+        (
+            "expect eventually n1 crashed",
+            "write \"at end: CONDITION\", \"within 5s after heal: CONDITION\" or, for an event, \"sometimes EVENT\""
+        ),
+        (
+            "expect max memory < 1MiB",
+            "a node's state is measured by raft log length, raft uncommitted entries, gossip entries and swim rumors"
         ),
         (
             "expect nobody suspects",

@@ -19,12 +19,6 @@ extension Run {
 
     var untestedGossipReason: UntestedReason? {
         guard recorder.metrics.writes == 0 else { return nil }
-        guard scenario.workloads.contains(where: { $0.kind == .gossip }) else {
-            return UntestedReason(
-                "no value was written", "add clients, \"workload gossip\", or a \"set\" to the timeline")
-        }
-        return UntestedReason(
-            "no value was written",
-            "let the clients work longer, with values that \"gossip message-limit\" has room for")
+        return idleWorkloadReason(.gossip, "no value was written", limit: "gossip message-limit")
     }
 }

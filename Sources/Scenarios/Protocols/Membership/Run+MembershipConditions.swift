@@ -17,16 +17,15 @@ extension Run {
     }
 
     func isBelieved(
-        _ target: Scenario.Target, _ membership: Scenario.Membership, _ extent: Scenario.Quantifier
+        _ target: Scenario.Target, _ membership: Scenario.Membership, _ extent: Scenario.Quantifier,
+        among observers: [NodeID]
     ) -> Bool {
-        let observers = upNodes
-        return nodes(target).allSatisfy { subject in
+        nodes(target).allSatisfy { subject in
             var agreeing = 0
             var asked = 0
             for observer in observers where observer != subject {
                 asked += 1
-                let belief = checkers.membership.belief(of: observer, about: subject)
-                if matches(belief, membership) { agreeing += 1 }
+                if matches(belief(observer, subject, comparedWith: membership), membership) { agreeing += 1 }
             }
             switch extent {
             case .everywhere: return agreeing == asked
@@ -34,6 +33,32 @@ extension Run {
             case .nowhere: return agreeing == 0
             }
         }
+    }
+
+    /// Returns the belief to compare with a status: the reported one, except that nodes do not report evictions.
+    func belief(_ observer: NodeID, _ subject: NodeID, comparedWith membership: Scenario.Membership) -> Belief {
+        membership == .unknown ? belief(observer, subject) : checkers.membership.belief(of: observer, about: subject)
+    }
+
+    /// Returns a view that differs from the truth: observers must consider each other alive, and no stopped node.
+    ///
+    /// - Complexity: O(n²).
+    func firstWrongView(among observers: [NodeID]) -> (observer: NodeID, subject: NodeID, belief: Belief)? {
+        let members = observers.filter { !simulation[$0].hasLeftMembership }
+        let gone = simulation.nodes.filter {
+            [.crashed, .paused].contains(simulation.status(of: $0)) || simulation[$0].hasLeftMembership
+        }
+        for observer in members {
+            for subject in gone {
+                let belief = belief(observer, subject)
+                if belief == .alive || belief == .suspect { return (observer, subject, belief) }
+            }
+            for subject in members where subject != observer {
+                let belief = belief(observer, subject)
+                if belief != .alive { return (observer, subject, belief) }
+            }
+        }
+        return nil
     }
 
     /// Returns whether a belief matches a status of the scenario language.
@@ -45,12 +70,13 @@ extension Run {
         case .suspected: belief == .suspect
         case .dead: belief == .dead
         case .left: belief == .left
+        case .unknown: belief == .unknown
         }
     }
 
     /// Returns the violation, if any, of an eventual membership property among the healthy nodes `up`.
     func membershipViolation(of property: Property, among up: [NodeID], at now: Instant) -> Violation? {
-        let members = up.filter { simulation[$0].swim?.hasLeft != true }
+        let members = up.filter { !simulation[$0].hasLeftMembership }
         if property == MembershipProperties.contradiction {
             return checkers.membership.checkContradiction(observers: members, at: now) { belief($0, $1) }
         }

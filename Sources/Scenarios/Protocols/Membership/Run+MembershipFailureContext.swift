@@ -5,13 +5,14 @@ import Simulator
 extension Run {
     /// Reports the nodes whose view of the target's membership status contradicts a condition.
     func beliefContext(
-        on target: Scenario.Target, _ membership: Scenario.Membership, _ extent: Scenario.Quantifier
+        on target: Scenario.Target, _ membership: Scenario.Membership, _ extent: Scenario.Quantifier,
+        among observers: [NodeID]
     ) -> [FailureContext] {
         var found: [FailureContext] = []
         for subject in nodes(target) {
             var facts: [(node: NodeID, fact: String)] = []
-            for observer in upNodes where observer != subject {
-                let belief = checkers.membership.belief(of: observer, about: subject)
+            for observer in observers where observer != subject {
+                let belief = belief(observer, subject, comparedWith: membership)
                 if matches(belief, membership) == (extent == .nowhere) { facts.append((observer, Self.word(belief))) }
             }
             for (nodes, fact) in Phrase.group(facts) {
@@ -23,6 +24,13 @@ extension Run {
             }
         }
         return found
+    }
+
+    /// Reports a view that keeps the failure detectors from having converged.
+    func wrongViewContext(among observers: [NodeID]) -> [FailureContext] {
+        guard let (observer, subject, belief) = firstWrongView(among: observers) else { return [] }
+        let view = belief == .unknown ? "does not know \(subject)" : "thinks that \(subject) \(Self.word(belief))"
+        return [FailureContext(.belief, [observer], "\(observer) \(view)")]
     }
 
     private static func word(_ belief: Belief) -> String {

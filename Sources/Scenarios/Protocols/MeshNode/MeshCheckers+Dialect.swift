@@ -23,6 +23,7 @@ extension MeshCheckers: SubjectDialect {
             rumors = RumorChecker(nodeCount: nodeCount)
         }
         if properties.contains(ExactlyOnceProperties.exactlyOnce) { exactlyOnce = ExactlyOnceChecker() }
+        if properties.contains(StabilityProperties.membership) { detectorActivity = DetectorActivity() }
     }
 
     public static func judge(_ property: Property, after faultFreeTime: Interval, in run: Run) -> CheckResult {
@@ -61,7 +62,7 @@ extension MeshCheckers: SubjectDialect {
     }
 
     public static func value(of metric: Bytes, _ statistic: Scenario.Statistic?, in run: Run) -> Int64? {
-        run.broadcastValue(of: metric, statistic)
+        run.nodeValue(of: metric, statistic) ?? run.broadcastValue(of: metric, statistic)
     }
 
     public func complete(_ metrics: inout Metrics) {
@@ -88,7 +89,10 @@ extension MeshCheckers: SubjectDialect {
         exactlyOnce?.acknowledged(request, result, context)
     }
 
-    public mutating func clockWasSet(of node: NodeID, at time: Instant) { rumors?.clockWasSet(of: node, at: time) }
+    public mutating func clockWasSet(of node: NodeID, at time: Instant) {
+        hasClockJumped = true
+        rumors?.clockWasSet(of: node, at: time)
+    }
 
     public mutating func prepare(_ roll: NodeTable?, writesTrace: Bool) {
         if writesTrace { etcdTrace = EtcdRaftTrace(nodeCount: views.count) }

@@ -14,11 +14,30 @@ extension BasicRun {
             guard let leader = currentLeader() else { return false }
             return isMember(leader, of: target) != isNegated
         case .compares(let comparison): return compares(comparison)
+        case .answered(let clients): return unanswered(clients, since: since)?.isEmpty ?? false
+        case .converged where scenario.cluster.custom != nil: return customDivergence == nil
+        case .among where !hasObserver(for: condition): return false
         case .oneLeader, .noLeader, .progress, .caughtUp, .converged, .knows, .nobodyKnows, .membership,
-            .nobodySuspects, .voters, .asleep, .fact:
+            .nobodySuspects, .voters, .asleep, .fact, .protocolConverged, .among:
             let since = since ?? (requiresRecovery ? firstAction : nil) ?? .zero
             return Tested.Dialect.isTrue(condition, since: since, in: self)
         }
+    }
+
+    /// Describes how the nodes of a custom protocol differ, or returns `nil` if they have converged.
+    ///
+    /// The protocol's liveness properties define convergence. Without any, all running nodes must have the same facts.
+    var customDivergence: String? {
+        let properties = Tested.PropertyChecker.eventualProperties
+        for property in properties {
+            if let violation = observers.propertyChecker.violation(of: property, atEndOf: simulation) {
+                return violation.text
+            }
+        }
+        let up = upNodes
+        guard properties.isEmpty, let first = up.first else { return nil }
+        let facts = Tested.facts(of: simulation[first])
+        return up.first { Tested.facts(of: simulation[$0]) != facts }.map { "\(first) and \($0) have different facts" }
     }
 
     func nodes(_ target: Scenario.Target) -> [NodeID] {
@@ -55,7 +74,10 @@ extension BasicRun {
             switch expectation.claim {
             case .compares(let comparison), .atEnd(.compares(let comparison)), .within(_, _, .compares(let comparison)):
                 if Self.names(comparison.metric, name) { return true }
-            case .always, .never, .sometimes, .within, .atEnd, .failure, .digest: break
+            case .never(let event), .sometimes(let event):
+                guard case .becameTrue(.compares(let comparison)) = event.withoutWindow else { break }
+                if Self.names(comparison.metric, name) { return true }
+            case .always, .within, .atEnd, .failure, .digest: break
             }
         }
         return false

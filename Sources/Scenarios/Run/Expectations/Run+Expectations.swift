@@ -20,6 +20,10 @@ struct ExpectationMonitor: Sendable {
     var open: [Deadline] = []
     /// Whether the condition of an event was true at the last check.
     var wasTrue = false
+    /// When the event that opens its window first happened.
+    var windowOpened: Instant?
+    /// Whether any of the nodes or clients that it asks about was there at a time that counts.
+    var hadObserver = false
 
     struct Deadline: Sendable {
         var armed: Instant
@@ -66,6 +70,7 @@ extension BasicRun {
         for index in 0..<expectations.count {
             if case .within(_, nil, _) = expectations[index].expectation.claim { arm(index) }
         }
+        prepareChecks()
         updateWaiting()
     }
 
@@ -76,6 +81,7 @@ extension BasicRun {
         let deadline = simulation.now + length.value
         let holds = isTrue(condition, since: simulation.now)
         if holds && !requiresRecovery {
+            expectations[index].hadObserver = true
             expectations[index].decided += 1
             return
         }
@@ -88,6 +94,12 @@ extension BasicRun {
     /// Applies an event to the expectations that refer to it.
     mutating func expect(_ scenarioEvent: ScenarioEvent) {
         for index in 0..<expectations.count {
+            defer {
+                if let start = expectations[index].expectation.claim.window?.after, matches(start, scenarioEvent) {
+                    openWindow(index, at: scenarioEvent.time)
+                }
+            }
+            guard isInWindow(index, at: scenarioEvent.time) else { continue }
             switch expectations[index].expectation.claim {
             case .never(let event) where matches(event, scenarioEvent): failNever(index, scenarioEvent)
             case .sometimes(let event) where matches(event, scenarioEvent): expectations[index].occurrences += 1
@@ -130,14 +142,26 @@ extension BasicRun {
         case .within(let length, let event, let condition):
             if !expectations[index].open.isEmpty { updateDeadlines(index, length.value, condition) }
             if case .becameTrue(let start)? = event, rises(index, start) { arm(index) }
-        case .never(.becameTrue(let condition)):
-            if rises(index, condition) {
+        case .never(let event):
+            if begins(event, index) {
                 failNever(index, ScenarioEvent(time: simulation.now, node: NodeID(0), kind: .allClear))
             }
-        case .sometimes(.becameTrue(let condition)):
-            if rises(index, condition) { expectations[index].occurrences += 1 }
-        case .never, .sometimes, .always, .atEnd, .compares, .failure, .digest: break
+        case .sometimes(let event): if begins(event, index) { expectations[index].occurrences += 1 }
+        case .always, .atEnd, .compares, .failure, .digest: break
         }
+    }
+
+    /// Returns whether the event of `never` or `sometimes` is a condition that has just become true in its window.
+    private mutating func begins(_ event: Scenario.Event, _ index: Int) -> Bool {
+        if case .during(_, let window) = event, expectations[index].windowOpened == nil,
+            case .becameTrue(let start)? = window.after, isTrue(start)
+        {
+            openWindow(index, at: simulation.now)
+        }
+        guard isInWindow(index, at: simulation.now) else { return false }
+        if !expectations[index].hadObserver { expectations[index].hadObserver = hasObserver(for: event.withoutWindow) }
+        guard case .becameTrue(let condition) = event.withoutWindow else { return false }
+        return rises(index, condition)
     }
 
     private mutating func rises(_ index: Int, _ condition: Scenario.Condition) -> Bool {
@@ -154,6 +178,9 @@ extension BasicRun {
         for monitor in expectations {
             switch monitor.expectation.claim {
             case .within(_, .becameTrue?, _), .never(.becameTrue), .sometimes(.becameTrue): isWaiting = true
+            case .never(.during(let event, let window)), .sometimes(.during(let event, let window)):
+                if case .becameTrue = event { isWaiting = true }
+                if case .becameTrue? = window.after { isWaiting = true }
             case .within: isWaiting = isWaiting || !monitor.open.isEmpty
             case .never, .sometimes, .always, .atEnd, .compares, .failure, .digest: break
             }
@@ -169,10 +196,11 @@ extension BasicRun {
 
     /// Updates the open deadlines of a `within` according to whether its condition holds now.
     private mutating func updateDeadlines(_ index: Int, _ length: Interval, _ condition: Scenario.Condition) {
-        let holds = condition == .progress ? nil : isTrue(condition)
+        let holds = condition.countsFromEvent ? nil : isTrue(condition)
         var open: [ExpectationMonitor.Deadline] = []
         for var deadline in expectations[index].open {
             let holds = holds ?? isTrue(condition, since: deadline.armed)
+            if holds { expectations[index].hadObserver = true }
             if holds && !deadline.hasHeldThroughout {
                 expectations[index].decided += 1
                 continue
@@ -196,6 +224,8 @@ extension BasicRun {
         updateDeadlines(index, length.value, condition)
         for deadline in expectations[index].open where deadline.time <= simulation.now {
             expectations[index].decided += 1
+            guard hasObserver(for: condition, since: deadline.armed) else { continue }
+            expectations[index].hadObserver = true
             if deadline.hasHeldThroughout || expectations[index].result != nil { continue }
             let end = EventContext(event: simulation.eventCount, time: simulation.now, node: NodeID(0))
             decide(

@@ -20,7 +20,15 @@ extension BasicRun {
     mutating func noteIfUntested(_ index: Int) {
         guard !recorder.isViolated, unknownReason == nil else { return }
         let monitor = expectations[index]
-        if case .broken = monitor.result { return }
+        if case .compares(let comparison) = monitor.expectation.claim, value(of: comparison.metric) == nil {
+            let missing = missingValueReason(comparison.metric)
+            expectations[index].result = .unknown("the metric has no value: \(missing.reason); \(missing.advice)")
+            return
+        }
+        // A condition is false if the nodes or clients that it asks are not there.
+        var isUnobserved = false
+        if case .atEnd(let condition) = monitor.expectation.claim { isUnobserved = !hasObserver(for: condition) }
+        if case .broken = monitor.result, !isUnobserved { return }
         guard let untestedReason = untestedReason(for: monitor) else { return }
         expectations[index].result = .unknown(untestedReason.reason)
         expectations[index].untested = UntestedLine(
@@ -33,7 +41,10 @@ extension BasicRun {
     private func untestedReason(for monitor: ExpectationMonitor) -> UntestedReason? {
         switch monitor.expectation.claim {
         case .always(let name): return untestedReason(forProperties: Tested.Dialect.promises(named: name))
-        case .never(let event): return untestedReason(for: event)
+        case .never(let event):
+            if let reason = emptyWindowReason(of: monitor) ?? untestedReason(for: event) { return reason }
+            let asksSome = event.withoutWindow.asksSomeNodes
+            return asksSome && !monitor.hadObserver ? noObserverReason : nil
         case .within(let length, let event, let condition):
             if monitor.occurrences == 0, let event {
                 return UntestedReason("\"\(event)\" did not happen", "add a line that causes it, or name another event")
@@ -41,14 +52,60 @@ extension BasicRun {
             if monitor.decided == 0, stopsAt == nil {
                 return UntestedReason("the run ended before \(length.value) were over", "write a longer \"duration\"")
             }
-            return Tested.Dialect.obstacle(to: condition, in: self)
+            if monitor.decided > 0, !monitor.hadObserver { return noObserverReason }
+            return untestedReason(for: condition, mustHold: true)
         case .atEnd(let condition):
+            guard hasObserver(for: condition) else { return noObserverReason }
             if upNodes.isEmpty, condition.concernsRunningNodes {
                 return UntestedReason("no node was up at the end", "restart one before, or write \"no leader\"")
             }
-            return Tested.Dialect.obstacle(to: condition, in: self)
-        case .sometimes, .compares, .failure, .digest: return nil
+            return untestedReason(for: condition, mustHold: true)
+        case .compares(let comparison): return untestedReason(for: .compares(comparison), mustHold: true)
+        case .sometimes, .failure, .digest: return nil
         }
+    }
+
+    private func emptyWindowReason(of monitor: ExpectationMonitor) -> UntestedReason? {
+        guard let window = monitor.expectation.claim.window else { return nil }
+        if let start = window.after, monitor.windowOpened == nil {
+            return UntestedReason("\"\(start)\" did not happen", "add a line that causes it, or name another event")
+        }
+        let start = max((monitor.windowOpened ?? .zero) - Instant.zero, window.from?.value ?? .zero)
+        if let until = window.until?.value, until <= start {
+            return UntestedReason("its window closed before it opened at \(start)", "write a later \"until\"")
+        }
+        guard .zero + start >= simulation.now else { return nil }
+        return UntestedReason("the run ended before its window began", "write a longer \"duration\"")
+    }
+
+    /// Returns why a condition was not tested.
+    ///
+    /// - Parameter mustHold: Whether the expectation requires the condition instead of forbidding it.
+    private func untestedReason(for condition: Scenario.Condition, mustHold: Bool) -> UntestedReason? {
+        switch condition {
+        case .among(let condition, _): return untestedReason(for: condition, mustHold: mustHold)
+        case .compares(let comparison): return untestedReason(for: comparison, mustHold: mustHold)
+        case .converged where scenario.cluster.custom != nil: return customConvergenceReason
+        case .membership(_, let status, let extent) where (extent == .nowhere) == mustHold:
+            if status == .dead || status == .suspected, let reason = tooShortReason(isDeath: status == .dead) {
+                return reason
+            }
+        case .nobodySuspects where mustHold: if let reason = tooShortReason(isDeath: false) { return reason }
+        case _: break
+        }
+        return Tested.Dialect.obstacle(to: condition, in: self)
+    }
+
+    private var customConvergenceReason: UntestedReason? {
+        if Tested.PropertyChecker.eventualProperties.isEmpty,
+            upNodes.allSatisfy({ Tested.facts(of: simulation[$0]).isEmpty })
+        {
+            return UntestedReason(
+                "the protocol has neither liveness properties nor facts to compare",
+                "add Checker.eventualProperties or Subject.facts(of:)")
+        }
+        guard !Tested.operations.isEmpty, workloads.allSatisfy({ $0.begunCount == 0 }) else { return noMessagesReason }
+        return UntestedReason("no client changed anything", "add clients: \"workload own\"")
     }
 
     private func untestedReason(for event: Scenario.Event) -> UntestedReason? {
@@ -69,7 +126,8 @@ extension BasicRun {
             return hasNemesis
                 ? nil : UntestedReason("no line of the timeline does that", "add one, or name another event")
         case .node(let target, let event): return untestedReason(for: event, of: target)
-        case .becameTrue(let condition): return Tested.Dialect.obstacle(to: condition, in: self)
+        case .becameTrue(let condition): return untestedReason(for: condition, mustHold: false)
+        case .reported(let event, _), .during(let event, _): return untestedReason(for: event)
         }
     }
 
@@ -77,7 +135,7 @@ extension BasicRun {
         switch target {
         case .leader, .previousLeader, .followers: if let untestedReason = noElectionReason { return untestedReason }
         case .node, .nodes, .group, .region, .random, .minority, .majority, .all, .any, .rest, .crashed, .paused,
-            .allBut, .list:
+            .allBut, .list, .share, .healthy:
             break
         }
         switch event {
@@ -91,7 +149,8 @@ extension BasicRun {
         case .stopped:
             guard diskFaultCount == 0, scenario.disk.capacity == nil else { return nil }
             return UntestedReason("no disk did anything wrong", "add a fault, such as \"at 2s failed fsync on n1\"")
-        case .suspected, .dead, .refuted, .left: return noMessagesReason
+        case .suspected, .dead: return noMessagesReason ?? tooShortReason(isDeath: event == .dead)
+        case .refuted, .left: return noMessagesReason
         }
     }
 
@@ -116,6 +175,11 @@ extension BasicRun {
         return UntestedReason("no node was elected", "let a majority run, or write a longer \"duration\"")
     }
 
+    private var noObserverReason: UntestedReason {
+        UntestedReason(
+            "none of the nodes or clients that it asks was running", "name others, or let them run at that time")
+    }
+
     var noMessagesReason: UntestedReason? {
         guard simulation.network.statistics.sent == 0 else { return nil }
         return UntestedReason("no node sent anything", "let at least two nodes run")
@@ -126,8 +190,18 @@ extension Scenario.Condition {
     /// Whether the condition quantifies over the running nodes, and so holds vacuously if there are none.
     fileprivate var concernsRunningNodes: Bool {
         switch self {
-        case .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects: true
-        case .oneLeader, .noLeader, .leader, .progress, .compares, .knows, .voters, .asleep, .fact: false
+        case .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects, .protocolConverged, .among: true
+        case .oneLeader, .noLeader, .leader, .progress, .compares, .knows, .voters, .asleep, .fact, .answered: false
+        }
+    }
+}
+
+extension Scenario.Event {
+    /// Whether the event concerns only some observers or clients, of which there may be none.
+    fileprivate var asksSomeNodes: Bool {
+        switch self {
+        case .reported, .becameTrue(.among), .becameTrue(.answered): true
+        case _: false
         }
     }
 }

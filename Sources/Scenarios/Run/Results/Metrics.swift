@@ -64,6 +64,10 @@ public struct Metrics: Equatable, Sendable {
     public internal(set) var detectionTime = Samples()
     /// The time from a `set` or `delete` of the timeline until all running nodes agree.
     public internal(set) var convergenceTime = Samples()
+    /// When the latest request that each node answered was made; empty unless a condition refers to answers.
+    var answeredByNode: [Instant?] = []
+    /// The same for the clients of each workload.
+    var answeredByWorkload: [Instant?] = []
 }
 
 extension Metrics {

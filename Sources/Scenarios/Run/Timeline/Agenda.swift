@@ -16,10 +16,15 @@ struct Agenda: Sendable {
         case retry(Int, client: Int, request: UInt64)
         /// The deadline of a condition, by the index of its expectation.
         case deadline(Int)
+        /// An evaluation of the awaited conditions, which repeats if some can change without an event to report it.
+        case check(repeats: Bool)
 
         /// Whether the item only checks the run and does not affect it.
         var isDeadline: Bool {
-            if case .deadline = self { true } else { false }
+            switch self {
+            case .deadline, .check: true
+            case .statement, .nemesis, .undo, .arrival, .retry: false
+            }
         }
     }
 

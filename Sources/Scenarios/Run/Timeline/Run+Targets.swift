@@ -42,12 +42,12 @@ extension BasicRun {
             let leader = currentLeader()
             return all.filter { simulation.status(of: $0) == .running && $0 != leader }
         case .random(let count, let set):
-            var candidates = resolveWithoutNaming(set, &scope)
-            if scope.prefersRunning {
-                let running = candidates.filter { simulation.status(of: $0) == .running }
-                if !running.isEmpty { candidates = running }
-            }
-            return sample(Int(clamping: count.value), of: candidates, &scope)
+            return choose(Int(clamping: count.value), of: resolveWithoutNaming(set, &scope), &scope)
+        case .share(let share, let set):
+            let candidates = resolveWithoutNaming(set, &scope)
+            let count = (Int64(candidates.count) * share.value.millionths + 500_000) / 1_000_000
+            return choose(max(Int(count), share.value.millionths > 0 ? 1 : 0), of: candidates, &scope)
+        case .healthy: return unaffectedNodes
         case .minority: return minority(all, &scope)
         case .majority:
             let minority = minority(all, &scope)
@@ -82,6 +82,21 @@ extension BasicRun {
         return best?.node
     }
 
+    /// The running nodes that no active fault singles out; a fault on all links singles out none.
+    private var unaffectedNodes: [NodeID] {
+        var affected = BitSet()
+        for entry in faults.entries where entry.fault.isDisturbing {
+            if let nodes = blamed(for: entry.fault) { affected.formUnion(nodes) }
+        }
+        return upNodes.filter { !affected.contains(nodeIndex($0)) }
+    }
+
+    /// Chooses the nodes of a random target.
+    private func choose(_ count: Int, of candidates: [NodeID], _ scope: inout TargetScope) -> [NodeID] {
+        let running = scope.prefersRunning ? candidates.filter { simulation.status(of: $0) == .running } : []
+        return sample(count, of: running.isEmpty ? candidates : running, &scope)
+    }
+
     /// Samples nodes from a set, preferring those that the statement has not named yet.
     private func sample(_ count: Int, of candidates: [NodeID], _ scope: inout TargetScope) -> [NodeID] {
         let fresh = candidates.filter { !scope.named.contains($0) }
@@ -114,7 +129,8 @@ extension BasicRun {
         case .followers:
             let isUp = isNodeLoss ? !rolesBeforeEvent.isPaused(node) : status == .running
             return isUp && !wasLeading(node, scenarioEvent)
-        case .random(_, let set): return isMember(node, of: set, when: scenarioEvent)
+        case .random(_, let set), .share(_, let set): return isMember(node, of: set, when: scenarioEvent)
+        case .healthy: return isNodeLoss ? !hasOtherFault(node) : isMember(node, of: target)
         case .minority, .majority, .all, .any, .rest: return true
         case .crashed:
             if case .node(_, .restarted) = scenarioEvent.kind { return true }
@@ -123,6 +139,16 @@ extension BasicRun {
         case .allBut(let excluded): return !isMember(node, of: excluded, when: scenarioEvent)
         case .list(let parts): return parts.contains { isMember(node, of: $0, when: scenarioEvent) }
         case .node, .nodes, .group, .region: return isMember(node, of: target)
+        }
+    }
+
+    /// Whether a fault other than a crash or a pause singles out a node.
+    private func hasOtherFault(_ node: NodeID) -> Bool {
+        faults.entries.contains { entry in
+            switch entry.fault {
+            case .crash, .pause: false
+            case _: entry.fault.isDisturbing && blamed(for: entry.fault)?.contains(nodeIndex(node)) == true
+            }
         }
     }
 

@@ -13,6 +13,7 @@ extension BasicRun {
     /// Starts the nodes and schedules all actions that are known in advance.
     mutating func prepare() {
         recorder.leaderLostAt = .zero
+        extendForEventualProperties()
         addStaticRules()
         prepareExpectations()
         let absent = scenario.absentNodes { layout.fixed($0) }
@@ -36,6 +37,7 @@ extension BasicRun {
             case .at(let time): agenda.add(.statement(index, occurrence: 0), at: .zero + time.value)
             case .every(let repetition):
                 let first = repetition.from?.value ?? interval(repetition.period, index, 0)
+                if let until = repetition.until?.value, first > until { return }
                 agenda.add(.statement(index, occurrence: 0), at: .zero + first)
             case .when: reactions.append(ReactionState(statement: index))
             }
@@ -71,6 +73,7 @@ extension BasicRun {
             case .arrival(let index): performArrival(index)
             case .retry(let index, let client, let request): performRetry(index, client, request)
             case .deadline(let index): expire(index)
+            case .check(let repeats): performCheck(repeats: repeats)
             }
             if workCount == before, !item.isDeadline { actionCounter.idleCount += 1 }
             processEvents()
@@ -164,6 +167,7 @@ extension BasicRun {
 extension BasicRun {
     /// Processes new events for metrics, reactions and expectations.
     mutating func processEvents() {
+        noteAnswers()
         serveClients()
         while !recorder.pendingEvents.isEmpty {
             var pendingEvents: [ScenarioEvent] = []
@@ -195,6 +199,7 @@ extension BasicRun {
             evaluateConditions()
         }
         // A reaction may have crashed nodes that clients are waiting for.
+        noteAnswers()
         serveClients()
     }
 
@@ -241,6 +246,9 @@ extension BasicRun {
             return isMember(scenarioEvent.node, of: target, when: scenarioEvent)
         case (.node(let target, let wanted), .node(let node, let event)):
             return wanted == event && isMember(node, of: target, when: scenarioEvent)
+        case (.reported(let event, by: let reporters), _):
+            return matches(event, scenarioEvent) && isMember(scenarioEvent.node, of: reporters, when: scenarioEvent)
+        case (.during(let event, _), _): return matches(event, scenarioEvent)
         case (.leaderElected, _), (.leaderChanges, _), (.leaderLost, _), (.snapshotTaken, _),
             (.snapshotInstalled, _), (.allClear, _), (.ran, _), (.node, _), (.becameTrue, _):
             return false

@@ -1,0 +1,94 @@
+import MeshCore
+import Simulator
+
+/// Finds the nodes and clients that an event or a condition asks about.
+extension BasicRun {
+    /// Returns the running nodes of a target.
+    func runningNodes(of target: Scenario.Target) -> [NodeID] {
+        nodes(target).filter { simulation.status(of: $0) == .running }
+    }
+
+    /// Returns whether a node is running that could report the event.
+    func hasObserver(for event: Scenario.Event) -> Bool {
+        switch event {
+        case .reported(.node(let member, _), by: let observers): hasObserver(of: member, among: observers)
+        case .reported(_, by: let observers): !runningNodes(of: observers).isEmpty
+        case .becameTrue(let condition): hasObserver(for: condition)
+        case _: true
+        }
+    }
+
+    /// Returns whether the nodes or clients that a condition asks are there.
+    func hasObserver(for condition: Scenario.Condition, since: Instant? = nil) -> Bool {
+        switch condition {
+        case .among(.membership(let member, _, _), let observers), .among(.nobodySuspects(let member), let observers):
+            hasObserver(of: member, among: observers)
+        case .among(_, let observers): !runningNodes(of: observers).isEmpty
+        case .answered(let clients): unanswered(clients, since: since) != nil
+        case _: true
+        }
+    }
+
+    /// A node has no view of itself.
+    private func hasObserver(of member: Scenario.Target, among observers: Scenario.Target) -> Bool {
+        let running = runningNodes(of: observers)
+        return running.count > 1 || running.count == 1 && nodes(member) != running
+    }
+}
+
+// MARK: - Answers to clients
+
+extension BasicRun {
+    mutating func trackAnswers() {
+        recorder.metrics.answeredByNode = [Instant?](repeating: nil, count: simulation.nodeCount)
+        recorder.metrics.answeredByWorkload = [Instant?](repeating: nil, count: scenario.workloads.count)
+    }
+
+    /// Records the responses that clients are about to accept.
+    mutating func noteAnswers() {
+        guard !recorder.metrics.answeredByNode.isEmpty else { return }
+        for case .answered(let answer, let context) in observers.notices {
+            switch answer.result {
+            case nil, .refused?, .session?: continue
+            case _: break
+            }
+            for (index, state) in workloads.enumerated() {
+                for client in state.firstClient..<state.firstClient + state.clientCount {
+                    guard let pending = clients.operation(of: client), pending.request.id == answer.request,
+                        pending.node == context.node
+                    else { continue }
+                    let (node, time) = (nodeIndex(context.node), pending.startTime)
+                    let latest = (recorder.metrics.answeredByNode[node], recorder.metrics.answeredByWorkload[index])
+                    recorder.metrics.answeredByNode[node] = max(latest.0 ?? time, time)
+                    recorder.metrics.answeredByWorkload[index] = max(latest.1 ?? time, time)
+                }
+            }
+        }
+    }
+
+    /// Returns the names of the workloads or nodes whose clients got no response to a request made since a time.
+    ///
+    /// - Parameter since: By default, one request timeout before the clients last worked.
+    /// - Returns: `nil` if no such client worked in that time.
+    func unanswered(_ wanted: Scenario.Clients, since: Instant?) -> [String]? {
+        var asked: [(name: String, answered: Instant?, since: Instant)] = []
+        let metrics = recorder.metrics
+        for (index, state) in workloads.enumerated() where state.workload.expectsAnswers && state.begunCount > 0 {
+            let stop = min(state.workload.until.map { .zero + $0.value } ?? end, simulation.now)
+            let start =
+                since ?? .zero + max(stop - Instant.zero - max(ClientTracker.requestTimeout, state.interval * 2), .zero)
+            guard stop > start, index < metrics.answeredByWorkload.count else { continue }
+            switch wanted {
+            case .workload(let number) where number != UInt64(index + 1): break
+            case .all, .workload: asked.append(("workload \(index + 1)", metrics.answeredByWorkload[index], start))
+            case .of(let target):
+                let contacted = state.workload.target.map { layout.fixed($0) } ?? layout.nodes
+                for node in runningNodes(of: target) where contacted.contains(node) {
+                    asked.append(("\(node)", metrics.answeredByNode[nodeIndex(node)], start))
+                }
+            }
+        }
+        guard !asked.isEmpty else { return nil }
+        return asked.filter { entry in entry.answered.map { $0 < entry.since } ?? true }.map { $0.name }
+    }
+}

@@ -1,0 +1,95 @@
+import MeshCore
+import Simulator
+
+/// Explains why a run could not measure a metric or exceed a bound on it.
+extension BasicRun {
+    /// Returns why a comparison could not have had another result.
+    func untestedReason(for comparison: Scenario.Comparison, mustHold: Bool) -> UntestedReason? {
+        guard let value = value(of: comparison.metric) else { return missingValueReason(comparison.metric) }
+        guard value == 0, compares(comparison) == mustHold, case .named(let name, _, _) = comparison.metric else {
+            return nil
+        }
+        if let reason = missingProtocolReason(name) { return reason }
+        if name == "deaths" { return tooShortReason(isDeath: true) }
+        return name == "suspicions" || name == "false suspicions" ? tooShortReason(isDeath: false) : nil
+    }
+
+    /// Returns why a metric has no value.
+    func missingValueReason(_ metric: Scenario.Metric) -> UntestedReason {
+        let longer = "write a longer \"duration\""
+        guard case .named(let name, _, _) = metric else {
+            return firstAction == nil
+                ? UntestedReason("the time counts from the first action of the timeline, and none ran", "add one")
+                : UntestedReason("the condition was not true by the end at \(simulation.now)", longer)
+        }
+        if let reason = missingProtocolReason(name) { return reason }
+        switch name {
+        case "detection time":
+            if recorder.metrics.crashes == 0 { return UntestedReason("no node crashed", "crash one") }
+            return tooShortReason(isDeath: true)
+                ?? UntestedReason("no node was declared dead while it was down", "keep it down, and \(longer)")
+        case "election time":
+            return UntestedReason("no leader was replaced, and the first election does not count", "crash the leader")
+        case "commit latency":
+            return UntestedReason("no client got an answer", "let \"workload kv\" run while a majority is up")
+        case "convergence time":
+            return UntestedReason(
+                "no \"set\" or \"delete\" of the timeline reached all nodes, and workloads do not count",
+                "add one, or \(longer)")
+        case "delivery time", "last delivery time", "duplicates", "reach", "last hop":
+            guard Tested.Dialect.value(of: "direct messages", nil, in: self) ?? 0 > 0 else {
+                return UntestedReason("no broadcast was delivered", "let \"workload broadcast\" run on connected nodes")
+            }
+            return UntestedReason(
+                "no broadcast was delivered, and direct messages do not count",
+                "add \"broadcast\" to the mix, or count \"confirmed messages\"")
+        case "far share": return UntestedReason("no node sent anything", "let at least two nodes run")
+        case _: return UntestedReason("no running node has it", "let a node run at the end")
+        }
+    }
+
+    /// Reports a metric of a protocol that does not run.
+    private func missingProtocolReason(_ name: Bytes) -> UntestedReason? {
+        let needs: [Scenario.ProtocolName]
+        switch name {
+        case "elections", "leader changes", "term", "election time", "leaderless time": needs = [.raft, .own]
+        case "raft log length", "raft uncommitted entries", "transfers", "snapshots", "commit": needs = [.raft]
+        case "deaths", "suspicions", "false suspicions", "detection time": needs = [.swim, .heartbeat]
+        case "swim rumors": needs = [.swim]
+        case "gossip entries", "convergence time": needs = [.gossip]
+        case "overlay parts": needs = [.hyparview, .plumtree]
+        case "ended messages", "undeliverable messages": needs = [.broadcast]
+        case "payload copies", "delivery time", "last delivery time": needs = [.broadcast, .plumtree]
+        case _: return nil
+        }
+        // A fact of a custom protocol may have the same name.
+        if scenario.cluster.custom != nil, Tested.Dialect.value(of: name, nil, in: self) != nil { return nil }
+        guard !needs.contains(where: { scenario.cluster.protocols[$0] }) else { return nil }
+        return UntestedReason("no protocol of this cluster has \"\(name)\"", "name another metric")
+    }
+
+    /// Reports a run that ended before the failure detector could declare any death, or raise any suspicion.
+    func tooShortReason(isDeath: Bool) -> UntestedReason? {
+        guard (isDeath ? recorder.metrics.deaths : recorder.metrics.suspicions) == 0 else { return nil }
+        let configuration = scenario.cluster.configuration
+        let needed: Interval
+        if let swim = configuration.swim {
+            // The suspicion of a node that is still down may be waiting for confirmations.
+            let isAnyDown = simulation.nodes.contains { simulation.status(of: $0) == .crashed }
+            let timeout = swim.suspicionTimeout(liveCount: simulation.nodeCount, confirmations: isAnyDown ? 0 : .max)
+            needed = swim.period * 2 + (isDeath ? timeout : .zero)
+        } else if let heartbeat = configuration.heartbeat {
+            let timeout = isDeath ? heartbeat.deadTimeout : heartbeat.suspectTimeout
+            needed = heartbeat.phi == nil ? timeout : heartbeat.interval * 2
+        } else {
+            return nil
+        }
+        let start = firstAction ?? .zero
+        guard simulation.now - start < needed else { return nil }
+        let duration = (start - Instant.zero + needed + .seconds(1)).roundedUp(to: .seconds(1))
+        return UntestedReason(
+            "\(isDeath ? "a death" : "a suspicion") can take \(Amount.text(needed)), and the run ended "
+                + "\(Amount.text(simulation.now - start)) after \(firstAction == nil ? "its start" : "the first action")",
+            "write \"duration \(duration)\"")
+    }
+}

@@ -1,0 +1,95 @@
+import MeshCore
+import Simulator
+
+/// Decides when expectations apply and when their conditions are evaluated.
+extension BasicRun {
+    /// Returns whether a time lies in the window of an expectation; without a window, every time does.
+    func isInWindow(_ index: Int, at time: Instant) -> Bool {
+        guard let window = expectations[index].expectation.claim.window else { return true }
+        if window.after != nil, expectations[index].windowOpened == nil { return false }
+        let elapsed = time - Instant.zero
+        return elapsed >= window.from?.value ?? .zero && elapsed <= window.until?.value ?? elapsed
+    }
+
+    /// Records an occurrence of the event that opens a window.
+    mutating func openWindow(_ index: Int, at time: Instant) {
+        guard expectations[index].windowOpened == nil else { return }
+        expectations[index].windowOpened = time
+        recorder.isDirty = true
+    }
+
+    /// Schedules the evaluations that no event would cause: at the start of each window, and periodic ones.
+    mutating func prepareChecks() {
+        var awaited = stopwatches.map { $0.condition }
+        var events: [Scenario.Event] = []
+        for expectation in scenario.expectations {
+            if let from = expectation.claim.window?.from { agenda.add(.check(repeats: false), at: .zero + from.value) }
+            if let start = expectation.claim.window?.after { events.append(start) }
+            switch expectation.claim {
+            case .never(let event), .sometimes(let event): events.append(event.withoutWindow)
+            case .within(_, let event, let condition):
+                awaited.append(condition)
+                if let event { events.append(event) }
+            case .atEnd(let condition): if case .answered = condition { trackAnswers() }
+            case .always, .compares, .failure, .digest: break
+            }
+        }
+        for case .event(let line) in scenario.timeline {
+            if case .when(let reaction) = line.trigger { events.append(reaction.event) }
+        }
+        for case .becameTrue(let condition) in events { awaited.append(condition) }
+        for case .answered in awaited { trackAnswers() }
+        if awaited.contains(where: { changesSilently($0) }) { agenda.add(.check(repeats: true), at: .zero) }
+    }
+
+    /// Evaluates the awaited conditions; a repeating check runs every 10 ms, or 10,000 times in a long run.
+    mutating func performCheck(repeats: Bool) {
+        if recorder.isWaiting || !repeats { recorder.isDirty = true }
+        // The last check comes just before the end, at which nothing on the agenda runs.
+        let last = Instant(nanoseconds: end.nanoseconds - 1)
+        guard repeats, simulation.now < last else { return }
+        let period = max(.milliseconds(10), (end - Instant.zero) / 10_000)
+        agenda.add(.check(repeats: true), at: min(simulation.now + period, last))
+    }
+
+    /// Returns whether a condition can change in a step that does not flag the conditions for evaluation.
+    private func changesSilently(_ condition: Scenario.Condition) -> Bool {
+        switch condition {
+        case .answered, .protocolConverged, .membership(_, .unknown, _): return true
+        case .converged: return !scenario.cluster.protocols.gossip
+        case .among(let condition, _): return changesSilently(condition)
+        case .compares(let comparison):
+            guard case .named(let name, _, let divisor) = comparison.metric else { return false }
+            let flagged: [Bytes] = ["commit", "term", "elections", "leader changes", "crashes", "restarts"]
+            return divisor == .second || !flagged.contains(name)
+        case _: return false
+        }
+    }
+
+    /// Lengthens a run without a `duration` if it would end before its liveness properties can be checked.
+    mutating func extendForEventualProperties() {
+        guard scenario.duration == nil else { return }
+        var needed = Interval.zero
+        for expectation in scenario.expectations {
+            guard case .always(let name) = expectation.claim else { continue }
+            for property in Tested.Dialect.promises(named: name) where Tested.Dialect.needsQuiet(property) {
+                let time =
+                    scenario.cluster.custom == nil
+                    ? scenario.cluster.configuration.recoveryTime(for: property, nodeCount: simulation.nodeCount)
+                    : Tested.PropertyChecker.settlingTime
+                needed = max(needed, time)
+            }
+        }
+        var disturbances = scenario
+        disturbances.workloads.removeAll { $0.expectsAnswers }
+        // Clients without an end would only write for longer.
+        guard disturbances.workloads.allSatisfy({ $0.until != nil }), scenario.end < disturbances.lastChange + needed
+        else { return }
+        scenario.duration = .fixed(min(disturbances.lastChange + needed + .seconds(1), .seconds(3_600_000)))
+        end = max(end, .zero + scenario.end)
+    }
+}
+
+extension Scenario.Event {
+    var withoutWindow: Scenario.Event { if case .during(let event, _) = self { event } else { self } }
+}
