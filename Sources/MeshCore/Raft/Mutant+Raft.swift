@@ -15,6 +15,7 @@ extension Mutant {
             .configurationNotRestored, .learnersCounted, .newVotersNotAwaited, .sleepOfferKept, .farVoterNeverReady,
             .readBeforeFirstCommit, .readAckOfAnyRound, .readNotConfirmed, .leaseWithoutDriftBound, .leaseFromArrival,
             .leaseKeptInTransfer, .wakingBeatNotMeasured, .amnesiacVotes, .amnesiacCounted, .amnesiacStaleAckCounted,
+            .heartbeatsBehindEntries, .learnerWakesNobody, .unfitVoterPreferred,
         ]
     }
 
@@ -149,5 +150,14 @@ extension Mutant {
     public static var amnesiacCounted: Mutant { Mutant(67) }
     /// A leader attributes acknowledgements from before a node's latest data loss to its current incarnation.
     public static var amnesiacStaleAckCounted: Mutant { Mutant(68) }
+
+    // MARK: - Stability
+
+    /// Heartbeats and their replies that wait behind entries on a saturated link count as missing.
+    public static var heartbeatsBehindEntries: Mutant { Mutant(119) }
+    /// A learner without a leader waits for a quiescent group to wake by itself.
+    public static var learnerWakesNobody: Mutant { Mutant(120) }
+    /// A preferred voter gets the leadership back immediately, however often it has lost it.
+    public static var unfitVoterPreferred: Mutant { Mutant(121) }
 }
 #endif

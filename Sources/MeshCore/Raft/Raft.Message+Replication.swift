@@ -57,7 +57,8 @@ extension Raft {
         }
 
         var text: String {
-            "term \(term) after \(prevIndex)/\(prevTerm) +\(entries.count) commit \(commit)"
+            if isAnnouncement { return "term \(term) announces a message of up to \(read) timeouts" }
+            return "term \(term) after \(prevIndex)/\(prevTerm) +\(entries.count) commit \(commit)"
                 + (offersQuiescence ? " sleep" : "")
         }
     }
@@ -91,6 +92,7 @@ extension Raft {
             case .accepted(let match): "term \(term) match \(match)"
             case .rejected(let prevIndex, let hintIndex, let hintTerm):
                 "term \(term) rejects \(prevIndex) hint \(hintIndex)/\(hintTerm)"
+            case .stale where read > 0: "term \(term) announces a message of up to \(read) timeouts"
             case .stale: "term \(term) stale"
             }
         }

@@ -20,7 +20,7 @@ extension Raft.Node {
     /// clock jumps are harmless.
     mutating func handleElectionTimer(_ outbox: inout Effects) {
         guard role != .leader else { return }
-        if isQuiescent { return wake(sendsHeartbeats: false, &outbox) }
+        if isQuiescent { return wakeWithLeader(&outbox) }
         if hasHeardLeader {
             hasHeardLeader = false
             timeoutCount += 1
@@ -40,6 +40,7 @@ extension Raft.Node {
         guard mayCampaign, term < .limit else {
             clearLeader(&outbox)
             requestRepair(&outbox)
+            wakeVoters(&outbox)
             return setElectionTimer(&outbox)
         }
         if settings.preVote { becomePreCandidate(&outbox) } else { becomeCandidate(&outbox) }

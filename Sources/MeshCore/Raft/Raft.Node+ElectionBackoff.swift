@@ -22,6 +22,27 @@ extension Raft.Node {
     /// The number of heartbeat rounds for which a quorum, or a peer that counts as alive, may be unresponsive.
     var timeoutRounds: UInt64 { quorumRounds * UInt64(bitPattern: backoffFactor) }
 
+    /// Schedules the repetition of a campaign's requests during backoff, when a lost one would cost a long timeout.
+    ///
+    /// Each granted vote restarts the voter's timer. Without pre-vote, a candidate that receives nothing could
+    /// therefore keep the others from campaigning, so it repeats nothing.
+    mutating func scheduleVoteRequests(_ outbox: inout Effects) {
+        guard backoffFactor > 1, settings.preVote else { return }
+        outbox.setTimer(.heartbeat, at: now + settings.electionTimeoutMin)
+    }
+
+    /// Repeats the campaign's request to the voters that have not answered it (paper, section 5.1).
+    mutating func repeatVoteRequests(_ outbox: inout Effects) {
+        guard role == .preCandidate || role == .candidate, backoffFactor > 1 else { return }
+        let request: Raft.Message =
+            role == .candidate ? .vote(voteRequest(in: term)) : .preVote(voteRequest(in: term.next))
+        for position in peers.indices where position != ownPosition && peers[position].vote == .missing {
+            guard !configuration.members[position].duties.isDisjoint(with: [.voter, .outgoing]) else { continue }
+            outbox.send(request, to: peers[position].id)
+        }
+        scheduleVoteRequests(&outbox)
+    }
+
     mutating func noteEndOfTerm() {
         #if MUTANTS
         if Mutant.patienceNeverGrows.isEnabled { return }

@@ -11,6 +11,7 @@ extension Raft.Node {
         guard role != .leader else { return ignore(.secondLeader, &outbox) }
         guard message.isWellFormed else { return ignore(.malformed, &outbox) }
         if !isQuiescent || leader != from || !canQuiesce(on: message) { follow(from, round: message.round, &outbox) }
+        if message.isAnnouncement { return handleAnnouncement(timeouts: message.read, &outbox) }
         #if MUTANTS
         if Mutant.compactedTakenForConflict.isEnabled && message.prevIndex < log.baseIndex {
             invalidateWrites(after: log.snapshotIndex)

@@ -60,7 +60,8 @@ extension Raft.Node {
         let next = peers[position].next
         guard let prevTerm = log.term(at: next.previous) else { return sendSnapshot(to: position, &outbox) }
         let room = peers[position].window - peers[position].inflightBytes
-        let byteLimit = room < settings.maxBytesPerAppend ? room : settings.maxBytesPerAppend
+        let messageLimit = min(messageLimit(for: position), settings.maxBytesPerAppend)
+        let byteLimit = room < messageLimit ? room : messageLimit
         if batch.first != next || batch.byteCount > byteLimit {
             batch.first = next
             batch.entries = log.entries(
@@ -71,10 +72,13 @@ extension Raft.Node {
         if !batch.entries.isEmpty {
             // A window that limited the entries counts as full, because its remainder would only carry tiny messages.
             let isLimitedByWindow =
-                last < log.lastIndex && room <= settings.maxBytesPerAppend && batch.byteCount < room
+                last < log.lastIndex && room <= messageLimit && batch.byteCount < room
                 && batch.entries.count < settings.maxEntriesPerAppend
             let byteCount = isLimitedByWindow ? room : batch.byteCount
             peers[position].send(Raft.Inflight(last: last, round: round, byteCount: byteCount))
+            if !peers[position].isWitness {
+                announce(batch.byteCount, load: peers[position].inflightBytes, to: position, &outbox)
+            }
         }
         switch peers[position].state {
         case .probe, .snapshot: peers[position].isWaiting = true
@@ -108,9 +112,9 @@ extension Raft.Node {
 
     /// Sends heartbeats, or steps down if a quorum is unresponsive (check-quorum).
     mutating func handleHeartbeatTimer(_ outbox: inout Effects) {
-        guard role == .leader else { return }
+        guard role == .leader else { return repeatVoteRequests(&outbox) }
         round += 1
-        if settings.checkQuorum && round > quorumRound() + timeoutRounds {
+        if settings.checkQuorum && round > quorumRound() + timeoutRounds && !isQuorumDelayedByLoad() {
             return becomeFollower(term: term, votedFor: votedFor, leader: nil, &outbox)
         }
         if settings.quiesceAfter > 0 && tryQuiesce(&outbox) { return }
@@ -154,15 +158,6 @@ extension Raft.Node {
         }
     }
 
-    /// Adapts a reduced window to the link's capacity, depending on whether a reply was timely or late.
-    ///
-    /// - Parameter load: The bytes in flight; less than half the window says nothing about the link.
-    mutating func adaptWindow(of position: Int, load: Int) {
-        guard peers[position].window < settings.maxInflightBytes, load >= peers[position].window / 2 else { return }
-        peers[position].adapt(
-            after: round - peers[position].ackedRound, maxLag: quorumRounds / 2, limit: settings.maxInflightBytes)
-    }
-
     /// Sends an empty append, which checks that the peer still follows and has the entry at `index`.
     mutating func sendHeartbeat(to position: Int, after index: Raft.LogIndex, _ outbox: inout Effects) {
         let prevIndex = index < log.baseIndex ? log.baseIndex : index
@@ -184,7 +179,7 @@ extension Raft.Node {
         guard let position = position(of: from) else { return ignore(.unknownPeer, &outbox) }
         guard observeTerm(with: reply.term, &outbox) else { return ignore(.staleTerm, &outbox) }
         guard role == .leader else { return }
-        if case .stale = reply.result { return }
+        if case .stale = reply.result { return handleAnnouncement(timeouts: reply.read, from: position) }
         guard acceptsOrdinaryReply(reply.round, of: position) else { return ignore(.otherLife, &outbox) }
         switch reply.result {
         case .accepted(let match):
@@ -209,6 +204,7 @@ extension Raft.Node {
 
     mutating func noteRound(_ answered: UInt64, of position: Int) {
         guard answered <= round else { return }
+        noteArrival(answering: answered, from: position)
         if answered > peers[position].ackedRound {
             peers[position].ackedRound = answered
             peers[position].isDown = false
@@ -229,8 +225,11 @@ extension Raft.Node {
         let mayCommit = isProgress && match > commitIndex
         let probed = peers[position].next.previous
         let load = peers[position].inflightBytes
+        let sent = peers[position].inflights.first?.round
         peers[position].acknowledge(match, round: round)
-        if isProgress { adaptWindow(of: position, load: load) }
+        if let sent, peers[position].inflightBytes < load {
+            noteDelivery(of: load - peers[position].inflightBytes, sent: sent, load: load, to: position)
+        }
         switch peers[position].state {
         case .probe:
             // A reply about an earlier index, such as one to a read round, does not complete the probe.

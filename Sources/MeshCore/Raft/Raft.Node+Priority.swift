@@ -7,6 +7,11 @@ extension Raft {
     /// leadership to a caught-up, higher-priority voter that has been responsive for a while, and backs off if that
     /// fails.
     ///
+    /// A preferred voter that keeps losing the leadership, for example because of a slow disk or a crash loop, loses
+    /// its advantage in elections, and each further loss quadruples the time for which a leader waits before a transfer
+    /// to it: up to 4,096 maximum election timeouts, 20 minutes by default. A term that lasts 1,000 of them ends the
+    /// backoff.
+    ///
     /// Deviation: raft-rs gives each node its own priority and lets it reject lower-priority candidates.
     public struct Priorities: Hashable, WireCodable {
         fileprivate struct Entry: Hashable, Sendable {
@@ -54,6 +59,36 @@ extension Raft {
 }
 
 extension Raft.Node {
+    /// A leader's term, as this node has observed it.
+    struct Tenure: Sendable {
+        let leader: NodeID
+        let term: Raft.Term
+        /// The node's clock when it learned of the leader; a clock jump only makes one term seem longer or shorter.
+        let start: Instant
+    }
+
+    /// Rates the previous leader when the leader of a later term becomes known.
+    ///
+    /// Every node keeps its own count, because any of them may be the next to offer the leadership.
+    mutating func noteTenure(of newLeader: NodeID) {
+        #if MUTANTS
+        if Mutant.unfitVoterPreferred.isEnabled { return }
+        #endif
+        guard tenure?.term != term else { return }
+        let previous = tenure
+        tenure = Tenure(leader: newLeader, term: term, start: now)
+        guard let previous, let position = position(of: previous.leader) else { return }
+        let priority = settings.priorities[previous.leader]
+        if (now - previous.start).nanoseconds / 1_000 >= settings.electionTimeoutMax.nanoseconds {
+            peers[position].shortTerms = 0
+        } else if priority > 0, priority >= settings.priorities[newLeader], peers[position].shortTerms < 7 {
+            peers[position].shortTerms += 1
+        }
+    }
+
+    /// Whether a member has lost the leadership repeatedly; a single loss may be an ordinary restart.
+    private func isUnstable(_ position: Int) -> Bool { peers[position].shortTerms > 1 }
+
     /// The number of election timeout spreads, at most three, for which this node defers to higher-priority voters.
     ///
     /// It is 0 during election backoff. Otherwise a preferred voter that cannot win, for example because its log is
@@ -62,9 +97,10 @@ extension Raft.Node {
     /// - Complexity: O(voters × nodes with a priority); a timeout is chosen once per lost leader.
     var yieldedSpreads: Int64 {
         guard !settings.priorities.isEmpty, !isBackingOff else { return 0 }
+        if let ownPosition, isUnstable(ownPosition) { return 1 }
         let own = settings.priorities[id]
         var count: Int64 = 0
-        for position in peers.indices where count < 3 && canLead(position) {
+        for position in peers.indices where count < 3 && canLead(position) && !isUnstable(position) {
             if settings.priorities[peers[position].id] > own { count += 1 }
         }
         return count
@@ -93,6 +129,7 @@ extension Raft.Node {
     private func isReadyToLead(_ position: Int) -> Bool {
         let peer = peers[position]
         guard position != ownPosition, canLead(position), peer.state == .replicate else { return false }
+        if isUnstable(position), round >> (2 * UInt64(peer.shortTerms - 1)) < quorumRounds { return false }
         #if MUTANTS
         if Mutant.farVoterNeverReady.isEnabled && peer.ackedRound + 2 < round { return false }
         #endif

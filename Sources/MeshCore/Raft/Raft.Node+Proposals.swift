@@ -118,6 +118,7 @@ extension Raft.Node {
         let firstID = end &- UInt64(UInt(batch.count))
         let sequence = forwards.add(firstID, count: batch.count, limit: settings.maxForwards)
         let message = Raft.Forward(term: term, id: firstID, sequence: sequence, commands: batch)
+        announceForward(of: batch.reduce(0) { $0 + $1.count }, to: leader, &outbox)
         outbox.send(.forward(message), to: leader)
         batch = []
     }
@@ -142,6 +143,7 @@ extension Raft.Node {
         guard !mayHaveLed, peers[position].replayWindow.admit(message.sequence) else {
             return ignore(.staleForward, &outbox)
         }
+        if role == .leader { noteForward(from: position) }
         var outcomes: [Raft.ForwardOutcome] = []
         if role == .leader, let change = message.change {
             applyChange(

@@ -9,7 +9,7 @@
 /// its leader fails. Either the application reports the failure (``Raft/Command/peerDown(_:)``, from failure
 /// detection), or a follower checks after ``Raft/Settings/sleepLimit``. A follower woken by a campaign still considers
 /// its leader alive for one minimum election timeout, so that a single follower that missed a message cannot depose a
-/// healthy leader.
+/// healthy leader. A member that cannot campaign, such as a learner, sends the voters a wake-up call instead.
 ///
 /// Source: the quiescence of CockroachDB's ranges and TiKV's hibernating regions; dragonboat's `Quiesce`.
 extension Raft.Node {
@@ -74,6 +74,9 @@ extension Raft.Node {
     /// The input may have woken followers that had agreed to quiesce. A leader that then quiesced would be deposed.
     mutating func wakeIfNeeded(for input: borrowing Input<Raft.Node>, _ outbox: inout Effects) {
         switch copy input {
+        case .receive(.appendReply(let reply), let from) where reply.result == .stale:
+            // A removed learner may never learn of its removal, and must not keep the group awake.
+            if position(of: from) != nil { wakeWithLeader(&outbox) }
         case .receive(let message, _):
             if requiresWaking(message) { wake(sendsHeartbeats: true, &outbox) }
         case .command(let command):
@@ -99,6 +102,27 @@ extension Raft.Node {
             }
         case .append, .preVoteReply, .voteReply, .snapshotReply, .forwarded, .readReply, .healed: false
         }
+    }
+
+    /// A message that only wakes its receiver: a stale reply, on which no node acts otherwise.
+    private var wakeUpCall: Raft.Message { .appendReply(Raft.AppendReply(term: term, round: 0, result: .stale)) }
+
+    /// Wakes the voters on behalf of a node that has no leader and cannot campaign.
+    ///
+    /// A live leader then sends heartbeats, and a dead one is replaced. A node that is not in its own configuration
+    /// calls only after its start, because it may be a member whose disk was wiped.
+    func wakeVoters(_ outbox: inout Effects) {
+        #if MUTANTS
+        if Mutant.learnerWakesNobody.isEnabled { return }
+        #endif
+        guard settings.quiesceAfter > 0, !isAmnesiac, ownPosition != nil || timeoutCount <= 3 else { return }
+        sendToVoters(wakeUpCall, &outbox)
+    }
+
+    /// Wakes this node and its leader; otherwise followers that wake together would replace a healthy leader.
+    mutating func wakeWithLeader(_ outbox: inout Effects) {
+        if isQuiescent, role == .follower, let leader { outbox.send(wakeUpCall, to: leader) }
+        wake(sendsHeartbeats: true, &outbox)
     }
 
     /// Ends quiescence or the offer of it: a leader resumes heartbeats, and a follower waits as if it had just received
@@ -136,7 +160,9 @@ extension Raft.Node {
         guard let position = position(of: node), position != ownPosition else { return }
         peers[position].isDown = true
         // The report may be wrong and the leader may hold a lease, so the minimum election timeout starts here.
-        if role == .follower, leader == node { wake(sendsHeartbeats: false, &outbox) }
+        guard role == .follower, leader == node else { return }
+        wake(sendsHeartbeats: false, &outbox)
+        if awaitsAnnouncedMessage && hasHeardLeader { startLeaderTimeout(&outbox) }
     }
 
     /// Handles the recovery of a node: a leader that quiesced without it brings it up to date.

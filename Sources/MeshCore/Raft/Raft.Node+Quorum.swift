@@ -51,7 +51,7 @@ extension Raft.Node {
 
     /// The largest value that a quorum has acknowledged, using `own` for this node.
     @inline(__always)
-    private mutating func quorumValue(by own: UInt64, _ answered: (Raft.Peer) -> UInt64) -> UInt64 {
+    mutating func quorumValue(by own: UInt64, _ answered: (Raft.Peer) -> UInt64) -> UInt64 {
         for position in peers.indices { scratch[position] = position == ownPosition ? own : answered(peers[position]) }
         return configuration.quorumValue(&scratch)
     }

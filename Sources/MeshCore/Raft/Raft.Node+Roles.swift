@@ -45,6 +45,7 @@ extension Raft.Node {
         countOwnVote(&outbox)
         guard role == .preCandidate else { return }
         sendToVoters(.preVote(voteRequest(in: term.next)), &outbox)
+        scheduleVoteRequests(&outbox)
     }
 
     /// Increments the term, votes for itself and requests votes.
@@ -62,6 +63,7 @@ extension Raft.Node {
         var request = voteRequest(in: term)
         request.isTransfer = isTransfer
         sendToVoters(.vote(request), &outbox)
+        scheduleVoteRequests(&outbox)
     }
 
     mutating func becomeLeader(_ outbox: inout Effects) {
@@ -108,6 +110,7 @@ extension Raft.Node {
             outbox.output(.leaderChanged(newLeader, term: term))
             rejectFollowerReads(&outbox)
         }
+        if let newLeader, !settings.priorities.isEmpty { noteTenure(of: newLeader) }
         if transfer != nil, let newLeader { finishTransfer(newLeader, &outbox) }
     }
 
@@ -128,6 +131,7 @@ extension Raft.Node {
     /// Starts the period during which this node does not help to replace its leader.
     mutating func startLeaderTimeout(_ outbox: inout Effects) {
         hasHeardLeader = true
+        awaitsAnnouncedMessage = false
         outbox.setTimer(.election, at: now + settings.electionTimeoutMin * backoffFactor)
     }
 }

@@ -32,14 +32,18 @@ extension Raft.Node {
             let unacknowledged = start - senders[senderIndex].acknowledged
             guard unacknowledged / settings.snapshotChunkBytes < settings.snapshotWindow else { return }
             let room = peers[position].window - unacknowledged
-            guard room > 0 else { return }
-            let limit = room < settings.snapshotChunkBytes ? room : settings.snapshotChunkBytes
+            let messageLimit = messageLimit(for: position)
+            guard room > 0, unacknowledged / messageLimit < max(settings.maxInflight, settings.snapshotWindow) else {
+                return
+            }
+            let limit = min(room, messageLimit, settings.snapshotChunkBytes)
             let end = size - start > limit ? start + limit : size
             let state = senders[senderIndex].state
             let chunk = state.part(start..<end)
             senders[senderIndex].sent = end
             senders[senderIndex].sentRound = round
             senders[senderIndex].isNew = false
+            announce(end - start, load: unacknowledged + end - start, to: position, &outbox)
             let message = Raft.Snapshot(
                 term: term, round: round, index: senders[senderIndex].index, indexTerm: senders[senderIndex].indexTerm,
                 configuration: senders[senderIndex].configuration, size: size, checksum: senders[senderIndex].checksum,
@@ -90,11 +94,12 @@ extension Raft.Node {
         guard reply.received <= senders[senderIndex].state.count else { return ignore(.malformed, &outbox) }
         if reply.received > senders[senderIndex].acknowledged {
             let load = senders[senderIndex].sent - senders[senderIndex].acknowledged
+            let byteCount = reply.received - senders[senderIndex].acknowledged
             senders[senderIndex].acknowledged = reply.received
             if senders[senderIndex].sent < reply.received { senders[senderIndex].sent = reply.received }
             senders[senderIndex].acknowledgedRound = round
             senders[senderIndex].retransmissions = 0
-            adaptWindow(of: position, load: load)
+            noteDelivery(of: byteCount, sent: reply.round, load: load, to: position)
         } else if reply.received < senders[senderIndex].acknowledged,
             reply.round > senders[senderIndex].acknowledgedRound
         {

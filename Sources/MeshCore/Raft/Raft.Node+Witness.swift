@@ -11,6 +11,9 @@
 /// 3. A node that has ever stored an elided entry can lead only after a snapshot with state has replaced all of them,
 ///    and a configuration change never turns witnesses into full voters or the reverse.
 ///
+/// Rule 1 limits availability: if the leader dies while only the witness is current, the other replica lacks committed
+/// entries that the witness cannot supply, and the group has no leader until the dead one returns.
+///
 /// Source: Liskov et al., "Replication in the Harp file system" (1991), section 4; asked for in etcd #8934 and #20696,
 /// raft-rs #145; dragonboat's witnesses.
 extension Raft.Node {

@@ -46,13 +46,15 @@ extension Raft {
         @usableFromInline var peers: [Peer] = []
         /// The node's own index in `peers`; `nil` if it is not a member.
         var ownPosition: Int?
-        /// The node's clock in the current step; it only serves to set timers.
+        /// The node's clock in the current step; it only serves to set timers and to rate preferred leaders.
         var now: Instant = .zero
 
         // Elections.
 
         /// Whether the leader was heard from within the minimum election timeout.
         var hasHeardLeader: Bool = false
+        /// Whether the election timer is extended for a message that the leader has announced.
+        var awaitsAnnouncedMessage: Bool = false
         var timeoutCount: UInt64 = 0
         /// The number of the latest campaign since the start.
         var campaign: UInt64 = 0
@@ -73,6 +75,9 @@ extension Raft {
         /// The current heartbeat round, which restarts in each term.
         var round: UInt64 = 0
         let quorumRounds: UInt64
+        /// The minimum election timeout in heartbeat rounds, rounded down.
+        let minTimeoutRounds: UInt64
+        let smallMessageBytes: Int
         /// Bytes of commands appended in this term and not committed.
         var uncommittedBytes: Int = 0
         /// The index of the first entry that this leader appended in its term.
@@ -89,6 +94,8 @@ extension Raft {
         /// The number of rounds to wait before yielding to a higher-priority voter; it doubles with each attempt until
         /// one succeeds.
         var yieldBackoff: UInt64
+        /// The latest known leader, if any node has a priority.
+        var tenure: Tenure?
         var hasWitnesses: Bool = false
         /// Whether this node has stored entries without their commands.
         var hasElidedEntries: Bool = false
@@ -152,6 +159,9 @@ extension Raft {
             self.random = random
             self.history = ConfigurationHistory(configuration)
             self.quorumRounds = settings.quorumRounds
+            self.minTimeoutRounds = UInt64(
+                bitPattern: settings.electionTimeoutMin.nanoseconds / settings.heartbeatInterval.nanoseconds)
+            self.smallMessageBytes = settings.smallMessageBytes
             self.yieldBackoff = settings.quorumRounds
             self.lease = Lease(settings)
             setConfiguration(configuration)

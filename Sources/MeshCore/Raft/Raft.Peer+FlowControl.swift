@@ -3,8 +3,7 @@
 /// Links are FIFO, so the reply to a heartbeat also reveals whether every earlier message arrived. Entries are
 /// therefore resent not after a timeout, but when a later heartbeat finds them missing.
 extension Raft.Peer {
-    /// The initial window for a peer that lacks entries: 8 KiB, which takes 125 ms at 64 KiB/s, less than the minimum
-    /// election timeout.
+    /// The initial window for a peer that lacks entries, and the smallest one.
     static var initialWindow: Int { 8 << 10 }
 
     /// The previous index to put in a heartbeat: the end of everything sent, so that losses are detected.
@@ -32,23 +31,33 @@ extension Raft.Peer {
         window = Self.initialWindow < limit ? Self.initialWindow : limit
     }
 
-    /// Doubles the window after a timely reply, and halves it after a late one.
+    /// Doubles the window after a timely reply, and halves it after a late one, once per round trip.
     ///
-    /// Heartbeats queue behind entries. A follower on a slow link that is sent all its missing entries at once receives
-    /// no heartbeat until they have arrived, and a leader that needs it for a majority steps down.
+    /// Heartbeats, read rounds and the messages of other protocols queue behind entries, so the queue is kept short. A
+    /// reply is late only in comparison with the fastest one, so that a long round trip does not limit throughput.
     ///
-    /// Source: TCP slow start, RFC 5681, section 3.1. Deviation: the signal is delay instead of loss, because a link
-    /// that queues loses nothing.
+    /// Source: TCP slow start, RFC 5681, section 3.1. Deviation: the signal is delay instead of loss, as in LEDBAT (RFC
+    /// 6817), because a link that queues loses nothing.
     ///
     /// - Parameters:
-    ///   - lag: The age of the answered message, in heartbeats.
-    ///   - maxLag: The age beyond which a reply is late.
+    ///   - sent: The heartbeat round in which the acknowledged message was sent.
+    ///   - load: The bytes that were in flight; less than half the window says nothing about a larger one.
+    ///   - maxLag: The queueing delay, in heartbeats, beyond which a reply is late.
     ///   - limit: The largest window in bytes.
-    mutating func adapt(after lag: UInt64, maxLag: UInt64, limit: Int) {
-        if lag > maxLag {
-            window = max(window / 2, min(Self.initialWindow, limit))
-        } else {
-            window = window < limit / 2 ? window * 2 : limit
+    mutating func adaptWindow(sent: UInt64, round: UInt64, load: Int, maxLag: UInt64, limit: Int) {
+        let lag = round - sent
+        if lag < link.baseLag { link.baseLag = lag }
+        if lag - link.baseLag <= maxLag {
+            if load >= window / 2 { window = window < limit / 2 ? window * 2 : limit }
+        } else if sent >= link.reducedRound {
+            link.reducedRound = round
+            link.messageBytes /= 2
+            if window <= Self.initialWindow {
+                // The window cannot be the cause, so the link or the peer's disk has become slower.
+                link.baseLag = lag
+            } else if load > Self.initialWindow {
+                window = max(min(window, load) / 2, Self.initialWindow)
+            }
         }
     }
 }

@@ -73,8 +73,11 @@ extension Raft {
         var inflights: Ring<Inflight> = Ring()
         /// The bytes of commands in ``inflights``.
         var inflightBytes: Int = 0
-        /// The maximum unacknowledged bytes of commands or of a snapshot; see ``adapt(after:maxLag:limit:)``.
+        /// The maximum unacknowledged bytes of commands or of a snapshot; it adapts to the link.
         var window: Int = 0
+        var link: LinkEstimate = LinkEstimate()
+        /// How many of this member's latest terms as leader ended early; counted only if it has a priority.
+        var shortTerms: UInt8 = 0
         /// Detects duplicates among the proposals that this peer forwards.
         var replayWindow: ReplayWindow = ReplayWindow()
 
@@ -85,6 +88,7 @@ extension Raft {
             vote = old.vote
             isWitness = old.isWitness
             isDown = old.isDown
+            shortTerms = old.shortTerms
             matchRound = round
             ackedRound = round
             self.next = next

@@ -3,7 +3,7 @@ extension Raft {
     public enum Timer: Hashable, Traceable, FieldListable, WireCodable {
         /// The election timeout.
         case election
-        /// The interval of a leader's heartbeats.
+        /// The interval of a leader's heartbeats, and of a candidate's repeated requests.
         case heartbeat
         /// The expiry of a lease; the number is the slot of a timed heartbeat.
         case lease(UInt8)

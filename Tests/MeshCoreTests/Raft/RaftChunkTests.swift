@@ -103,13 +103,15 @@ struct RaftChunkTests {
         var harness = RaftHarness(disk: disk)
         harness.lead()
         harness.receive(RaftMessages.rejected(2, 5, hint: 0, of: 0), from: 2)
-        #expect(harness.offsets(to: 2) == [0])
-        harness.answer(8_192)
-        #expect(harness.offsets(to: 2) == [8_192])
-        harness.answer(8_192 * 3)
-        #expect(harness.offsets(to: 2) == [8_192 * 3])
-        harness.answer(8_192 * 7)
-        #expect(harness.offsets(to: 2) == [8_192 * 7])
+        #expect(harness.offsets(to: 2) == [0, 2_048, 4_096, 6_144], "chunks are small until the link is measured")
+        var received = 8_192
+        for window in [16_384, 32_768] {
+            harness.answer(received)
+            let sizes = harness.sent(to: 2).map { if case .snapshot(let part) = $0 { part.chunk.count } else { 0 } }
+            #expect(harness.offsets(to: 2).first == received && sizes.reduce(0, +) == window)
+            received += window
+        }
+        harness.answer(received)
         #expect(harness.peer(2)?.snapshot?.acknowledged == 8_192 * 7)
     }
 

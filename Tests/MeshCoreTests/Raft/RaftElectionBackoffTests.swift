@@ -45,6 +45,20 @@ struct RaftElectionBackoffTests {
         #expect(slow == 1_200 && quick == 150)
     }
 
+    @Test("During backoff, a candidate repeats its request to the voters that have not answered")
+    func repeatsRequests() {
+        var harness = RaftHarness(of: 5)
+        harness.step(.timer(.election))
+        #expect(harness.timer(.heartbeat) == nil)
+        for _ in 0..<4 { harness.endTerm() }
+        harness.step(.timer(.election))
+        let request = harness.sent(to: 2)
+        #expect(harness.timer(.heartbeat) == harness.now + .milliseconds(150))
+        for case .preVote(let body) in request { harness.receive(.preVoteReply(body.granted), from: 2) }
+        harness.step(.timer(.heartbeat))
+        #expect(harness.sent.map(\.to.rawValue) == [3, 4, 5] && harness.sent(to: 3) == request)
+    }
+
     @Test("A leader's check-quorum timeout backs off like the election timeout")
     func leader() {
         var harness = RaftHarness()

@@ -204,14 +204,16 @@ struct RaftLeaderTests {
         var harness = RaftHarness(settings: quiet, disk: disk)
         harness.lead()
         harness.receive(RaftMessages.rejected(2, 1_000, hint: 0, of: 0), from: 2)
-        #expect(harness.appends(to: 2).map(\.entries.count) == [8])
-        harness.receive(RaftMessages.accepted(2, 8), from: 2)
-        #expect(harness.appends(to: 2).map(\.entries.count) == [16])
-        harness.receive(RaftMessages.accepted(2, 24), from: 2)
-        #expect(harness.appends(to: 2).map(\.entries.count) == [32])
+        #expect(harness.appends(to: 2).map(\.entries.count) == [2], "a probe is one small message")
+        var match: UInt64 = 2
+        for window in [8, 16, 32] {
+            harness.receive(RaftMessages.accepted(2, match), from: 2)
+            #expect(harness.appends(to: 2).flatMap(\.entries).count == window)
+            match += UInt64(window)
+        }
         for _ in 0..<4 { harness.step(.timer(.heartbeat)) }
-        harness.receive(RaftMessages.accepted(2, 56), from: 2)
-        #expect(harness.appends(to: 2).map(\.entries.count) == [16], "the reply took four heartbeats")
+        harness.receive(RaftMessages.accepted(2, match), from: 2)
+        #expect(harness.appends(to: 2).flatMap(\.entries).count == 16, "the reply took four heartbeats")
     }
 
     @Test("Appends are pipelined up to the window, and waiting entries go as one batch on the next reply")
