@@ -31,6 +31,28 @@ extension ProgramChecker {
         var observer = FinalReadObserver(environment: self)
         return observer.checkWorkloads(&branch)
     }
+
+    /// The workloads that clients have called, in order of their first call.
+    var workloadNames: [Bytes] {
+        var names: [Bytes] = []
+        for call in calls where !names.contains(call.call.workload) { names.append(call.call.workload) }
+        return names
+    }
+
+    /// Why the responses to one of the workloads prove nothing; `nil` if all were tested.
+    var untestedWorkloadReason: UntestedReason? {
+        guard !calls.isEmpty else {
+            return UntestedReason(reason: "no client called the program", advice: "add clients: \"workload program\"")
+        }
+        for name in workloadNames {
+            let history = calls.filter { $0.call.workload == name }.map(\.operation)
+            guard let missing = (try? TestWorkloads.make("\(name)"))?.missingEvidence(in: history) else { continue }
+            return UntestedReason(
+                reason: "in \(name), \(missing)",
+                advice: "name a workload that the program serves, and let it run longer")
+        }
+        return nil
+    }
 }
 
 extension FinalReadObserver {
@@ -49,11 +71,10 @@ extension FinalReadObserver {
     }
 
     private mutating func checkResponses(_ simulation: inout Simulation<ProgramNode>) -> Violation? {
-        var names: [Bytes] = []
-        for call in calls where !names.contains(call.call.workload) { names.append(call.call.workload) }
-        for name in names {
+        let running = simulation.nodes.filter { simulation.status(of: $0) == .running }
+        for name in environment.workloadNames {
             guard let workload = try? TestWorkloads.make("\(name)") else { continue }
-            for node in simulation.nodes where simulation.status(of: node) == .running {
+            for node in running {
                 var last: TestOperation?
                 while let body = workload.finalRequest(after: last) {
                     last = finalRead(node, Bytes(Array(CanonicalJSON.text(body))), name, &simulation)
@@ -63,7 +84,14 @@ extension FinalReadObserver {
                         ProgramChecker.workload, "\(node) \(ContractViolation.noFinalResponse)", evidence: [evidence])
                 }
             }
-            let history = calls.filter { $0.call.workload == name }.map(\.operation)
+            let history = calls.filter { $0.call.workload == name }.map { call in
+                var operation = call.operation
+                // An update that was acknowledged by a node that is down or cut off may never have left that node.
+                if operation.isEventualUpdate, operation.outcome == .succeeded, !running.contains(call.context.node) {
+                    operation.answer = nil
+                }
+                return operation
+            }
             if let finding = workload.check(history).first { return Self.violation(finding) }
         }
         return nil
@@ -95,6 +123,7 @@ extension FinalReadObserver {
                 event: operation.event, time: operation.called, node: node, operation.text + remark)
         }
         return Violation(ProgramChecker.workload, "\(finding.property): \(finding.text)", evidence: evidence)
+            .labeled(Bytes(finding.property))
     }
 }
 

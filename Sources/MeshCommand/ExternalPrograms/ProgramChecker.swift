@@ -31,6 +31,10 @@ struct ProgramChecker: Checker {
     var serviceReplies: [(due: Instant, node: NodeID, line: Bytes)] = []
     var random = TestRandom(seed: 1)
     private var values = SortedMap<Bytes, (value: Bytes, evidence: Evidence)>()
+    /// Whether a program has done anything but refuse requests.
+    private var hasActed: Bool = false
+    /// Whether two claims about the same subject were compared.
+    private var hasCompared: Bool = false
 
     mutating func didStep(
         _ effects: borrowing Outbox<Effect<ProgramNode>>, at node: NodeID,
@@ -42,6 +46,7 @@ struct ProgramChecker: Checker {
         effects.forEach { effect in
             if case .output(.fault(let fault)) = effect { found = fault }
             if case .output(.asked(let call)) = effect { asked = call }
+            if case .send = effect { hasActed = true }
         }
         let context = EventContext(event: simulation.eventCount, time: simulation.now, node: node)
         if let asked { record(asked, context) }
@@ -50,12 +55,14 @@ struct ProgramChecker: Checker {
         violations.append(
             Violation(
                 Self.contract, "the program of \(node) \(found.text)",
-                evidence: found.evidence.map { context.evidence($0) }))
+                evidence: found.evidence.map { context.evidence($0) }
+            ).labeled(Bytes(found.kind.rawValue)))
     }
 
     mutating func didOutput(_ output: ProgramOutput, _ context: EventContext) {
         switch output {
-        case .answer, .note, .fault, .asked, .external: break
+        case .note, .fault, .asked, .external: break
+        case .answer(let reply): if reply.result != nil { hasActed = true }
         case .answered(let id, let body):
             guard let index = callIndices[id], calls[index].answer == nil else { return }
             calls[index].answer = (body, context.time)
@@ -64,10 +71,29 @@ struct ProgramChecker: Checker {
                 Violation(Self.claims, "\(context.node) reports: \(text)", evidence: [context.evidence("\(output)")]))
         case .agree(let subject, let value):
             let evidence = context.evidence("\(output)")
+            hasActed = true
             guard let other = values[subject] else { return values[subject] = (value, evidence) }
+            hasCompared = true
             guard other.value != value else { return }
-            let text = "\(subject): \"\(other.value)\" on \(other.evidence.node), \"\(value)\" on \(context.node)"
-            violations.append(Violation(Self.agreement, text, evidence: [other.evidence, evidence]))
+            let text =
+                "\(subject): \(Self.quoted(other.value)) on \(other.evidence.node), "
+                + "\(Self.quoted(value)) on \(context.node)"
+            violations.append(Violation(Self.agreement, text, evidence: [other.evidence, evidence]).labeled(subject))
         }
+    }
+
+    /// Encloses a JSON value in quotes, unless it is a string and has them already.
+    private static func quoted(_ value: Bytes) -> String { value.hasPrefix("\"") ? "\(value)" : "\"\(value)\"" }
+
+    func untestedReason(for property: Property) -> UntestedReason? {
+        if property == Self.workload { return untestedWorkloadReason }
+        if property == Self.agreement {
+            guard !hasCompared else { return nil }
+            return UntestedReason(
+                reason: "no name was reported twice with \"agree\"", advice: "let the nodes report what they decide")
+        }
+        guard !hasActed, !calls.contains(where: { $0.operation.outcome == .succeeded }) else { return nil }
+        return UntestedReason(
+            reason: "the program sent no message and served no request", advice: "add a workload that it serves")
     }
 }

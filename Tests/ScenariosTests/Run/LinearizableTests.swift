@@ -69,10 +69,10 @@ struct LinearizableTests {
         #expect(report.metrics.committed < report.metrics.proposals)
     }
 
-    @Test("Proposals are checked as well, and the checker needs Raft")
+    @Test("Proposals alone test nothing, and the checker needs Raft")
     func proposals() throws {
         let report = try run(raft + "workload propose\n  clients 2  rate 20/s\n" + demand)
-        #expect(report.verdict == .held)
+        #expect(report.outcomes[0].untested?.reason == "no read returned a written value")
         let source = "scenario \"a\"\ncluster\n  nodes 3\n  run swim\nduration 3s\nexpect\n  always linearizable\n"
         #expect(throws: Scenario.ParseFailure.self) { try Scenario.parse(Array(source.utf8)) }
     }

@@ -42,7 +42,7 @@ struct UntestedTests {
         let sweep = try sweep("timeline\n  \(timeline)\nexpect\n  always raft-safety")
         #expect(sweep.ineffectiveLines.map(\.reason) == [reason])
         #expect(sweep.verdict(isComplete: true) == .unknown)
-        #expect(sweep.verdict(isComplete: false) == .held)
+        #expect(sweep.verdict(isComplete: false) == .unknown)
         #expect(sweep.verdict(ofCell: true) == .held)
     }
 
@@ -70,7 +70,7 @@ struct UntestedTests {
         #expect(untested.map(\.reason) == [reason])
         #expect(untested.allSatisfy { $0.location.line > 0 && !$0.advice.isEmpty })
         #expect(sweep.verdict(isComplete: true) == .unknown)
-        #expect(sweep.verdict(isComplete: false) == .held)
+        #expect(sweep.verdict(isComplete: false) == .unknown)
     }
 
     @Test(

@@ -38,6 +38,7 @@ public struct ChannelChecker: Checker {
     }
     public static var eventualProperties: [Property] { [convergence] }
     public static var toleratedFaults: [StaticString] { SimulatedChannelNode.faults }
+    public static var isPartitionTolerant: Bool { true }
 
     public private(set) var violations: [Violation] = []
     private var model = ChannelModel()
@@ -47,6 +48,10 @@ public struct ChannelChecker: Checker {
     /// The reported appends, each with the minimum number of members that had stored it.
     private var reported: [(hash: Channel.BatchHash, replicaCount: Int, evidence: Evidence)] = []
     private var wipes = 0
+    /// Whether a node has applied a batch of another node.
+    private var hasReplicated: Bool = false
+    private var hasCompacted: Bool = false
+    private var hasCompared: Bool = false
 
     public init() {}
 
@@ -126,6 +131,7 @@ public struct ChannelChecker: Checker {
 
     private mutating func checkApplied(_ batch: Channel.Batch, _ context: EventContext) {
         let index = model.record(batch)
+        if batch.author != context.node { hasReplicated = true }
         let present = nodeStates[context.node]?.applied ?? BitSet()
         var fault = present.contains(index) ? "twice" : nil
         for dependency in batch.dependencies + [batch.previous]
@@ -156,6 +162,7 @@ public struct ChannelChecker: Checker {
         _ simulation: borrowing Simulation<SimulatedChannelNode>
     ) {
         guard context.time - .zero <= simulation[context.node].node.settings.memberTimeout / 2 else { return }
+        hasCompacted = true
         let members = simulation[context.node].node.members
         var disks: [Channel.Stable] = []
         for id in members where id != context.node { disks.append(simulation.stable(of: id)) }
@@ -179,6 +186,7 @@ public struct ChannelChecker: Checker {
             contentDigests[node.stateHash] = (digest.value, evidence)
             return
         }
+        if other.evidence.node != context.node { hasCompared = true }
         guard other.digest != digest.value else { return }
         let text = "\(other.evidence.node) and \(context.node) differ after the same \(node.batchCount) batches"
         report(Self.equality, text, [other.evidence, evidence])
@@ -215,8 +223,28 @@ public struct ChannelChecker: Checker {
         return nil
     }
 
-    private mutating func report(_ property: Property, _ text: String, _ evidence: [Evidence]) {
-        guard !violations.contains(where: { $0.property == property }) else { return }
-        violations.append(Violation(property, text, evidence: evidence))
+    public func untestedReason(for property: Property) -> UntestedReason? {
+        guard !model.batches.isEmpty else {
+            return UntestedReason(
+                "no edit was appended",
+                "let a \"workload journal\" edit on running nodes, with values that fit a message")
+        }
+        guard hasReplicated else {
+            return UntestedReason("no edit reached another node", "let at least two nodes run and reach each other")
+        }
+        if property == Self.equality, !hasCompared {
+            return UntestedReason("no two nodes were compared after the same batches", "let the clients edit more")
+        }
+        if property == Self.stability, !hasCompacted {
+            return UntestedReason("no batch was compacted before members could time out", "lower \"journal forget\"")
+        }
+        if property == Self.holding, reported.isEmpty {
+            return UntestedReason("no append was reported", "lower \"journal others\"")
+        }
+        return nil
+    }
+
+    private mutating func report(_ property: Property, _ text: String, _ evidence: [Evidence], line: UInt = #line) {
+        violations.addFirst(property, text, evidence, line: line)
     }
 }

@@ -23,6 +23,12 @@ struct ClientTracker: Sendable {
         var node: NodeID?
         /// Whether an earlier attempt may have reached the log without the client's knowledge.
         var isUncertain = false
+        /// The node that the client contacted last.
+        var lastNode: NodeID
+        /// The run's number of faults at the first attempt.
+        let faultCount: UInt64
+        /// Whether the request started in a steady period; see ``WorkloadState/steady``.
+        let isSteady: Bool
 
         var key: Bytes {
             switch request.operation {
@@ -42,8 +48,11 @@ struct ClientTracker: Sendable {
         /// The client's session, followed by the sequence number of its next command.
         var session: UInt64?
         var sequence: UInt64 = 1
-        var answerCount: UInt64 = 0
+        var tally: ClientTally = ClientTally()
     }
+
+    /// Whether a fault was active during an operation that has ended, or when one was due.
+    var hasMetFault: Bool = false
 
     private var clients: [Client] = []
 
@@ -75,7 +84,45 @@ struct ClientTracker: Sendable {
     var count: Int { clients.count }
 
     /// Returns the number of responses that these clients received, not counting refusals.
-    func answerCount(of clients: Range<Int>) -> UInt64 { clients.reduce(0) { $0 + self.clients[$1].answerCount } }
+    func answerCount(of clients: Range<Int>) -> UInt64 { tally(of: clients).answers }
+
+    /// Returns the sum of the tallies of these clients.
+    func tally(of range: Range<Int>) -> ClientTally {
+        var sum = ClientTally()
+        for client in range { sum.add(clients[client].tally) }
+        return sum
+    }
+
+    /// Returns whether any operation overlapped a fault, given the run's current number of faults.
+    func overlappedFault(faultCount: UInt64) -> Bool {
+        hasMetFault || clients.contains { $0.pending.map { $0.faultCount != faultCount } ?? false }
+    }
+
+    /// Records a response before it is accepted.
+    ///
+    /// - Parameter isOversized: Whether the latest refusal in the run was due to the size of a command.
+    mutating func record(_ answer: Answer, _ context: EventContext, faultCount: UInt64, isOversized: Bool) {
+        guard let (client, operation) = pendingRequest(for: answer.request, at: context.node) else { return }
+        if operation.faultCount != faultCount { hasMetFault = true }
+        switch answer.result {
+        case nil, .refused?:
+            clients[client].tally.refusals += 1
+            if isOversized, operation.request.operation.isWrite { clients[client].tally.oversized += 1 }
+        case let result?:
+            clients[client].tally.answers += 1
+            if operation.isSteady { clients[client].tally.steadyAnswers += 1 }
+            if result == .done { clients[client].tally.acknowledgedWrites += 1 }
+            clients[client].tally.answeredWait =
+                clients[client].tally.answeredWait + (context.time - operation.startTime)
+        }
+    }
+
+    /// Returns the tally of these clients, counting the time that they have waited for their pending requests.
+    func tally(of range: Range<Int>, at now: Instant) -> ClientTally {
+        var sum = tally(of: range)
+        for client in range { if let operation = clients[client].pending { sum.abandon(operation, at: now) } }
+        return sum
+    }
 
     func operation(of client: Int) -> PendingRequest? { clients[client].pending }
 
@@ -83,6 +130,7 @@ struct ClientTracker: Sendable {
     mutating func isIdle(_ client: Int, at now: Instant) -> Bool {
         guard let operation = clients[client].pending else { return true }
         guard now - operation.startTime >= Self.requestTimeout else { return false }
+        clients[client].tally.abandon(operation, at: now)
         clients[client].pending = nil
         return true
     }
@@ -99,19 +147,22 @@ struct ClientTracker: Sendable {
 
     /// Records the first attempt of a request.
     mutating func didRequest(
-        _ request: KeyValueStore.Request, _ path: Scenario.ReadPath, retries: Bool, _ context: EventContext
+        _ request: KeyValueStore.Request, _ path: Scenario.ReadPath, retries: Bool, faultCount: UInt64, isSteady: Bool,
+        _ context: EventContext
     ) {
         guard let client = client(of: request.id) else { return }
         let entry = history?.called(request.operation, by: client, context) ?? nil
         clients[client].pending = PendingRequest(
             request: request, path: path, startTime: context.time, retries: retries, entry: entry,
-            node: context.node)
+            node: context.node, lastNode: context.node, faultCount: faultCount, isSteady: isSteady)
+        if request.operation.isWrite { clients[client].tally.attemptedWrites += 1 }
     }
 
     /// Records a retry, to the same node or another.
     mutating func didRetry(_ client: Int, _ node: NodeID) {
         if clients[client].pending?.node != nil { clients[client].pending?.isUncertain = true }
         clients[client].pending?.node = node
+        clients[client].pending?.lastNode = node
     }
 
     /// A node's response to a client; a `nil` result is a refusal, which guarantees that the attempt had no effect.
@@ -133,7 +184,6 @@ struct ClientTracker: Sendable {
             return (client, nil)
         }
         clients[client].pending = nil
-        if case .refused = result {} else { clients[client].answerCount += 1 }
         switch result {
         case .session(let session):
             clients[client].session = session
@@ -156,6 +206,7 @@ struct ClientTracker: Sendable {
     /// Makes the clients that wait for a crashed node retry elsewhere or give up.
     mutating func nodeDidCrash(_ node: NodeID) {
         for client in clients.indices where clients[client].pending?.node == node {
+            hasMetFault = true
             if clients[client].pending?.retries == true {
                 clients[client].pending?.node = nil
                 clients[client].pending?.isUncertain = true

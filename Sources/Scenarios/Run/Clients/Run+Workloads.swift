@@ -9,12 +9,21 @@ struct WorkloadState: Sendable {
     /// The scaled cumulative sums of 1/k for a Zipf distribution; empty for a uniform one.
     var zipf: [UInt64]
     var interval: Interval
-    var operationCount: UInt64 = 0
-    /// The number of operations that were skipped because no client was free.
-    var skippedCount: UInt64 = 0
-    /// The number of operations that a client started.
-    var begunCount: UInt64 = 0
+    var all: OperationCounts = OperationCounts()
+    /// The operations that were due while no fault was active, and the cluster had had time to start or to recover.
+    var steady: OperationCounts = OperationCounts()
     var nextClient = 0
+
+    var operationCount: UInt64 { all.due }
+    var begunCount: UInt64 { all.begun }
+    var clientRange: Range<Int> { firstClient..<firstClient + clientCount }
+    /// Whether the clients wait for responses.
+    var awaitsAnswers: Bool { workload.kind == .kv || workload.kind == .propose }
+}
+
+extension Scenario.Workload {
+    /// The rate of operations; 10/s unless the workload states one.
+    var effectiveRate: Scenario.Rate { rate?.value ?? Scenario.Rate(millihertz: 10_000) }
 }
 
 extension BasicRun {
@@ -31,11 +40,11 @@ extension BasicRun {
                     zipf.append(sum)
                 }
             }
-            let rate = workload.rate?.value ?? Scenario.Rate(millihertz: 10_000)
             workloads.append(
                 WorkloadState(
                     workload: workload, firstClient: self.clients.add(clients), clientCount: clients,
-                    keyCount: max(keys, 1), zipf: zipf, interval: max(rate.interval, .nanoseconds(1))))
+                    keyCount: max(keys, 1), zipf: zipf, interval: max(workload.effectiveRate.interval, .nanoseconds(1)))
+            )
             agenda.add(.arrival(workloads.count - 1), at: .zero + (workload.from?.value ?? .zero))
         }
     }
@@ -47,19 +56,30 @@ extension BasicRun {
         let last = workloads[index].workload.until.map { .zero + $0.value } ?? end
         if now >= last { return }
         if next < last { agenda.add(.arrival(index), at: next) }
-        workloads[index].operationCount += 1
+        let steady: UInt64 = isSteady ? 1 : 0
+        workloads[index].all.due += 1
+        workloads[index].steady.due += steady
+        if !wasClear, workloads[index].awaitsAnswers { clients.hasMetFault = true }
         guard let client = idleClient(index) else {
-            workloads[index].skippedCount += 1
+            workloads[index].all.skipped += 1
+            workloads[index].steady.skipped += steady
             return
         }
         guard let node = node(for: index, bits(index, 1)) else { return }
-        workloads[index].begunCount += 1
+        workloads[index].all.begun += 1
+        workloads[index].steady.begun += steady
         switch workloads[index].workload.kind {
         case .kv: operate(index, client, node)
         case .propose: ask(.put(key: "proposal", value: value(index)), index, client, node)
         case .gossip, .broadcast, .own:
             Tested.Dialect.operate(workload: index, client: client, at: node, in: &self)
         }
+    }
+
+    /// Whether clients can expect responses: the cluster has had time to start, and no client can still be waiting for
+    /// a request that a fault has lost.
+    private var isSteady: Bool {
+        wasClear && simulation.now - lastDisturbance >= (faultCount == 0 ? .seconds(1) : ClientTracker.requestTimeout)
     }
 
     /// Returns the next client, in round-robin order, that has no pending request.
@@ -156,7 +176,8 @@ extension BasicRun {
         let request = KeyValueStore.Request(id: number, operation, in: stamp)
         let context = EventContext(event: simulation.eventCount + 1, time: simulation.now, node: node)
         clients.didRequest(
-            request, workload.reads ?? .log, retries: workload.retry != nil, context)
+            request, workload.reads ?? .log, retries: workload.retry != nil, faultCount: faultCount, isSteady: isSteady,
+            context)
         observers.checkers.asked(number, context)
         submit(client, node)
         if let retry = workload.retry {
@@ -201,6 +222,7 @@ extension BasicRun {
     }
 
     private mutating func deliver(_ answer: ClientTracker.Answer, _ context: EventContext) {
+        clients.record(answer, context, faultCount: faultCount, isOversized: recorder.refusal == .tooLarge)
         guard let ending = clients.accept(answer, context) else { return }
         observers.recorder.diagram?.add(answer, to: ending.client, at: context.time)
         guard let asked = ending.asked, let result = answer.result else { return }

@@ -1,77 +1,108 @@
 import MeshCore
 import Simulator
 
+/// What became of the operations that a workload's rate calls for.
+struct OperationCounts: Sendable {
+    var due: UInt64 = 0
+    /// The number of operations that a client started.
+    var begun: UInt64 = 0
+    /// The number of operations that were skipped because no client was free.
+    var skipped: UInt64 = 0
+
+    mutating func add(_ other: OperationCounts) {
+        due += other.due
+        begun += other.begun
+        skipped += other.skipped
+    }
+}
+
 /// The number of operations that a workload's rate calls for, and how many of them its clients completed.
 public struct WorkloadThroughput: Sendable {
     public var location: Scenario.Location
     /// The first line of the workload, such as `workload kv`.
     public var text: String
     /// The number of operations that the rate calls for.
-    public private(set) var asked: UInt64
+    public var asked: UInt64 { all.due }
     /// The number of operations that got a response; those that need none count when they start.
-    public private(set) var completed: UInt64
-    /// The number of operations that a client started.
-    private var begun: UInt64
-    /// The number of operations that were skipped because no client was free.
-    private var skipped: UInt64
-    /// The time during which the workload was active.
-    private var span: Interval
+    public var completed: UInt64 { tally.answers }
+
+    private var all: OperationCounts
+    private var steady: OperationCounts
+    private var tally: ClientTally
+    /// The sum of the workload's rates in all runs, in millihertz.
+    private var rateSum: Int64
+    private var runCount: Int64 = 1
     private var clients: Int64
     /// Whether a refused client retries at another node.
     private let retries: Bool
 
-    init(_ state: WorkloadState, answers: UInt64, until end: Instant) {
+    init(_ state: WorkloadState, _ tally: ClientTally) {
         location = state.workload.location
         text = "workload \(state.workload.kind.word)"
-        asked = state.operationCount
-        begun = state.begunCount
-        switch state.workload.kind {
-        case .kv, .propose: completed = answers
-        case .gossip, .broadcast, .own: completed = begun
+        all = state.all
+        steady = state.steady
+        self.tally = tally
+        if !state.awaitsAnswers {
+            self.tally.answers = state.all.begun
+            self.tally.steadyAnswers = state.steady.begun
         }
-        skipped = state.skippedCount
+        rateSum = state.workload.effectiveRate.millihertz
         retries = state.workload.retry != nil
-        let until = min(state.workload.until?.value ?? end - Instant.zero, end - Instant.zero)
-        span = max(until - (state.workload.from?.value ?? .zero), .zero)
         clients = Int64(clamping: state.clientCount)
     }
 
     /// Adds the counts of the same workload in another run.
     mutating func add(_ other: WorkloadThroughput) {
-        asked += other.asked
-        completed += other.completed
-        begun += other.begun
-        skipped += other.skipped
-        span = span + other.span
+        all.add(other.all)
+        steady.add(other.steady)
+        tally.add(other.tally)
+        rateSum += other.rateSum
+        runCount += other.runCount
         clients = max(clients, other.clients)
     }
 
-    public var askedRate: Scenario.Rate { rate(asked) }
+    /// The workload's rate, or its mean if it differs between runs.
+    public var askedRate: Scenario.Rate { Scenario.Rate(millihertz: rateSum / runCount) }
 
-    public var reachedRate: Scenario.Rate { rate(completed) }
-
-    /// Converts a count to a rate, rounded to about three digits.
-    private func rate(_ count: UInt64) -> Scenario.Rate {
-        let thousandths = Int64(clamping: count) * 1_000_000 / max(span.nanoseconds / 1_000_000, 1)
+    /// The rate of completed operations, rounded to about two digits.
+    public var reachedRate: Scenario.Rate {
+        guard completed != asked else { return askedRate }
+        let thousandths = askedRate.millihertz * Int64(clamping: completed * 100_000 / max(asked, 1)) / 100_000
         let step: Int64 = thousandths >= 10_000 ? 1_000 : (thousandths >= 1_000 ? 100 : 1)
         return Scenario.Rate(millihertz: (thousandths + step / 2) / step * step)
     }
 
     /// Why the clients missed their rate by more than 10 %, with advice; `nil` if they did not.
+    ///
+    /// Operations that are missed during a fault, the recovery from it or the first second do not count, unless fewer
+    /// than a tenth of all operations were completed.
     public var shortfall: (reason: String, advice: String)? {
         guard asked >= 10, completed * 10 < asked * 9 else { return nil }
-        let unanswered = begun - min(completed, begun)
-        guard skipped >= unanswered, skipped > 0 else {
-            return unanswered * 2 >= asked - completed
-                ? (
-                    "the others were refused, or got no answer",
-                    retries
-                        ? "let the clients work while a majority is up"
-                        : "write \"retry 50ms\" to let them ask other nodes, or let them work while a majority is up"
-                )
-                : ("no node was up for the others", "let the clients begin later, or name other nodes")
+        if tally.oversized > 0 { return ("Raft refused writes as too large", Self.oversizedAdvice) }
+        if steady.due >= 10, tally.steadyAnswers * 10 < steady.due * 9 {
+            return shortfall(of: steady, completed: tally.steadyAnswers)
         }
-        let needed = completed == 0 ? Int64.max : (clients * Int64(clamping: asked / completed + 1))
+        return completed * 10 < asked ? shortfall(of: all, completed: completed) : nil
+    }
+
+    static var oversizedAdvice: String { "write smaller \"values\", or raise \"raft batch-size\"" }
+
+    private func shortfall(of counts: OperationCounts, completed: UInt64) -> (reason: String, advice: String) {
+        let unanswered = counts.begun - min(completed, counts.begun)
+        if counts.due - counts.begun - counts.skipped > max(counts.skipped, unanswered) {
+            return ("no node was up for the others", "let the clients begin later, or name other nodes")
+        }
+        let advice =
+            retries
+            ? "let the clients ask nodes that can serve them, or look for the cause with \"mesh trace\""
+            : "write \"retry 50ms\" to let the clients ask other nodes, or look for the cause with \"mesh trace\""
+        if unanswered > counts.skipped && tally.refusals > 0 { return ("the others were refused", advice) }
+        // More clients or a lower rate help only if the responses for which the clients wait do arrive.
+        guard completed > 0, counts.skipped >= unanswered, tally.answeredWait >= tally.unansweredWait else {
+            let example = tally.silentNode.map { ", such as one to \($0)" } ?? ""
+            return ("requests \(tally.refusals > 0 ? "were refused or " : "")got no answer\(example)", advice)
+        }
+        let needed = clients * Int64(clamping: counts.due / completed + 1)
         let who = clients == 1 ? "its client waits" : "each of its \(clients) clients waits"
         return (
             "\(who) for an answer before the next operation",
@@ -85,9 +116,6 @@ public struct WorkloadThroughput: Sendable {
 
 extension BasicRun {
     var workloadThroughputs: [WorkloadThroughput] {
-        workloads.map { state in
-            let answers = clients.answerCount(of: state.firstClient..<state.firstClient + state.clientCount)
-            return WorkloadThroughput(state, answers: answers, until: simulation.now)
-        }
+        workloads.map { WorkloadThroughput($0, clients.tally(of: $0.clientRange, at: simulation.now)) }
     }
 }

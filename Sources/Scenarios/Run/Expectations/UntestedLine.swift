@@ -254,6 +254,12 @@ extension Scenario.TimelineStatement {
         switch self {
         case .chaos: return UntestedReason("it never acted", "give it a shorter \"every\" or a longer window")
         case .event(let event):
+            if case .every(let repetition) = event.trigger, repetition.from == nil, let until = repetition.until,
+                repetition.period.longest > until.value
+            {
+                return UntestedReason(
+                    "its first occurrence lies after \"until\"", "write a shorter period or a later \"until\"")
+            }
             guard case .when(let reaction) = event.trigger else {
                 return UntestedReason("the run ended before", "write an earlier time or a longer duration")
             }

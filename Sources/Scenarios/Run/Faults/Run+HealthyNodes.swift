@@ -6,25 +6,44 @@ extension BasicRun {
     /// The running nodes that no active fault affects, and between which all links are intact.
     ///
     /// A link fault is attributed to its smaller side. The value is `nil` if faults affect all links or at least half
-    /// of the nodes; nodes with a fault that the checker tolerates do not count towards that total.
+    /// of the nodes; nodes with a fault that the checker tolerates do not count towards that total. Nodes that the
+    /// `network` section cuts off from the others are not healthy.
     var healthyNodes: [NodeID]? {
         let up = upNodes
         let isAnyPaused = simulation.nodes.contains { simulation.status(of: $0) == .paused }
-        if faults.isClear && !isAnyPaused { return up }
+        if faults.isClear && !isAnyPaused && Reachability(self, nil).isIntact { return up }
         var faulty = BitSet()
         for entry in faults.entries where entry.fault.isDisturbing {
             guard let blamed = blamed(for: entry.fault) else { return nil }
             faulty.formUnion(blamed)
         }
-        let healthy = up.filter { !faulty.contains(nodeIndex($0)) }
+        let healthy = connectedGroups(excluding: faulty.members).first?.nodes ?? []
+        if faults.isClear && !isAnyPaused && healthy.count == up.count { return up }
         let tolerated = up.count { id in
             Tested.PropertyChecker.toleratedFaults.contains { simulation.hasFault($0, at: id) }
         }
         return healthy.count * 2 > simulation.nodeCount - tolerated ? healthy : nil
     }
 
+    /// Returns the groups of running nodes that reach each other and have no other fault than broken links.
+    ///
+    /// - Parameters:
+    ///   - ignored: The kinds of faults that a healthy node may have.
+    ///   - filter: The messages that matter, such as `gossip`; `nil` for all.
+    /// - Returns: No group if a fault degrades all links.
+    func healthyGroups(ignoring ignored: [Fault.Kind] = [], for filter: Bytes? = nil) -> [NodeGroup] {
+        var faulty = BitSet()
+        for (_, fault) in faults.entries where fault.isDisturbing && fault.line == nil && !ignored.contains(fault.kind)
+        {
+            if case .conditions(_, let rule) = fault, rule.conditions.losesEverything, rule.kinds.isEmpty { continue }
+            guard let blamed = blamed(for: fault) else { return [] }
+            faulty.formUnion(blamed)
+        }
+        return connectedGroups(excluding: faulty.members, for: filter)
+    }
+
     /// Returns the indices of the nodes that a fault affects, or `nil` if it affects all.
-    private func blamed(for fault: Fault) -> BitSet? {
+    func blamed(for fault: Fault) -> BitSet? {
         switch fault {
         case .cut(let id, _), .clog(let id, _):
             var blamed = BitSet()

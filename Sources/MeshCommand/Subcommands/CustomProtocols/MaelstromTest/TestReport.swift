@@ -9,6 +9,8 @@ struct TestReport {
     private let latencies: [Interval]
     private let stable: [Interval]
     private let counts: (succeeded: Int, failed: Int, unknown: Int)
+    /// Why the history proves nothing, if so.
+    private let missingEvidence: String?
 
     init(_ test: MaelstromTest) {
         self.test = test
@@ -20,6 +22,7 @@ struct TestReport {
         latencies = asked.filter { $0.answer != nil }.compactMap { operation in
             operation.returned.map { $0 - operation.called }
         }
+        missingEvidence = test.workload.missingEvidence(in: test.history)
         stable = test.workload.stableLatencies(test.history)
         var findings = test.fault == nil ? test.workload.check(test.history) : []
         if let availability = test.options.availability, !asked.isEmpty,
@@ -38,7 +41,7 @@ struct TestReport {
         if test.stop.isRaised { return .interrupted }
         if test.fault != nil { return .contractViolation }
         if findings.contains(where: { $0.property != "undecided" }) { return .failure }
-        return findings.isEmpty && counts.succeeded > 0 ? .success : .unknown
+        return findings.isEmpty && missingEvidence == nil ? .success : .unknown
     }
 
     func write() throws -> ExitStatus {
@@ -77,6 +80,7 @@ struct TestReport {
                 Terminal.print("    its standard error: \(line)")
             }
         }
+        if status == .unknown, let missingEvidence { Terminal.print("  \(missingEvidence), so nothing was checked") }
         for finding in findings {
             Terminal.print("  \(finding.property): \(finding.text)")
             for line in finding.lines { Terminal.print("    \(line)") }

@@ -52,7 +52,7 @@ enum TestSubcommand {
             .success: "every property held",
             .failure: "a property was broken",
             .usage: "invalid arguments",
-            .unknown: "the verdict is unknown: no request succeeded, or the history is too long to check",
+            .unknown: "the verdict is unknown: no write or no read succeeded, or the history is too long to check",
             .contractViolation: "a program exited, did not respond, or wrote an invalid message",
             .interrupted: "interrupted by Ctrl-C",
         ],

@@ -23,6 +23,31 @@ extension TestWorkload {
     func finalRequest(after last: TestOperation?) -> [String: Any]? { nil }
     var hasFinalRequests: Bool { finalRequest(after: nil) != nil }
     func stableLatencies(_ history: [TestOperation]) -> [Interval] { [] }
+
+    /// Returns why a program that refuses requests or keeps nothing would have passed as well; `nil` if it would not.
+    func missingEvidence(in history: [TestOperation]) -> String? {
+        let succeeded = history.filter { $0.client >= 0 && $0.outcome == .succeeded }
+        guard !succeeded.isEmpty else { return "no request succeeded" }
+        guard succeeded.contains(where: { $0.writes || $0.reads }) else { return nil }
+        guard succeeded.contains(where: \.writes) else { return "no write succeeded" }
+        return hasFinalRequests || succeeded.contains(where: \.reads) ? nil : "no read succeeded"
+    }
+}
+
+extension TestOperation {
+    /// Whether it updates a set or a counter, which other nodes see only eventually.
+    var isEventualUpdate: Bool { kind == "broadcast" || kind == "add" }
+
+    fileprivate var writes: Bool {
+        isEventualUpdate || ["write", "cas", "send"].contains(kind) || steps.contains { $0 != "r" }
+    }
+
+    fileprivate var reads: Bool {
+        ["read", "cas", "poll", "list_committed_offsets", "commit_offsets"].contains(kind) || steps.contains("r")
+    }
+
+    /// The functions of a transaction, such as `r` and `append`.
+    private var steps: [String] { (request["txn"] as? [[Any]] ?? []).compactMap { $0.first as? String } }
 }
 
 /// The workloads by their names in Maelstrom.

@@ -1,0 +1,87 @@
+import Foundation
+import Testing
+
+private let hasPython = ["/usr/bin", "/usr/local/bin", "/bin"].contains {
+    FileManager.default.isExecutableFile(atPath: "\($0)/python3")
+}
+
+@Suite("A program passes only with positive evidence", .enabled(if: hasPython, "Python is missing: install python3"))
+struct ProgramEvidenceTests {
+    /// A stepped program that is `silent`, is `refusing`, only `reads`, or `floods` the elements of a set.
+    private static let program = """
+        import json, sys
+        def tell(**effect): print(json.dumps(effect))
+        mode, values = sys.argv[1], []
+        for line in map(json.loads, sys.stdin):
+            if line["input"] == "start":
+                peers = [node for node in line["nodes"] if node != line["node"]]
+            elif mode == "silent":
+                pass
+            elif line["input"] == "message":
+                values.append(line["message"]["element"])
+            elif line["input"] == "request" and mode == "reads" and line["op"] == "get":
+                tell(answer=line["id"], value=None)
+            elif line["input"] == "request":
+                tell(answer=line["id"], refused=True)
+            elif mode != "refusing" and line["body"]["type"] == "read":
+                tell(answer=line["id"], body={"type": "read_ok", "value": values})
+            elif mode == "floods":
+                values.append(line["body"]["element"])
+                for peer in peers: tell(send=line["body"], to=peer)
+                tell(answer=line["id"], body={"type": "add_ok"})
+            else:
+                tell(answer=line["id"], body={"type": "error", "code": 11})
+            print('{"done":true}', flush=True)
+        """
+
+    private func replay(_ mode: String, _ lines: String, _ check: (MeshCommand.Result) -> Void) throws {
+        try MeshCommand.withFile(Self.program) { program in
+            let head = "scenario \"t\"\nformat 2\nseed 1\nduration 5s\ncluster\n  nodes 3\n"
+            try MeshCommand.withFile(head + "  run program \"python3 \(program) \(mode)\"\n" + lines + "\n") { path in
+                check(try MeshCommand.run("replay", path))
+            }
+        }
+    }
+
+    @Test("No property holds for a program that does nothing or refuses everything", arguments: ["silent", "refusing"])
+    func properties(mode: String) throws {
+        let names = ["contract", "agreement", "claims", "workload", "safety"].map { "program-\($0)" }
+        let expectations = (names + ["linearizable", "assertions"]).map { "always \($0)" }
+        let workloads = "workload kv until 1s\nworkload program mix echo 100% until 1s\n"
+        try replay(mode, workloads + "expect\n  " + expectations.joined(separator: "\n  ")) { result in
+            #expect(result.status == 3, "\(result.output)\(result.error)")
+            for line in expectations { #expect(result.output.contains("was not tested: \(line)"), "\(result.output)") }
+        }
+    }
+
+    @Test(
+        "No workload holds for a program that refuses everything",
+        arguments: [
+            "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "txn-list-append", "txn-rw-register",
+            "kafka",
+        ])
+    func workloads(name: String) throws {
+        try replay("refusing", "workload program mix \(name) 100% until 1s\nexpect\n  always program-workload") {
+            #expect($0.status == 1 || $0.status == 3, "\($0.output)\($0.error)")
+        }
+    }
+
+    @Test(
+        "Reads alone prove nothing",
+        arguments: [("kv", "linearizable"), ("program mix g-set 100%", "program-workload")])
+    func reads(workload: String, property: String) throws {
+        try replay("reads", "workload \(workload) until 1s\nexpect\n  always \(property)") {
+            #expect($0.status == 3 && $0.output.contains("no write "), "\($0.output)\($0.error)")
+        }
+    }
+
+    @Test(
+        "Only nodes that reach each other must have each other's elements",
+        arguments: [("isolate n3", 0), ("cut n3 -> any", 0), ("isolate n3 for 1s", 1)] as [(String, Int32)])
+    func partition(fault: String, status: Int32) throws {
+        let workload = "workload program mix g-set 100% rate 50/s until 1s\n"
+        try replay("floods", workload + "timeline\n  at 0s \(fault)\nexpect\n  always program-workload") {
+            #expect($0.status == status, "\($0.output)\($0.error)")
+        }
+    }
+}
