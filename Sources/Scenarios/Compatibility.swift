@@ -93,8 +93,7 @@ extension CampaignDigest {
 
 // Each of these requirements is the default of its new name, so a conformance may implement either one.
 extension Checker {
-    /// Traps, because a checker that declares its properties under neither name would check nothing.
-    public static var promises: [Property] { fatalError("a Checker must declare \"static var properties\"") }
+    public static var promises: [Property] { [] }
     public static var constantPromises: [Property] { [] }
     public static var eventualPromises: [Property] { [] }
     public static var outlastedFaults: [StaticString] { [] }

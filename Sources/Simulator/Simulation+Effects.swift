@@ -38,6 +38,9 @@ extension Simulation {
         case .persist(let record, let ticket):
             runningDigest.mix(DigestTag.persist &+ ticket.rawValue << 8)
             record.digest(into: &runningDigest)
+            if integrity.selects(IntegrityChecker.records, runningDigest.value) {
+                integrity.check(record: record, after: hosts[host].log.stable, eventContext(at: id(host)))
+            }
             hosts[host].log.append(record, ticket)
         }
     }
@@ -73,10 +76,17 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         guard hasNode(peer) else { return }
         let to = position(peer)
+        let kind = message.kind
+        if integrity.selects(Int(kind.rawValue), runningDigest.value ^ fingerprint) {
+            guard integrity.check(message: copy message, eventContext(at: id(host))) else {
+                sendingEvent = eventCount
+                observer.didLose(.damaged, from: id(host), to: peer, in: self)
+                return
+            }
+        }
         let byteCount = network.needsByteCount ? message.byteCount : 0
         let route = network.route(
-            from: host, to: to, kind: message.kind, wire: message.wire, byteCount: byteCount, content: fingerprint,
-            at: now)
+            from: host, to: to, kind: kind, wire: message.wire, byteCount: byteCount, content: fingerprint, at: now)
         guard route.arrives else {
             sendingEvent = eventCount
             observer.didLose(.network, from: id(host), to: peer, in: self)

@@ -58,6 +58,8 @@ struct FieldFormatter: FieldSink {
     private var text = ""
     /// Whether the first byte is a tag, which has a name.
     private var skipsByte: Bool
+    /// Whether the list has a tag if it starts with the byte 0.
+    private var mayBeTagged: Bool = false
     private var isFull = false
 
     private init(isTagged: Bool) { skipsByte = isTagged }
@@ -74,6 +76,8 @@ struct FieldFormatter: FieldSink {
     static func description<Value: Traceable & FieldListable>(of value: Value) -> String {
         let kinds = Value.kinds
         var fields = FieldFormatter(isTagged: kinds.count > 1)
+        // A single name belongs to an enumeration or to a structure, unless it is the default name of messages.
+        fields.mayBeTagged = kinds.count == 1 && kinds[0].description != "message"
         value.list(into: &fields)
         guard !kinds.isEmpty else { return fields.text }
         let tag = Int(value.tag)
@@ -81,6 +85,7 @@ struct FieldFormatter: FieldSink {
     }
 
     private mutating func add(_ field: String) {
+        mayBeTagged = false
         guard !isFull else { return }
         let space = text.isEmpty ? "" : " "
         var room = max(Self.limit - text.utf8.count - space.utf8.count, 0)
@@ -93,7 +98,8 @@ struct FieldFormatter: FieldSink {
     }
 
     mutating func byte(_ value: UInt8) {
-        if skipsByte { skipsByte = false } else { number(UInt64(value)) }
+        guard skipsByte || (mayBeTagged && value == 0) else { return number(UInt64(value)) }
+        (skipsByte, mayBeTagged) = (false, false)
     }
     mutating func number(_ value: UInt64) { add("\(value)") }
 
@@ -102,6 +108,7 @@ struct FieldFormatter: FieldSink {
     mutating func bytes(_ value: Bytes) { add(value.count > Self.limit ? "(\(value.count) bytes)" : value.description) }
 
     mutating func field<Value: FieldListable>(_ value: Value) {
+        mayBeTagged = false
         if let text = value.fieldText { add(text) } else { value.list(into: &self) }
     }
 }

@@ -26,6 +26,9 @@ public protocol NetworkMessage: Traceable {
     /// drop the frame.
     func damaged(by bits: UInt64) -> Self?
 
+    /// What goes wrong when the message is encoded and decoded; `nil` if nothing does. Use the default.
+    var roundTripError: String? { get }
+
     /// The first wire version that includes the message; see ``WireVersion``.
     ///
     /// Nodes of an older build are neither sent the message nor able to decode it.
@@ -44,6 +47,9 @@ extension NetworkMessage {
 
     /// `nil`: a message without a codec cannot arrive damaged.
     public func damaged(by bits: UInt64) -> Self? { nil }
+
+    /// `nil`: a message without a codec is never decoded.
+    public var roundTripError: String? { nil }
 
     /// The wire version of all protocols other than those of ``MeshNode``.
     @inlinable

@@ -27,6 +27,11 @@ extension Subject {
         let hasLeader = (asksLeader || generator.strategy == .leaders) && findLeaders()
         generator.generateScenario(
             of: custom, targeting: hasLeader ? "leader" : "random 1", asking: asksLeader && hasLeader)
+        // Assertions are checked anyway, and the line would be untested if other expectations do all the checking.
+        let hasOthers = custom.isStore || (recovers && !PropertyChecker.eventualProperties.isEmpty)
+        if !hasOthers || !PropertyChecker.safetyProperties.isEmpty || PropertyChecker.lacksProperties {
+            generator.expect.append("always \(custom.name)-safety")
+        }
         if recovers {
             generator.expectAfterRecovery(PropertyChecker.eventualProperties, after: PropertyChecker.settlingTime)
         }
@@ -84,8 +89,22 @@ extension ScenarioGenerator {
             timeline.append(
                 "every \(faultInterval("fault \(fault)")) \(window)  fault \"\(fault)\" on random 1 for \(lasting)")
         }
+        if chooser.chance(35, "early faults") { generateEarlyFaults() }
         timeline.append("at \(faultEnd)ms  heal everything")
-        expect.append("always \(custom.name)-safety")
+    }
+
+    /// Generates about ten short faults of each of a few kinds during the first round trips.
+    ///
+    /// A protocol that decides once, such as single-decree Paxos, has finished before the other faults begin.
+    private mutating func generateEarlyFaults() {
+        let period = chooser.one(of: [3, 6, 12, 25, 60] as [Int64], "early period")
+        for kind in ["crashes losing unsynced", "clogs", "partitions", "pauses"] {
+            let isCrash = kind == "crashes losing unsynced"
+            guard chooser.chance(isCrash ? 85 : 30, "early \(kind)") else { continue }
+            // A node that is back at once still receives the messages that were sent to its last incarnation.
+            let lasting = length(1, isCrash ? max(period / 2, 1) : period * 3, "early \(kind) lasting")
+            timeline.append("chaos \(kind) every ~\(period)ms lasting ~\(lasting) until \(period * 10)ms")
+        }
     }
 
     /// Stops the clients when the faults end, appends a fault-free period and expects these properties after it.

@@ -14,6 +14,7 @@ public struct RunObservers<Tested: Subject>: Observer {
     @usableFromInline package var propertyChecker = Tested.PropertyChecker()
     @usableFromInline var checkers: Tested.Dialect
     @usableFromInline var recorder = RunRecorder()
+    @usableFromInline var activity: RunActivity = []
 
     init(checkers: Tested.Dialect) { self.checkers = checkers }
 
@@ -66,6 +67,8 @@ extension RunObservers {
     @inline(__always)
     public mutating func didPersist(at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>) {
         propertyChecker.didPersist(at: node, in: simulation)
+        activity.formUnion(.persist)
+        if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
 
     @inlinable
@@ -75,6 +78,7 @@ extension RunObservers {
     ) {
         propertyChecker.didChange(change, at: node, in: simulation)
         didChange(change, at: node, simulation.view)
+        if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
 
     @inlinable
@@ -84,6 +88,8 @@ extension RunObservers {
     ) {
         propertyChecker.didLose(reason, from: from, to: to, in: simulation)
         if recorder.isRecording { recorder.didLose(reason, from: from, to: to, simulation.view) }
+        activity.formUnion(.loss)
+        if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
 }
 
@@ -115,6 +121,7 @@ extension RunObservers {
         checkers.willRelease(effect, context, simulation, &recorder)
         if case .output(let output) = effect {
             propertyChecker.didOutput(output, context)
+            activity.formUnion(.output)
             let answer: (request: UInt64, result: KeyValueStore.Result?)? = Tested.answer(in: output)
             if let answer { enqueue(answer, context) }
         }
@@ -124,6 +131,7 @@ extension RunObservers {
     @usableFromInline
     mutating func didChange(_ change: HostChange, at node: NodeID, _ simulation: borrowing View) {
         recorder.didChange(change, at: node, simulation)
+        if change != .started { activity.insert(.hostChange) }
         if case .crashed = change { notices.append(.crashed(node)) }
         checkers.didChange(change, at: node, simulation, &recorder)
         noteState(simulation)
@@ -159,6 +167,7 @@ extension RunObservers {
     @usableFromInline
     mutating func enqueue(_ answer: (request: UInt64, result: KeyValueStore.Result?), _ context: EventContext) {
         notices.append(.answered(answer, context))
+        activity.note(answer.result)
         // The run must add the response to the diagram before the next event.
         if recorder.diagram != nil { recorder.eventLimit = 0 }
     }
@@ -189,7 +198,28 @@ extension RunObservers {
     @usableFromInline
     mutating func noteViolations(_ count: Int) {
         recorder.violationCount = count
+        failIfUndeclared()
         let violations = checkers.violations + propertyChecker.violations + recorder.assertions.violations
         recorder.isViolated = violations.contains { recorder.requiredProperties.contains($0.property) }
+    }
+
+    /// Breaks the run at a violation that no scenario could require, because the checker does not list its property.
+    private mutating func failIfUndeclared() {
+        let declared = Tested.PropertyChecker.safetyProperties + Tested.PropertyChecker.eventualProperties
+        guard var violation = propertyChecker.violations.first(where: { !declared.contains($0.property) }) else {
+            return
+        }
+        violation.text += " (add \(violation.property) to the checker's \"static var properties\")"
+        violation.property = Property("undeclared-property", "a checker reports only the properties that it lists")
+        fail(violation)
+    }
+
+    /// Breaks the run, whatever the scenario expects.
+    @usableFromInline
+    mutating func fail(_ violation: Violation) {
+        guard recorder.assertions.violations.isEmpty else { return }
+        recorder.assertions.add(violation)
+        recorder.requiredProperties.append(violation.property)
+        recorder.isViolated = true
     }
 }

@@ -2,6 +2,9 @@ public import MeshCore
 public import Simulator
 
 /// An observer that checks the safety and liveness properties of a custom protocol.
+///
+/// A run that calls none of the checker's own methods, for example because a label is mistyped, has not tested its
+/// properties. A violation of a property that the checker does not list breaks the run.
 public protocol Checker: Observer {
     init()
     /// The safety properties that it checks; `always craq-order` requires one, and `always craq-safety` requires all.
@@ -17,6 +20,8 @@ public protocol Checker: Observer {
     ///
     /// The checker itself must find out which nodes have them.
     static var toleratedFaults: [StaticString] { get }
+    /// Whether the ``eventualProperties`` hold on every side of a permanent partition, not only on that of a majority.
+    static var isPartitionTolerant: Bool { get }
     /// The violations so far, each with the events that caused it.
     var violations: [Violation] { get }
 
@@ -27,6 +32,72 @@ public protocol Checker: Observer {
     ///
     /// `Observer` provides the other events.
     mutating func didOutput(_ output: Machine.Output, _ context: EventContext)
+
+    /// Returns why a run that violated nothing did not test a property, or `nil` if it did.
+    func untestedReason(for property: Property) -> UntestedReason?
+
+    // MARK: Detection of missing methods
+
+    // A method with a mistyped label compiles, because the requirement has a default. So each method is required a
+    // second time with an open result type, which the compiler infers from the checker's own method if there is one.
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype DidOutputResult = MissingCallback
+    /// Determines ``DidOutputResult``; do not implement it separately.
+    @_disfavoredOverload
+    mutating func didOutput(_ output: Machine.Output, _ context: EventContext) -> DidOutputResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype ViolationResult = MissingCallback
+    /// Determines ``ViolationResult``; do not implement it separately.
+    @_disfavoredOverload
+    func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> ViolationResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype WillStepResult = MissingCallback
+    /// Determines ``WillStepResult``; do not implement it separately.
+    @_disfavoredOverload
+    mutating func willStep(
+        _ input: borrowing Input<Machine>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) -> WillStepResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype DidStepResult = MissingCallback
+    /// Determines ``DidStepResult``; do not implement it separately.
+    @_disfavoredOverload
+    mutating func didStep(
+        _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) -> DidStepResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype WillReleaseResult = MissingCallback
+    /// Determines ``WillReleaseResult``; do not implement it separately.
+    @_disfavoredOverload
+    mutating func willRelease(
+        _ effect: borrowing Effect<Machine>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) -> WillReleaseResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype DidPersistResult = MissingCallback
+    /// Determines ``DidPersistResult``; do not implement it separately.
+    @_disfavoredOverload
+    mutating func didPersist(at node: NodeID, in simulation: borrowing Simulation<Machine>) -> DidPersistResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype DidChangeResult = MissingCallback
+    /// Determines ``DidChangeResult``; do not implement it separately.
+    @_disfavoredOverload
+    mutating func didChange(
+        _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) -> DidChangeResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype DidLoseResult = MissingCallback
+    /// Determines ``DidLoseResult``; do not implement it separately.
+    @_disfavoredOverload
+    mutating func didLose(
+        _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Machine>
+    ) -> DidLoseResult
 
     // MARK: Released names
 
@@ -52,6 +123,9 @@ extension Checker {
     public func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation? {
         nil
     }
+    public static var isPartitionTolerant: Bool { false }
+    /// `nil`: the checker has no conditions of its own.
+    public func untestedReason(for property: Property) -> UntestedReason? { nil }
     /// Does nothing.
     @inlinable public mutating func didOutput(_ output: Machine.Output, _ context: EventContext) {}
 }

@@ -104,13 +104,9 @@ public struct CustomDialect<Tested: Subject>: SubjectDialect {
     public static func judge(
         _ property: Property, after faultFreeTime: Interval, in run: BasicRun<Tested>
     ) -> CheckResult {
-        let needed = Tested.PropertyChecker.settlingTime
-        guard faultFreeTime >= needed else {
-            return .unknown(
-                "\(property) needs \(needed) without faults and operations at the end of the run, not \(faultFreeTime)")
-        }
-        return run.observers.propertyChecker.violation(of: property, atEndOf: run.simulation).map { .broken($0) }
-            ?? .holds
+        guard Tested.PropertyChecker.checksAtEnd else { return .unknown(Tested.PropertyChecker.missingEndCheck.reason) }
+        return run.checkEventualInGroups(
+            property, after: faultFreeTime, isPartitionTolerant: Tested.PropertyChecker.isPartitionTolerant)
     }
 
     public var violations: [Violation] { [] }
@@ -125,9 +121,11 @@ extension CustomDialect {
     ) -> Tested.Machine.Command? { Tested.command(for: request) }
 
     public static func operate(workload: Int, client: Int, at node: NodeID, in run: inout BasicRun<Tested>) {
-        guard let operation = run.customOperation(workload, client), let command = Tested.command(for: operation) else {
-            return
+        guard let operation = run.customOperation(workload, client) else { return }
+        guard let command = Tested.command(for: operation) else {
+            return run.observers.activity.formUnion(.droppedOperation)
         }
+        run.observers.activity.insert(.operation)
         run.simulation.command(command, at: node, observing: &run.observers)
     }
 
@@ -143,9 +141,7 @@ extension CustomDialect {
                         $0.isCalled(name) && $0.value.holds(relation, value)
                     }
                 }
-        case .leader, .progress, .caughtUp, .converged, .knows, .nobodyKnows, .membership, .nobodySuspects, .voters,
-            .compares, .asleep:
-            return false
+        case _: return false
         }
     }
 
@@ -165,6 +161,9 @@ extension CustomDialect {
     }
 
     public static func obstacle(to condition: Scenario.Condition, in run: BasicRun<Tested>) -> UntestedReason? {
+        if case .converged = condition, let property = Tested.PropertyChecker.eventualProperties.first {
+            return run.untestedReason(forCustom: property)
+        }
         guard Tested.openKinds != nil, case .fact(_, let name, _, _) = condition else { return nil }
         for node in run.simulation.nodes
         where Tested.facts(of: run.simulation[node]).contains(where: { $0.isCalled(name) }) {
@@ -174,13 +173,9 @@ extension CustomDialect {
     }
 
     public static func obstacle(to property: Property, in run: BasicRun<Tested>) -> UntestedReason? {
-        guard property == LinearizabilityProperties.linearizable, run.recorder.metrics.committed == 0 else {
-            return nil
-        }
-        return UntestedReason(
-            "no client got an answer, so there is nothing to check",
-            run.scenario.workloads.contains { $0.kind == .kv }
-                ? "let an output answer them: Subject.answer(in:)" : "add clients: \"workload kv\"")
+        if property == CodeProperties.assertions { return run.untestedAssertionsReason }
+        if property == LinearizabilityProperties.linearizable { return run.untestedHistoryReason }
+        return run.untestedReason(forCustom: property)
     }
 
     public static func circumstances(
@@ -203,9 +198,7 @@ extension CustomDialect {
             return Phrase.group(others).map {
                 FailureContext(.lag, $0.nodes, Phrase.sentence($0.nodes, "has", "have") + " \($0.fact)")
             }
-        case .progress, .caughtUp, .converged, .knows, .nobodyKnows, .membership, .nobodySuspects, .voters, .compares,
-            .asleep:
-            return []
+        case _: return []
         }
     }
 

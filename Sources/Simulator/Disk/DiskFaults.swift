@@ -130,6 +130,8 @@ struct ActiveDiskFaults: Sendable {
     var protectedRanges: [ProtectedRange] = []
     /// The number of bit flips attempted, which distinguishes two at the same time.
     var bitRotCount: UInt64 = 0
+    /// Whether a fault may have damaged the contents of the disk.
+    var wasDamaged: Bool = false
     /// The unsynced writes that join ``protectedRanges`` once they are durable.
     var pendingProtectedRanges: [ProtectedRange] = []
 

@@ -227,6 +227,7 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         hosts[host].log.failed(failure)
         guard hosts[host].log.failure != nil else { return }
+        checkIntegrity(after: failure, host)
         observer.didChange(.storageFailed(failure), at: id(host), in: self)
         crash(id(host), .clean, observing: &observer)
         startLater(host, after: disk.restartDelay)

@@ -102,6 +102,8 @@ extension Simulation {
             return false
         }
         if fault.isDamage { damagedDisks.insert(host) }
+        // A wiped disk is empty, which is no reason to refuse it.
+        if fault.isDamage { activeDiskFaults[host].wasDamaged = fault != .wipe }
         diskFaultCounts[fault] += 1
         return true
     }

@@ -35,6 +35,7 @@ extension Simulation {
         let host = position(node)
         digestInput(DigestTag.stall, host, UInt64(bitPattern: offset), 2)
         let isFlipped = hosts[host].disk.flipBit(bit, ofByteAt: offset, in: file)
+        if isFlipped { activeDiskFaults[host].wasDamaged = true }
         if isFlipped && hosts[host].status == .crashed { readDisk(host, isStarting: false) }
         return isFlipped
     }

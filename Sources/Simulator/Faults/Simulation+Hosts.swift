@@ -9,6 +9,7 @@ extension Simulation {
         guard hosts[host].status == .absent || hosts[host].status == .crashed else { return }
         if isReplay { return controlRequests.append(.start(node)) }
         openDisk(host)
+        if let refusal = hosts[host].refusal { checkIntegrity(after: refusal, host) }
         salvageDisk(host, &observer)
         if let refusal = hosts[host].refusal {
             observer.didChange(.refused(refusal), at: node, in: self)

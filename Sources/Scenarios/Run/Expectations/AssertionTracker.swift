@@ -19,6 +19,8 @@ struct AssertionTracker: Sendable {
     private(set) var violations: [Violation] = []
     @usableFromInline private(set) var violationCount = 0
     private(set) var marks: [CodeMark] = []
+    /// Whether an assertion was evaluated, which is a check even in a scenario without expectations.
+    private(set) var hasEvaluated: Bool = false
 
     mutating func note(_ notes: [Probe.Note], _ context: EventContext) {
         for note in notes {
@@ -26,12 +28,18 @@ struct AssertionTracker: Sendable {
                 count(note)
                 continue
             }
+            hasEvaluated = true
             guard !note.isTrue, violations.isEmpty else { continue }
             let reason = note.reason.isEmpty ? "" : ": \(note.reason)"
             let text = "\(context.node) breaks \"\(note.name)\"\(reason)"
-            violations.append(Violation(CodeProperties.assertions, text, evidence: [context.evidence("it is false")]))
-            violationCount = 1
+            let evidence = [context.evidence("it is false")]
+            add(Violation(CodeProperties.assertions, text, evidence: evidence).labeled(note.key))
         }
+    }
+
+    /// Adds a violation that breaks every run as an assertion does, unless there is one already.
+    mutating func add(_ violation: Violation) {
+        if violations.isEmpty { (violations, violationCount) = ([violation], 1) }
     }
 
     private mutating func count(_ note: Probe.Note) {

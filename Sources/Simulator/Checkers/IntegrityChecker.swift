@@ -1,0 +1,104 @@
+public import MeshCore
+
+/// Checks that messages and records survive their encoding, and that nodes can use their undamaged disks.
+///
+/// The simulated network carries values, and a log is read only after a crash, so a faulty decoder would otherwise go
+/// unnoticed. Decoding everything would be several times slower than simulating. The checker therefore takes the first
+/// value of each kind and a sample that thins out, chosen by the digest so that no random decision changes.
+@usableFromInline
+package struct IntegrityChecker: Sendable {
+    package static var encoding: Property {
+        Property("wire-round-trip", "a message or a record is decoded as the value that was encoded")
+    }
+    package static var recovery: Property {
+        Property("disk-recovery", "a node can use its disk unless a fault has damaged it")
+    }
+
+    /// For each kind of message and then for records, the chance of a check in 65,536ths; empty without checks.
+    @usableFromInline var chances: [UInt32] = []
+    /// Each check reduces the chance of its kind by one part in this many.
+    private var decay: UInt32 = 1
+    private var recordCheckCount: UInt32 = 0
+    /// The first violation, if there is one.
+    @usableFromInline package var violations: [Violation] = []
+
+    /// The index of records in ``chances``.
+    @inlinable static var records: Int { 256 }
+
+    /// Creates a checker that checks nothing.
+    init() {}
+
+    /// Creates a checker that takes about `density` of the values of a kind each time that their number triples, and at
+    /// least one in 1,024.
+    package init(density: UInt32) {
+        chances = [UInt32](repeating: 3 << 16, count: Self.records + 1)
+        decay = density
+    }
+
+    /// Whether these random bits select a value of a kind.
+    @inlinable
+    func selects(_ kind: Int, _ bits: UInt64) -> Bool {
+        kind < chances.count && UInt32(truncatingIfNeeded: bits >> 48) < chances[kind]
+    }
+
+    private mutating func countCheck(of kind: Int) { chances[kind] = max(chances[kind] - chances[kind] / decay, 64) }
+
+    /// Returns whether a message survives its encoding.
+    @usableFromInline
+    mutating func check<Message: NetworkMessage>(message: Message, _ context: EventContext) -> Bool {
+        let kind = message.kind.rawValue
+        countCheck(of: Int(kind))
+        guard let error = message.roundTripError else { return true }
+        let text = "\(context.node) sends a message that its receiver would not get: \(error)"
+        report(Violation(Self.encoding, text, evidence: [context.evidence("sends the message")]).labeled(Bytes([kind])))
+        return false
+    }
+
+    /// Checks a record and, at growing intervals, both ends of the snapshot of the state before it.
+    @usableFromInline
+    mutating func check<Stable: StableState>(record: Stable.Record, after stable: Stable, _ context: EventContext) {
+        countCheck(of: Self.records)
+        check(record, "writes a record", context)
+        recordCheckCount += 1
+        guard recordCheckCount.nonzeroBitCount == 1 else { return }
+        let records = stable.records
+        for index in records.indices where index < 3 || index == records.count - 1 {
+            check(records[index], "has a snapshot record", context)
+        }
+    }
+
+    private mutating func check<Record: Traceable & WireCodable>(
+        _ record: Record, _ action: StaticString, _ context: EventContext
+    ) {
+        guard violations.isEmpty, let error = record.checkRoundTrip() else { return }
+        let text = "\(context.node) \(action) that it cannot read back: \(error)"
+        report(Violation(Self.encoding, text, evidence: [context.evidence("\(action)")]))
+    }
+
+    /// Reports the failure of a disk unless an injected fault explains it.
+    mutating func check<Stable: StableState>(
+        _ failure: Storage.Failure, of stable: Stable, wasDamaged: Bool, _ context: EventContext
+    ) {
+        switch failure {
+        case .full, .device: return
+        // Its checksum is right, so the node itself wrote these bytes.
+        case .damaged(_, at: _, .record): break
+        case .damaged, .missing: if wasDamaged { return }
+        }
+        guard !chances.isEmpty else { return }
+        for record in stable.records { check(record, "has stored a record", context) }
+        let text = "\(context.node) cannot use its disk, and no fault explains it: \(failure)"
+        report(Violation(Self.recovery, text, evidence: [context.evidence("cannot use its disk")]))
+    }
+
+    private mutating func report(_ violation: Violation) { if violations.isEmpty { violations = [violation] } }
+}
+
+extension Simulation {
+    /// Checks why a node cannot read or write its disk.
+    @usableFromInline
+    mutating func checkIntegrity(after failure: Storage.Failure, _ host: Int) {
+        let (stable, context) = (hosts[host].log.stable, eventContext(at: id(host)))
+        integrity.check(failure, of: stable, wasDamaged: activeDiskFaults[host].wasDamaged, context)
+    }
+}
