@@ -21,6 +21,9 @@ extension MutantSpec {
         MutantSpec(
             .deletionForgotten, "dart-gossip removeEntries", "endings",
             ["gossip-no-resurrection", "gossip-convergence"]),
+        MutantSpec(.sharedStampsRejected, "", "sharedWrongClocks", ["gossip-convergence", "gossip-no-lost-write"]),
+        MutantSpec(.writeNotPushed, "", "steadyWriters", ["gossip-stability"]),
+        MutantSpec(.rumorNeverEnds, "", "steadyWriters", ["gossip-stability"]),
     ]
 }
 #endif

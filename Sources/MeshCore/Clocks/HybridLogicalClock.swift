@@ -72,6 +72,9 @@ public struct HybridLogicalClock: Hashable, Sendable {
         ceiling = stamp
     }
 
+    /// Raises the last stamp without checking the drift limit.
+    mutating func advance(to stamp: Stamp) { last = later(last, stamp) }
+
     /// Raises the ceiling when the last stamp has passed it.
     ///
     /// Call this after each stamp, and make the result durable before that stamp leaves the node. With a window of ten

@@ -5,10 +5,10 @@
 /// for as long as the clock was ahead, and the old writes would eventually supersede newer ones. The node therefore
 /// restamps those writes.
 ///
-/// Locally, a clock that jumps back, for example to 1970 after a restart, looks the same. In that case the stamps are
-/// correct and new ones must stay above them. Peers can tell the cases apart, because they store only entries with
-/// correct stamps. So the node requests a sample of its future-stamped entries from a few peers, using the ordinary
-/// ``Gossip/Message/want(_:)``.
+/// Only a stamp that no other node stores can be replaced safely, because nodes that restamp independently may reverse
+/// the order of two writes. So the node restamps only its own writes, and first requests a sample of them from a few
+/// peers, using the ordinary ``Gossip/Message/want(_:)``. If the stamps are shared, either this clock is behind or
+/// several clocks were ahead. The node then keeps them; see ``Gossip/Node`` + SharedStamps.
 extension Gossip {
     /// The state of a poll that asks peers whether this node's clock or its stamps are wrong.
     struct ClockCheck: Sendable {
@@ -16,12 +16,10 @@ extension Gossip {
         var samples: [UInt64] = []
         /// How far the clock jumped back, if this node observed the jump.
         var backwardJump: Interval?
-        /// The number of rounds since the poll began or concluded.
+        /// The number of rounds since the poll began.
         var rounds = 0
         var answered: [NodeID] = []
-        /// The number of responding peers that store at least one of the samples.
-        var replicaCount = 0
-        /// Whether the poll concluded that the stamps are correct.
+        /// Whether the stamps are kept, because other nodes store some of them.
         var areStampsTrusted = false
         /// Writes that still need a new stamp, latest first.
         var pendingRestamps: [(stamp: Stamp, key: Bytes)] = []
@@ -29,8 +27,43 @@ extension Gossip {
         static let sampleLimit = 16
         /// The number of rounds to wait for all replies, after which the replies received so far decide.
         static let timeoutRounds = 3
-        /// The number of rounds after which a node that trusts its stamps polls again.
-        static let recheckRounds = 60
+    }
+
+    /// The stamps that overwritten entries had, below which restamping must not move their successors.
+    struct Predecessors: Sendable {
+        /// The largest stamp that a write of another origin has replaced.
+        private(set) var latest: Stamp = .zero
+        private var stamps: SortedMap<Bytes, Stamp> = SortedMap()
+        /// The largest stamp among those that no longer fit in ``stamps``.
+        private var evicted: Stamp = .zero
+
+        /// The maximum number of tracked keys.
+        static let limit: Int = 1_024
+
+        /// Records that one entry replaces another.
+        mutating func replace(_ old: Entry?, by new: Entry, driftLimit: Interval) {
+            guard let old = old?.version else { return }
+            let stamp = new.version.stamp
+            if new.version < old {
+                // A write that is restamped later must not get the same version again.
+                if stamp == floor(of: new.key).next { insert(stamp, for: new.key) }
+                return
+            }
+            if old.origin != new.version.origin { latest = max(latest, old.stamp) }
+            // The origin's own stamp may be wrong too, but whatever it replaced is at most the latest.
+            if stamp.interval(since: old.stamp) > driftLimit { insert(min(old.stamp, latest), for: new.key) }
+        }
+
+        /// Returns the stamp that a restamped write to a key must exceed.
+        func floor(of key: Bytes) -> Stamp { max(evicted, stamps[key] ?? .zero) }
+
+        private mutating func insert(_ stamp: Stamp, for key: Bytes) {
+            if stamps.count >= Predecessors.limit {
+                for known in stamps.values { evicted = max(evicted, known) }
+                stamps.removeAll()
+            }
+            stamps[key] = max(stamp, stamps[key] ?? .zero)
+        }
     }
 
     /// Writes that were rejected for future stamps, tracked so that they cannot later supersede newer writes.
@@ -73,19 +106,21 @@ extension Gossip.Node {
     mutating func checkClock(at now: Instant, into outbox: inout Effects) {
         let backwardJump = nextRound - now
         nextRound = now + settings.interval
+        if backwardJump > settings.driftLimit { lastCorrection = Gossip.Stamp(wall: now) }
         if clockCheck?.pendingRestamps.isEmpty == false { return restampWrites(at: now, into: &outbox) }
         #if MUTANTS
         if Mutant.stampsNeverGoBack.isEnabled { return }
         #endif
-        guard clock.last.lead(over: now) > settings.driftLimit else {
+        guard isFuture(clock.last, at: now) else {
             clockCheck = nil
             return
         }
+        guard !areStampsTrusted else { return }
         if clockCheck == nil || backwardJump > settings.driftLimit { beginClockCheck(backwardJump, at: now) }
         clockCheck?.rounds += 1
         guard let clockCheck else { return }
-        if clockCheck.areStampsTrusted {
-            if clockCheck.rounds > Gossip.ClockCheck.recheckRounds { beginClockCheck(.zero, at: now) }
+        if clockCheck.rounds == 1, hasSharedStamps(at: now) {
+            trustStamps(except: nil, at: now, into: &outbox)
         } else if clockCheck.samples.isEmpty
             || (clockCheck.rounds > Gossip.ClockCheck.timeoutRounds && !clockCheck.answered.isEmpty)
         {
@@ -101,11 +136,23 @@ extension Gossip.Node {
     /// Whether a poll is in progress, which suspends anti-entropy because the two kinds of replies look alike.
     var isCheckingClock: Bool { clockCheck.map { !$0.areStampsTrusted } ?? false }
 
+    /// Returns whether a stamp is more than the drift limit ahead of the wall clock.
+    func isFuture(_ stamp: Gossip.Stamp, at now: Instant) -> Bool { stamp.lead(over: now) > settings.driftLimit }
+
+    /// Returns whether this node has stored a future stamp of another node.
+    ///
+    /// - Complexity: O(entries).
+    private func hasSharedStamps(at now: Instant) -> Bool {
+        var isShared = isFuture(predecessors.latest, at: now)
+        forEachEntry { if $0.version.origin != id, isFuture($0.version.stamp, at: now) { isShared = true } }
+        return isShared
+    }
+
     private mutating func beginClockCheck(_ backwardJump: Interval, at now: Instant) {
         var oldest: [(stamp: Gossip.Stamp, hash: UInt64)] = []
         reconciler.replica.store.forEach { slot in
             let stamp = slot.item.version.stamp
-            guard stamp.lead(over: now) > settings.driftLimit else { return }
+            guard isFuture(stamp, at: now) else { return }
             oldest.insert((stamp, slot.hash), at: oldest.lowerBound { $0.stamp <= stamp })
             if oldest.count > Gossip.ClockCheck.sampleLimit { oldest.removeLast() }
         }
@@ -122,28 +169,25 @@ extension Gossip.Node {
         guard isCheckingClock, let samples = clockCheck?.samples, clockCheck?.answered.contains(peer) == false else {
             return
         }
-        var isReplica = false
-        for entry in entries where samples.contains(entry.identity(under: settings.key)) { isReplica = true }
-        guard isReplica || entries.isEmpty else { return }
+        if entries.contains(where: { samples.contains($0.identity(under: settings.key)) }) {
+            return trustStamps(except: nil, at: now, into: &outbox)
+        }
+        guard entries.isEmpty else { return }
         clockCheck?.answered.append(peer)
-        if isReplica { clockCheck?.replicaCount += 1 }
         let most = settings.fanout < neighbours.all.count ? settings.fanout : neighbours.all.count
         if let count = clockCheck?.answered.count, count >= most { concludeClockCheck(at: now, into: &outbox) }
     }
 
-    /// Trusts the stamps if a majority of the responding peers store the samples, and otherwise trusts the clock.
+    /// Trusts the clock and starts restamping, after no peer was found to store the samples.
     private mutating func concludeClockCheck(at now: Instant, into outbox: inout Effects) {
-        guard let known = clockCheck else { return }
-        if known.replicaCount * 2 > known.answered.count {
-            clockCheck?.areStampsTrusted = true
-            clockCheck?.rounds = 0
-            return
-        }
+        guard !hasSharedStamps(at: now) else { return trustStamps(except: nil, at: now, into: &outbox) }
         var pendingRestamps: [(stamp: Gossip.Stamp, key: Bytes)] = []
-        var latest = lastTrustedStamp.lead(over: now) > settings.driftLimit ? .zero : lastTrustedStamp
+        // A restamped tombstone must be recent enough to be retained while it spreads.
+        var latest = Gossip.Stamp(wall: now - settings.tombstoneRetention / 2)
+        if !isFuture(lastTrustedStamp, at: now) { latest = max(latest, lastTrustedStamp) }
         reconciler.replica.store.forEach { slot in
             let stamp = slot.item.version.stamp
-            if stamp.lead(over: now) > settings.driftLimit {
+            if isFuture(stamp, at: now) {
                 pendingRestamps.append((stamp, slot.item.key))
             } else if latest < stamp {
                 latest = stamp
@@ -151,6 +195,7 @@ extension Gossip.Node {
         }
         pendingRestamps.sort { left, right in right.stamp < left.stamp }
         clockCheck?.pendingRestamps = pendingRestamps
+        if let first = pendingRestamps.first { discardedCeiling = max(discardedCeiling, first.stamp) }
         clock.reset(above: latest)
         persist(.ceiling(latest), into: &outbox)
         restampWrites(at: now, into: &outbox)
@@ -159,7 +204,7 @@ extension Gossip.Node {
     /// Replaces wrong stamps with correct ones, for a limited number of writes per round.
     ///
     /// The observed backward jump gives the size of the error. After a restart it is unknown, so the new stamps
-    /// directly follow the latest trusted write, and these writes lose to all later writes of other nodes.
+    /// directly follow the latest trusted write that this node has, and lose to later writes of other nodes.
     private mutating func restampWrites(at now: Instant, into outbox: inout Effects) {
         guard var known = clockCheck.take() else { return }
         var restampedCount = 0
@@ -169,11 +214,12 @@ extension Gossip.Node {
             }
             var stamp = known.backwardJump.map { next.stamp.movedBack(by: $0) } ?? clock.last.next
             if Gossip.Stamp(wall: now) < stamp { stamp = clock.last.next }
+            stamp = max(stamp, predecessors.floor(of: entry.key).next)
             let error = next.stamp.interval(since: stamp)
             let right = Gossip.Entry(
                 key: entry.key, value: entry.value, version: .init(stamp: stamp, origin: entry.version.origin),
                 expires: entry.expires?.movedBack(by: error))
-            if clock.last < stamp { clock.reset(above: stamp) }
+            clock.advance(to: stamp)
             put(right, at: now, into: &outbox)
             report(right, into: &outbox)
             pushLater(right.key, at: now, into: &outbox)
@@ -182,13 +228,23 @@ extension Gossip.Node {
         if !known.pendingRestamps.isEmpty { clockCheck = known }
     }
 
-    /// Rewrites the current entry with a stamp above that of a previously rejected write.
-    mutating func rewrite(_ current: Gossip.Entry, at now: Instant, into outbox: inout Effects) {
-        let version = Gossip.Version(stamp: clock.now(wall: now), origin: id)
+    /// Returns whether an entry is a write of this node with a stamp that it has discarded since.
+    ///
+    /// A peer that the poll missed may hold one. The current entry is that write or a later one.
+    func isDiscarded(_ entry: Gossip.Entry, for current: Gossip.Entry) -> Bool {
+        entry.version.origin == id && entry.version.stamp <= discardedCeiling && current.version < entry.version
+            && (current.value != entry.value || current.expires != entry.expires)
+    }
+
+    /// Rewrites the current entry directly above an outdated write, and so below any write that followed that one.
+    mutating func rewrite(
+        _ current: Gossip.Entry, above outdated: Gossip.Stamp, at now: Instant, into outbox: inout Effects
+    ) {
+        let version = Gossip.Version(stamp: outdated.next, origin: id)
         let rest = current.isExpiring ? remainingLifetime(of: current, at: now) : nil
         let rewritten = Gossip.Entry(
             key: current.key, value: current.value, version: version,
-            expires: rest.map { version.stamp.advanced(by: $0) })
+            expires: rest.map { max(version.stamp, Gossip.Stamp(wall: now)).advanced(by: $0) })
         put(rewritten, at: now, into: &outbox)
         report(rewritten, into: &outbox)
         rejectedWrites.remove(current.key)

@@ -45,6 +45,8 @@ extension Gossip.Node {
     /// The near peers, ascending.
     package var nearPeers: [NodeID] { (0..<neighbours.near.count).map { neighbours.near[$0] } }
 
+    package var peerCount: Int { neighbours.all.count }
+
     /// The peers in ascending order, excluding this node.
     ///
     /// - Complexity: O(peers).

@@ -19,7 +19,7 @@ extension Gossip.Node {
     /// If each node receives c copies on average, it is missed with probability e^-c, so about N e^-c of N nodes are
     /// missed. With c = ln N + 4, 2 % of rumors miss some node, which anti-entropy then repairs; ln N is approximated
     /// as 0.7 log2 N, rounded up. If the fanout covers all peers, one push is enough because they forward it too.
-    var pushRounds: Int {
+    package var pushRounds: Int {
         guard neighbours.all.count > settings.fanout else { return 1 }
         let logarithm = 64 - UInt64(UInt(neighbours.all.count)).leadingZeroBitCount
         let copies = (logarithm * 7 + 9) / 10 + 4
@@ -30,6 +30,9 @@ extension Gossip.Node {
     mutating func handlePush(
         _ entries: [Gossip.Entry], from peer: NodeID, at now: Instant, into outbox: inout Effects
     ) {
+        if entries.count == 1, entries[0].isWatermark {
+            return handleWatermark(entries[0].version.stamp, from: peer, at: now, into: &outbox)
+        }
         let newEntries = merge(entries, isPush: true, from: peer, at: now, into: &outbox)
         if !newEntries.isEmpty { spread(newEntries, except: peer, at: now, into: &outbox) }
     }
@@ -109,6 +112,9 @@ extension Gossip.Node {
                 batch.append(entry)
             }
             rumors.remainingPushes[at: position] -= 1
+            #if MUTANTS
+            if Mutant.rumorNeverEnds.isEnabled { rumors.remainingPushes[at: position] = 1 }
+            #endif
             if rumors.remainingPushes.values[position] <= 0 { done.append(key) }
             position += 1
         }

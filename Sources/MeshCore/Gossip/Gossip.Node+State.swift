@@ -49,7 +49,7 @@ extension Gossip.Node {
         _ key: Bytes, _ value: Bytes?, for lifetime: Interval?, at now: Instant, into outbox: inout Effects
     ) {
         if let reason = rejection(of: key, value) { return outbox.output(.rejected(key: key, reason)) }
-        let version = Gossip.Version(stamp: clock.now(wall: now), origin: id)
+        let version = nextVersion(at: now)
         let expires = lifetime.map { version.stamp.advanced(by: $0) }
         let entry = Gossip.Entry(key: key, value: value, version: version, expires: expires)
         #if MUTANTS
@@ -61,6 +61,9 @@ extension Gossip.Node {
         put(entry, at: now, into: &outbox)
         outbox.output(.stored(key: key, version: version))
         report(entry, into: &outbox)
+        #if MUTANTS
+        if Mutant.writeNotPushed.isEnabled { return }
+        #endif
         if settings.pushesOnSet { spread([entry], except: nil, at: now, into: &outbox) }
     }
 
@@ -75,7 +78,7 @@ extension Gossip.Node {
             return outbox.output(.rejected(key: assignment.key, reason))
         }
         guard let last = all.last else { return }
-        let version = Gossip.Version(stamp: clock.now(wall: now), origin: id)
+        let version = nextVersion(at: now)
         let expires = lifetime.map { version.stamp.advanced(by: $0) }
         let entries = all.map {
             Gossip.Entry(key: $0.key, value: $0.value, version: version, expires: $0.value == nil ? nil : expires)
@@ -105,7 +108,7 @@ extension Gossip.Node {
         guard entry.key.count <= settings.keyLimit, valueBytes <= settings.valueLimit else {
             return .ignored(.oversized(keyBytes: entry.key.count, valueBytes: valueBytes, from: peer))
         }
-        if entry.isTombstone, let expires = entry.expires, expires.lead(over: now) > settings.driftLimit {
+        if isPremature(entry, at: now) {
             return .ignored(.tooFarAhead(key: entry.key, version: entry.version, from: peer))
         }
         #if MUTANTS
@@ -115,10 +118,11 @@ extension Gossip.Node {
         let entry = entry.isExpiring && remainingLifetime(of: entry, at: now) <= .zero ? entry.expiredTombstone : entry
         let current = reconciler.replica.store.item(entry.key)
         if let current {
-            guard entry.supersedes(current) else { return .known }
+            guard entry.supersedes(current) || undoesEarlyExpiry(entry, current, at: now) else { return .known }
         } else if entry.tombstoneStamp < expiry.horizon(settings, at: now), isPush || entry.isTombstone {
             return .ignored(.expired(key: entry.key, version: entry.version, from: peer))
         }
+        admitIfNearTrusted(entry.version.stamp)
         do throws(ClockError) {
             try clock.receive(entry.version.stamp, wall: now)
         } catch {
@@ -126,8 +130,8 @@ extension Gossip.Node {
             rejectedWrites.insert(entry, at: time < clock.last ? clock.last : time)
             return .ignored(.tooFarAhead(key: entry.key, version: entry.version, from: peer))
         }
-        if let current, rejectedWrites.isOutdated(entry, by: current) {
-            rewrite(current, at: now, into: &outbox)
+        if let current, rejectedWrites.isOutdated(entry, by: current) || isDiscarded(entry, for: current) {
+            rewrite(current, above: entry.version.stamp, at: now, into: &outbox)
             return .known
         }
         rejectedWrites.remove(entry.key)
@@ -156,7 +160,9 @@ extension Gossip.Node {
     }
 
     mutating func put(_ entry: Gossip.Entry, at now: Instant, into outbox: inout Effects) {
-        counts.replace(reconciler.replica.put(entry), by: entry)
+        let old = reconciler.replica.put(entry)
+        counts.replace(old, by: entry)
+        predecessors.replace(old, by: entry, driftLimit: settings.driftLimit)
         if entry.isExpiring {
             expiry.insert(entry, for: remainingLifetime(of: entry, at: now), at: now)
         } else {

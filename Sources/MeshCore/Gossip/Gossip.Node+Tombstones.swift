@@ -64,7 +64,7 @@ extension Gossip {
         }
 
         /// Returns the current time by the more conservative of the two clocks.
-        private func age(at now: Instant) -> Instant {
+        func age(at now: Instant) -> Instant {
             let counted = start + elapsed.reading(at: now)
             return counted < now ? counted : now
         }
@@ -134,16 +134,30 @@ extension Gossip.Node {
     /// Returns the remaining lifetime of an expiring value, which is not positive if it has expired.
     ///
     /// The result is at most the value's full lifetime. The expiry stamp can shorten it: exactly for this node's
-    /// writes, and with a tolerance of twice the drift limit for other nodes' writes.
+    /// writes, and with a tolerance of twice the drift limit for other nodes' writes. A forward jump of this
+    /// node's clock does not shorten it, because the tombstone would expire the value everywhere.
     func remainingLifetime(of entry: Gossip.Entry, at now: Instant) -> Interval {
         guard let expires = entry.expires else { return .zero }
         let lifetime = expires.interval(since: entry.version.stamp)
-        var left = expires.lead(over: now)
+        var left = expires.lead(over: expiry.age(at: now))
         #if MUTANTS
         if Mutant.expiryByDate.isEnabled { return left }
         #endif
         if entry.version.origin != id { left = left + settings.driftLimit * 2 }
         return left < lifetime ? left : lifetime
+    }
+
+    /// Returns whether an entry is the tombstone of a value that only a fast clock can have expired yet.
+    func isPremature(_ entry: Gossip.Entry, at now: Instant) -> Bool {
+        guard entry.isTombstone, let expires = entry.expires, isFuture(expires, at: now) else { return false }
+        // The expiry stamp of a value that was written above a watermark is not a date.
+        return !(areStampsTrusted && isFuture(entry.version.stamp, at: now))
+    }
+
+    /// Returns whether an entry is a value that this node expired early, while its clock was ahead.
+    func undoesEarlyExpiry(_ entry: Gossip.Entry, _ current: Gossip.Entry, at now: Instant) -> Bool {
+        entry.isExpiring && current == entry.expiredTombstone && entry.version.stamp <= lastCorrection
+            && isPremature(current, at: now)
     }
 
     /// Schedules the expiry of values restored from disk.

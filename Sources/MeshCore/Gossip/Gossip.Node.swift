@@ -33,6 +33,11 @@ extension Gossip {
         var nextRound = Instant.zero
         /// The latest persisted stamp from before a suspicious clock jump.
         var lastTrustedStamp = Stamp.zero
+        /// The largest stamp that this node has replaced by restamping.
+        var discardedCeiling: Stamp = .zero
+        /// The wall-clock time of the start or of the last backward jump, before which the clock may have been ahead.
+        var lastCorrection: Stamp = .zero
+        var predecessors: Predecessors = Predecessors()
         /// The poll of peers; non-nil while the clock is too far behind the stamps.
         var clockCheck: ClockCheck?
         /// The writes that were rejected for future stamps.
@@ -70,8 +75,12 @@ extension Gossip {
         public mutating func restore(_ stable: Stable) {
             clock = HybridLogicalClock(driftLimit: settings.driftLimit, ceiling: stable.ceiling)
             lastTrustedStamp = stable.ceilingBeforeJump
+            discardedCeiling = stable.discardedCeiling
+            predecessors = stable.predecessors
             reconciler.replica = Reconciliation.Replica(stable.store, settings.key)
             stable.store.forEach { slot in
+                // A crash during restamping leaves entries above the ceiling.
+                clock.advance(to: slot.item.version.stamp)
                 expiry.insert(slot.item)
                 counts.replace(nil, by: slot.item)
             }
@@ -83,6 +92,7 @@ extension Gossip {
             switch message {
             case .push(let entries): handlePush(entries, from: peer, at: now, into: &outbox)
             case .digest(let hash, let ask):
+                repeatWatermark(to: peer, holding: hash, into: &outbox)
                 reconciler.handleDigest(hash, ask: ask, from: peer, into: &outbox)
             case .summary(let spans):
                 if !reconciler.handleSummary(spans, from: peer, into: &outbox) {
@@ -116,6 +126,7 @@ extension Gossip {
             let phase = Random.interval(.zero, settings.interval, from: bits)
             outbox.setTimer(.round, at: now + phase)
             nextRound = now + phase
+            lastCorrection = Stamp(wall: now)
             expiry.start(at: now, phase)
             scheduleExpiries(at: now)
         }

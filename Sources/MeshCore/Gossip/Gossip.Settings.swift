@@ -46,7 +46,8 @@ extension Gossip {
         /// How far the stamp of a received entry may be ahead of this node's clock; 60 s by default.
         ///
         /// Entries that are further ahead are rejected and do not affect this node's clock, so one wrong clock cannot
-        /// produce values that no other node can overwrite.
+        /// produce values that no other node can overwrite. If several clocks were ahead and their nodes exchanged
+        /// writes, all nodes accept those stamps once one of the clocks is corrected.
         public var driftLimit: Interval
 
         /// The key used to hash entries for reconciliation; a publicly known key by default.

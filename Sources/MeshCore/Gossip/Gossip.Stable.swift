@@ -17,6 +17,10 @@ extension Gossip {
         public private(set) var ceiling: Stamp = .zero
         /// The ceiling before the last large forward jump, after which the clock may have been wrong.
         private(set) var ceilingBeforeJump = Stamp.zero
+        /// The largest ceiling that was lowered again.
+        private(set) var discardedCeiling: Stamp = .zero
+        /// The stamps that were overwritten since the last log compaction.
+        private(set) var predecessors: Predecessors = Predecessors()
 
         public init() {}
 
@@ -35,7 +39,8 @@ extension Gossip {
             switch record {
             case .put(let entry):
                 if ceiling < entry.version.stamp { setCeiling(to: entry.version.stamp) }
-                store.put(entry)
+                let old = store.put(entry).old?.item
+                predecessors.replace(old, by: entry, driftLimit: HybridLogicalClock.defaultDriftLimit)
             case .ceiling(let stamp): setCeiling(to: stamp)
             case .forget(let key):
                 store.remove(key)
@@ -44,6 +49,7 @@ extension Gossip {
 
         private mutating func setCeiling(to stamp: Stamp) {
             if stamp.interval(since: ceiling) > HybridLogicalClock.defaultDriftLimit { ceilingBeforeJump = ceiling }
+            if stamp < ceiling { discardedCeiling = max(discardedCeiling, ceiling) }
             ceiling = stamp
         }
 
@@ -52,7 +58,8 @@ extension Gossip {
         /// - Complexity: O(entries).
         public var records: [Record] {
             var result: [Record] = []
-            result.reserveCapacity(store.count + 2)
+            result.reserveCapacity(store.count + 4)
+            if discardedCeiling > .zero { result += [.ceiling(discardedCeiling), .ceiling(.zero)] }
             if ceilingBeforeJump > .zero { result.append(.ceiling(ceilingBeforeJump)) }
             result.append(.ceiling(ceiling))
             store.forEach { result.append(.put($0.item)) }

@@ -4,7 +4,7 @@ extension Mutant {
     static var gossipMutants: [Mutant] {
         [
             .noTieBreak, .storedBeforeDurable, .limitsApart, .middleTakenForKnown, .expiryForgotten, .expiryByDate,
-            .stampsNeverGoBack, .deletionForgotten,
+            .stampsNeverGoBack, .deletionForgotten, .sharedStampsRejected, .writeNotPushed, .rumorNeverEnds,
         ]
     }
 
@@ -25,5 +25,11 @@ extension Mutant {
     public static var stampsNeverGoBack: Mutant { Mutant(98) }
     /// A deletion leaves no tombstone (dart-gossip: compacted entries come back).
     public static var deletionForgotten: Mutant { Mutant(99) }
+    /// After several clocks ran ahead, nodes keep their future timestamps but reject those of each other.
+    public static var sharedStampsRejected: Mutant { Mutant(131) }
+    /// A write is not pushed, so it spreads only through anti-entropy.
+    public static var writeNotPushed: Mutant { Mutant(132) }
+    /// A rumor is pushed forever.
+    public static var rumorNeverEnds: Mutant { Mutant(133) }
 }
 #endif

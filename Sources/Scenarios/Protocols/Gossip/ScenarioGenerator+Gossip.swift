@@ -3,6 +3,7 @@ import MeshCore
 /// Generates scenarios for the gossip state.
 extension ScenarioGenerator {
     mutating func generateGossip() {
+        if chooser.chance(30, "steady gossip") { return generateSteadyGossip() }
         chooseNodeCount([2, 3, 3, 3, 5, 5, 8, 12])
         begin("Gossip", running: "gossip")
         faultEnd = chooser.number(5, 15, "storm") * 1_000
@@ -12,6 +13,7 @@ extension ScenarioGenerator {
         generateSwarm(share: strategy == .uniform ? 100 : 35, hasDisk: true)
         generateGossipClients()
         generateRareWrites()
+        generateWrongClocks()
         expect.append("always gossip-safety")
         timeline.append("at \(faultEnd)ms  heal everything")
         expect.append("always gossip-convergence")
@@ -19,7 +21,56 @@ extension ScenarioGenerator {
         if !generatePermanentFaults(Self.outages) { expect.append("always gossip-no-lost-write") }
     }
 
-    /// Generates writes that workloads rarely produce: concurrent, under a skewed clock, or with an expiry.
+    /// Generates faults that are followed by writes from many nodes and then by an idle period.
+    private mutating func generateSteadyGossip() {
+        chooseNodeCount([2, 3, 5, 5, 8, 8, 12])
+        begin("Steady gossip", running: "gossip")
+        faultEnd = chooser.number(3, 8, "storm") * 1_000
+        let interval = chooser.one(of: [500, 1_000] as [Int64], "gossip interval")
+        let fanout = chooser.number(1, 4, "fanout")
+        // The length of the run depends on these settings, so none of them is left to be randomized.
+        cluster.append("gossip interval \(interval)ms  fanout \(fanout)  push-interval 100ms")
+        cluster.append("gossip message-limit 32KiB  far 25%")
+        generateNetwork(roundTrip: 20, timeout: 400)
+        generateDisk(slowest: 2)
+        generateSwarm(share: strategy == .uniform ? 100 : 35, hasDisk: true)
+        generateGossipClients()
+        generateWrongClocks()
+        timeline.append("at \(faultEnd)ms  heal everything")
+        let settings = Gossip.Settings(
+            fanout: Int(fanout), interval: .milliseconds(interval), pushInterval: .milliseconds(100))
+        let bounds = GossipBounds(settings: settings, nodeCount: nodes, hop: .milliseconds(35))
+        let settling = bounds.settlingTime(stateBytes: 8_000).nanoseconds / 1_000_000
+        let start = faultEnd + settling
+        let rate = chooser.one(of: [10, 40] as [Int64], "steady rate")
+        workloads.append(
+            "workload gossip\n  clients \(nodes * 2)  rate \(rate)/s  keys 40\n  mix set 80% delete 20%\n"
+                + "  from \(start)ms until \(start + 2_000)ms\n")
+        recoveryTime = 2 * settling + 8_000
+        expect += ["safety", "convergence", "no-lost-write", "stability"].map { "always gossip-\($0)" }
+    }
+
+    /// In some scenarios, sets one clock or all clocks wrong by more than the drift limit, once or repeatedly.
+    private mutating func generateWrongClocks() {
+        guard chooser.chance(50, "wrong clock") else { return }
+        let offsets = [
+            "+7200203417us", "+7200203417us", "+18000407311us", "+90203417us", "+50203417us", "-7200101713us",
+        ]
+        let common = chooser.chance(50, "one time server") ? chooser.one(of: offsets, "wrong by") : nil
+        let first = chooser.chance(75, "all clocks") ? 1 : nodes
+        let repeats = chooser.chance(40, "wrong again")
+        for node in first...nodes {
+            let skew = "clock n\(node) skew \(common ?? chooser.one(of: offsets, "wrong by \(node)"))"
+            if repeats {
+                timeline.append("every ~\(length(2_000, 4_000, "wrong every \(node)")) \(window)  \(skew) for ~1500ms")
+            } else {
+                let start = chooser.number(0, faultEnd / 2, "wrong from \(node)")
+                timeline.append("at \(start)ms  \(skew) for \(length(500, faultEnd - start, "wrong for \(node)"))")
+            }
+        }
+    }
+
+    /// Generates writes that workloads rarely produce: concurrent, or with an expiry.
     private mutating func generateRareWrites() {
         if chooser.chance(30, "same moment") {
             let moment = chooser.number(faultEnd / 2, faultEnd, "which moment")
@@ -27,18 +78,13 @@ extension ScenarioGenerator {
                 timeline.append("at \(moment)ms  set \"both\" = \"\(value)\" on n\(node)")
             }
         }
-        if chooser.chance(15, "wrong clock") {
-            // Only one node is skewed, and its skews never overlap.
-            let ahead = chooser.one(of: ["+50203417us", "+7200203417us"], "wrong by")
-            let node = chooser.number(1, nodes, "whose clock")
-            let pace = length(4_000, 8_000, "wrong clock")
-            timeline.append("every \(pace) \(window)  clock n\(node) skew \(ahead) for ~1s")
-        }
         if chooser.chance(30, "endings") {
             timeline.append("every \(faultInterval("stays")) \(window)  set \"lease\" = \"free\" on random 1")
-            let end = length(200, 5_000, "ends after")
+            let end = chooser.number(200, 5_000, "ends after")
+            // An expiry counts as a write, and a value that arrives late expires late.
+            recoveryTime += recoveryTime / 2 + end
             timeline.append(
-                "every \(faultInterval("ends")) \(window)  set \"lease\" = \"held\" expires \(end) on random 1")
+                "every \(faultInterval("ends")) \(window)  set \"lease\" = \"held\" expires \(end)ms on random 1")
         }
     }
 

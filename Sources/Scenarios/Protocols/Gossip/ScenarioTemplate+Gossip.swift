@@ -147,5 +147,39 @@ extension ScenarioTemplate {
               always gossip-convergence
               at end: all know "a" = "new"
             """),
+        ScenarioTemplate(
+            "sharedWrongClocks", .gossip,
+            """
+            scenario "Two clocks are ahead at overlapping times"
+            duration 50s
+            cluster
+              nodes 2
+              run gossip
+              gossip interval 500ms
+            timeline
+              at 5s   clock n1 skew +2h for 10s
+              at 8s   set "a" = "1" on n1
+              at 10s  clock n2 skew +2h for 10s
+              at 11s  set "a" = "2" on n2
+              at 18s  set "b" = "3" on n2
+            expect
+              always gossip-convergence
+              always gossip-no-lost-write
+            """),
+        ScenarioTemplate(
+            "steadyWriters", .gossip, weight: 0,
+            """
+            scenario "Many nodes write without any fault, and then stop"
+            duration 60s
+            cluster
+              nodes 5
+              run gossip
+            workload gossip
+              clients 10  rate 20/s  keys 40
+              mix set 100%
+              until 3s
+            expect
+              always gossip-stability
+            """),
     ]
 }

@@ -11,8 +11,7 @@ public enum GossipProperties {
     public static let monotonic = Property("gossip-monotonic", "a node never replaces a value by an older one")
 
     public static let noResurrection = Property(
-        "gossip-no-resurrection",
-        "a node does not restore a deleted or expired value while tombstones are retained")
+        "gossip-no-resurrection", "a node does not restore a deleted or expired value")
 
     public static let durability = Property(
         "gossip-durability", "a write is reported as stored only after it is durable")
@@ -37,6 +36,8 @@ public struct GossipChecker: Sendable {
 
     /// The time of the most recent expiry, taken when the first node recorded it.
     public private(set) var lastExpiry = Instant.zero
+    /// The measurements for `gossip-stability`; present only if the scenario requires it.
+    package var activity: GossipActivity?
     /// The last version of each key that expired.
     private var expired = SortedMap<Bytes, Gossip.Version>()
 
@@ -56,6 +57,8 @@ public struct GossipChecker: Sendable {
     private struct ObservedVersion: Sendable {
         var version: Gossip.Version
         var context: EventContext
+        /// Whether the version is that of a tombstone which the node has compacted.
+        var isCompacted: Bool = false
     }
 
     /// The newest version of a key that any node has written, and its value's hash.
@@ -80,10 +83,17 @@ public struct GossipChecker: Sendable {
     /// Checks a record that a node writes to its disk.
     public mutating func wrote(_ record: Gossip.Stable.Record, _ context: EventContext) {
         switch record {
-        case .put(let entry): checkPut(entry, context)
+        case .put(let entry):
+            let previous = activity == nil ? nil : newest[nodeIndex(context.node)][entry.key]
+            checkPut(entry, context)
+            let isWrite = entry.version.origin == context.node && entry.version != previous
+            activity?.put(entry, isWrite: isWrite, newest: newest, context)
         case .forget(let key):
             let nodeIndex = nodeIndex(context.node)
-            if let version = newest[nodeIndex][key] { recordTombstone(key, version, context) }
+            if let version = newest[nodeIndex][key] {
+                if tombstones[nodeIndex][key]?.version == version { tombstones[nodeIndex][key]?.isCompacted = true }
+                recordTombstone(key, version, context)
+            }
             newest[nodeIndex][key] = nil
         case .ceiling(let stamp): discardVersions(above: stamp, context)
         }
@@ -98,7 +108,10 @@ public struct GossipChecker: Sendable {
             tombstones[nodeIndex][key] = nil
             replaced[key] = (version, ceiling)
             if values[key]?.version == version { values[key] = nil }
-            guard stored[key]?.version == version else { continue }
+            activity?.discardWrite(to: key)
+            guard let known = stored[key]?.version, known.origin == context.node, ceiling < known.stamp else {
+                continue
+            }
             stored[key] = nil
             awaitingRestamp[key] = context.node
         }
@@ -119,15 +132,8 @@ public struct GossipChecker: Sendable {
         newest[nodeIndex][entry.key] = entry.version
         if entry.isTombstone {
             recordTombstone(entry.key, entry.version, context)
-        } else if let tombstone = tombstones[nodeIndex][entry.key], entry.version <= tombstone.version,
-            context.time - tombstone.context.time < retention
-        {
-            violations.addFirst(
-                GossipProperties.noResurrection, "\(context.node) took a value of \(entry.key) that was gone",
-                [
-                    tombstone.context.evidence("deletes version \(tombstone.version.description) of \(entry.key)"),
-                    context.evidence("writes \(entry.description)"),
-                ])
+        } else if let tombstone = tombstones[nodeIndex][entry.key], entry.version <= tombstone.version {
+            checkRestored(entry, after: tombstone, context)
         }
         let written = ObservedWrite(
             version: entry.version, fingerprint: entry.fingerprint, isTombstone: entry.isTombstone, context: context)
@@ -152,6 +158,31 @@ public struct GossipChecker: Sendable {
             values[entry.key]?.isTombstone = true
         }
         if known.version < entry.version { values[entry.key] = written }
+    }
+
+    /// Checks a value that a node writes although it had a tombstone that supersedes it.
+    private mutating func checkRestored(
+        _ entry: Gossip.Entry, after tombstone: ObservedVersion, _ context: EventContext
+    ) {
+        // A node whose clock was ahead may take back a value whose lifetime has not really ended.
+        if entry.version == tombstone.version, let expires = entry.expires, let written = values[entry.key] {
+            let lifetime = Int64(clamping: expires.milliseconds) - Int64(clamping: entry.version.stamp.milliseconds)
+            if context.time - written.context.time < .milliseconds(1) * lifetime {
+                return tombstones[nodeIndex(context.node)][entry.key] = nil
+            }
+        }
+        let evidence = [
+            tombstone.context.evidence("deletes version \(tombstone.version.description) of \(entry.key)"),
+            context.evidence("writes \(entry.description)"),
+        ]
+        guard tombstone.isCompacted else {
+            return violations.addFirst(
+                GossipProperties.noResurrection, "\(context.node) took a value of \(entry.key) that was gone", evidence)
+        }
+        violations.addFirst(
+            GossipProperties.noResurrection,
+            "\(context.node) took a value of \(entry.key) that was gone, after compacting its tombstone; "
+                + "\"gossip retention\" is \(retention) and must exceed the longest absence of a node", evidence)
     }
 
     private mutating func recordTombstone(_ key: Bytes, _ version: Gossip.Version, _ context: EventContext) {
@@ -187,7 +218,7 @@ public struct GossipChecker: Sendable {
     /// - Parameter isHeldElsewhere: Whether another node holds this version of a key or a newer one.
     public mutating func wiped(_ node: NodeID, isHeldElsewhere: (Bytes, Gossip.Version) -> Bool) {
         newest[nodeIndex(node)] = SortedMap()
-        tombstones[nodeIndex(node)] = SortedMap()
+        removeLostTombstones(of: node)
         let keys = stored.keys
         for key in keys {
             guard let known = stored[key], !isHeldElsewhere(key, known.version) else { continue }
@@ -202,18 +233,25 @@ public struct GossipChecker: Sendable {
             if case .put(let entry) = record { versions[entry.key] = entry.version }
         }
         newest[nodeIndex(node)] = versions
-        var kept = SortedMap<Bytes, ObservedVersion>()
-        for key in tombstones[nodeIndex(node)].keys {
-            guard let tombstone = tombstones[nodeIndex(node)][key], let version = versions[key],
-                version >= tombstone.version
-            else {
-                continue
-            }
-            kept[key] = tombstone
-        }
-        // The other tombstones were lost in the crash before they became durable.
-        tombstones[nodeIndex(node)] = kept
+        removeLostTombstones(of: node)
         removeLostVersions(by: node)
+        let index = nodeIndex(node)
+        activity?.started(index)
+        // A crash may undo a restamping, after which the write is stored under its former version again.
+        for (key, former) in zip(replaced.keys, replaced.values) where former.version.origin == node {
+            guard let version = versions[key], version.origin == node, former.ceiling < version.stamp,
+                let known = stored[key], known.context.node == node
+            else { continue }
+            stored[key]?.version = version
+        }
+    }
+
+    /// Removes the tombstones that a node lost in a crash, as opposed to those that it compacted.
+    private mutating func removeLostTombstones(of node: NodeID) {
+        let index = nodeIndex(node)
+        for (key, tombstone) in zip(tombstones[index].keys, tombstones[index].values) where !tombstone.isCompacted {
+            if newest[index][key].map({ $0 < tombstone.version }) ?? true { tombstones[index][key] = nil }
+        }
     }
 
     /// Removes the versions that a node assigned and lost in a crash before any other node had them, since it may reuse
@@ -228,8 +266,15 @@ public struct GossipChecker: Sendable {
         }
     }
 
-    /// The lead in milliseconds beyond which a timestamp must come from a faulty clock: ten minutes.
-    private static var clockErrorThreshold: UInt64 { 600_000 }
+    /// Returns whether the newest stored write to any key comes from one of these nodes, so that its loss would show.
+    package func hasStoredWrite(from nodes: [NodeID]) -> Bool {
+        stored.values.contains { nodes.contains($0.version.origin) }
+    }
+
+    /// Returns whether a node has an entry or has compacted one.
+    package func hasHeldEntry(_ node: NodeID) -> Bool {
+        newest[nodeIndex(node)].count > 0 || tombstones[nodeIndex(node)].count > 0
+    }
 
     /// Checks convergence and the absence of lost writes, after the cluster has had time to converge.
     ///
@@ -256,17 +301,15 @@ public struct GossipChecker: Sendable {
             for index in 0..<stored.count where result.lostWrite == nil {
                 let key = stored.keys[index]
                 let known = stored.values[index]
-                if let version = gossip.version(of: key) {
-                    // A write stamped by a faulty clock is restamped once the clock is correct.
-                    let isRestamped =
-                        version.stamp.milliseconds + Self.clockErrorThreshold < known.version.stamp.milliseconds
-                    if !(version < known.version) || isRestamped { continue }
-                }
+                let held = gossip.version(of: key)
+                if let held, !(held < known.version) { continue }
                 // A node that is down, partitioned or has a faulty clock need not have disseminated its writes.
                 guard nodes.contains(known.version.origin) else { continue }
-                if gossip.version(of: key) == nil && machine(known.version.origin)?.version(of: key) == nil {
-                    // The key was deleted and every node has compacted the tombstone, so nothing is lost.
-                    if values[key].map({ $0.version > known.version }) ?? false { continue }
+                // The key was deleted and its tombstone compacted, so nothing is lost.
+                if held == nil, let tombstone = tombstones[nodeIndex(known.version.origin)][key],
+                    tombstone.isCompacted, known.version <= tombstone.version
+                {
+                    continue
                 }
                 result.lostWrite = Violation(
                     GossipProperties.noLostWrite,
