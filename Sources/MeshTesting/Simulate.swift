@@ -17,9 +17,9 @@ public import Testing
 /// them. A debug build simulates up to 80 times slower than a release build, and `swift test -c release` also tests
 /// what you ship.
 ///
-/// The verdict is that of `mesh replay --seed RANGE`. If no run fails but some have the verdict unknown, the issue
-/// names the first such seed and the reason. Like that command, this function runs every cell of a parameter sweep, and
-/// accepts untested lines and `sometimes` or `failure` expectations that none of the chosen seeds meets.
+/// The verdict is that of `mesh replay --seed RANGE`, which also runs every cell of a parameter sweep. If no run fails
+/// but the verdict is unknown, the issue names the first undecided seed with its reason, and the lines that no seed
+/// exercised; see `Sweep.verdict(isComplete:)`.
 ///
 /// - Parameters:
 ///   - subject: The system under test, or `MeshSubject` for the built-in protocols.
@@ -51,25 +51,25 @@ public func simulate<Tested: Subject>(
             let isLast = seed == seeds.upperBound && index == cells.count - 1
             guard !recordExternalCalls(Tested.self, atEnd: isLast, sourceLocation) else { return }
             sweep.add(report)
-            // As for `mesh replay --seed`, chosen seeds are not a complete sweep.
-            switch sweep.verdict(isComplete: false) {
-            case .held: break
-            case .unknown: firstUnknown = firstUnknown ?? report
-            case .broken: return recordBroken(report, Tested.self, cell, sourceLocation)
+            if report.verdict == .broken { return recordBroken(report, Tested.self, cell, sourceLocation) }
+            // A run that a checker could not decide explains more than one that tested nothing.
+            if report.checkedVerdict == .unknown, firstUnknown?.verdict != .unknown {
+                if firstUnknown == nil || report.verdict == .unknown { firstUnknown = report }
             }
         }
     }
-    if let firstUnknown { recordUnknown(firstUnknown, of: sweep, sourceLocation) }
+    if sweep.verdict(isComplete: false) != .held { recordUnknown(sweep, first: firstUnknown, sourceLocation) }
 }
 
-/// Records the first run whose verdict is unknown, with each expectation that could not be checked.
-private func recordUnknown(_ report: Report, of sweep: Sweep, _ location: SourceLocation) {
-    var text = "seed \(report.seed) has the verdict unknown (\(sweep.unknownCount) of \(sweep.runCount) runs)"
-    for outcome in report.outcomes where outcome.untested == nil {
-        if case .failure = outcome.expectation.claim { continue }
-        if case .unknown(let reason) = outcome.result { text += "\n\(outcome.expectation): \(reason)" }
+/// Records why the verdict of a sweep is unknown.
+private func recordUnknown(_ sweep: Sweep, first: Report?, _ location: SourceLocation) {
+    var lines = ["the verdict is unknown"]
+    if let first {
+        lines = ["seed \(first.seed) has the verdict unknown (\(sweep.unknownCount) of \(sweep.runCount) runs)"]
+        lines += first.unknownReasons
     }
-    Issue.record("\(text)", sourceLocation: location)
+    lines += sweep.gapReasons(isComplete: false)
+    Issue.record("\(lines.joined(separator: "\n"))", sourceLocation: location)
 }
 
 /// Records an issue for each call that crossed the simulation's boundary, and returns whether there were any.

@@ -109,9 +109,17 @@ extension CommandLineTool {
                     ?? "\"mesh --help\" lists the commands.")
         }
         if rest.contains("--help") || rest.contains("-h") { return try Help.show(subcommand.name) }
+        // Nodes and their clients handle signals themselves.
+        if ![.cluster, .data, .editorAndShell].contains(subcommand.group) { Interruption.exitOnSignals() }
+        // An abandoned run may still have programs.
+        defer { ProcessGroups.killAll() }
         let status = try await subcommand.run(Arguments(rest, subcommand: subcommand))
         ProgramPool.endAll()
         if ExternalCallLog.report() { return .notDeterministic }
+        if status == .success, Interruption.hasOccurred {
+            Terminal.error("interrupted")
+            return .interrupted
+        }
         return status == .failure && ContractViolation.hasOccurred ? .contractViolation : status
     }
 }

@@ -12,6 +12,6 @@ enum ExitStatus: Int32 {
     case notDeterministic = 4
     /// An external program violated the contract, so its protocol was not checked.
     case contractViolation = 5
-    /// Ctrl-C interrupted the subcommand; shells report the same status.
+    /// Ctrl-C or SIGTERM interrupted the subcommand; shells report the same status for Ctrl-C.
     case interrupted = 130
 }

@@ -21,8 +21,6 @@ enum JSONPrinter {
     static func file(
         _ file: ScenarioFile, _ sweep: Sweep, _ verdict: Verdict, isComplete: Bool, isStopped: Bool = false
     ) {
-        // Without any run, the verdict is unknown.
-        let verdict = isStopped && sweep.runCount == 0 ? .unknown : verdict
         var json: JSON = [
             "file": .text(file.path), "verdict": .text(verdict.text), "runs": .number(sweep.runCount),
             "held": .number(sweep.heldCount), "broken": .number(sweep.brokenCount),
@@ -37,6 +35,10 @@ enum JSONPrinter {
             "untested": .list(sweep.untested(isComplete: isComplete).map { JSON($0) }),
             "workloads": .list(sweep.throughputs.map { JSON($0) }),
         ]
+        // A digest's note is in the object of its run.
+        let notes = sweep.notes.filter { if case .always = $0.expectation.claim { true } else { false } }
+        if !notes.isEmpty { json.add("notes", .texts(notes.map { "\($0.expectation): \($0.note ?? "")" })) }
+        if verdict == .unknown { json.add("gaps", .texts(sweep.gapReasons(isComplete: isComplete))) }
         Terminal.print("\(json)")
     }
 }

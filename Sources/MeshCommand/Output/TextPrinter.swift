@@ -32,6 +32,9 @@ enum TextPrinter {
         let text = outcome.expectation.description
         switch outcome.result {
         case .holds:
+            if case .sometimes = outcome.expectation.claim, outcome.occurrences == 0 {
+                return Terminal.print("        \(Terminal.yellow("?")) \(text): not in this run")
+            }
             var note = ""
             if case .sometimes = outcome.expectation.claim { note = " (\(outcome.occurrences) times in this run)" }
             if let remark = outcome.note { note = " (\(remark))" }
@@ -72,10 +75,11 @@ enum TextPrinter {
         if !parts.isEmpty { Terminal.print(Terminal.faint("        " + parts.joined(separator: ", "))) }
     }
 
-    /// Prints a run for `--verbose`.
-    static func seed(_ report: Report) {
+    /// Prints a run in full, by default with its own verdict.
+    static func seed(_ report: Report, _ verdict: Verdict? = nil) {
+        let verdict = verdict ?? report.checkedVerdict
         Terminal.print(
-            "\(label(report.verdict)) seed \(report.seed): \(report.end), \(Units.grouped(report.events)) events, "
+            "\(label(verdict)) seed \(report.seed): \(report.end), \(Units.grouped(report.events)) events, "
                 + "digest \(report.digest)")
         verdicts(report)
     }
@@ -136,7 +140,11 @@ enum TextPrinter {
     }
 
     /// Prints the expectations over all seeds that no seed met.
-    static func missed(_ sweep: Sweep) {
+    static func missed(_ sweep: Sweep, isComplete: Bool) {
+        guard isComplete else {
+            for missed in sweep.missedLines { explain(missed.line, "did not occur") }
+            return
+        }
         for expectation in sweep.missed {
             Terminal.print("        \(Terminal.red("x")) \(expectation.claim.description): in none of the seeds")
         }
@@ -194,6 +202,9 @@ extension TextPrinter {
             case .unknown(let reason): Terminal.print("    unknown: \(reason)")
             case .holds: break
             }
+        }
+        if report.verdict == .unknown, !report.outcomes.contains(where: { isShown($0, .unknown) }) {
+            for reason in report.unknownReasons { Terminal.print("    unknown: \(reason)") }
         }
         if report.verdict == .broken {
             // Properties that every run must satisfy do not appear as expectations in the file.

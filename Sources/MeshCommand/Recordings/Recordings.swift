@@ -156,7 +156,7 @@ enum Recordings {
             try bundle.copyRecordings()
             if printsReport { Terminal.print("  the recordings without payloads are in \(bundle.folder)") }
         }
-        return ReplaySubcommand.status(report.verdict)
+        return ReplaySubcommand.status(report.checkedVerdict)
     }
 }
 
@@ -166,7 +166,8 @@ extension TextPrinter {
         _ paths: [String], _ recorded: Recordings.Cluster, _ run: Run, _ report: Report, _ wall: Duration
     ) {
         Terminal.print(
-            "\(label(report.verdict)) \(Terminal.bold(paths.joined(separator: " ")))  recorded since \(recorded.date)")
+            "\(label(report.checkedVerdict)) \(Terminal.bold(paths.joined(separator: " ")))  "
+                + "recorded since \(recorded.date)")
         let comparison = run.differences.isEmpty ? "equal to the recording" : "different from the recording"
         Terminal.print(
             "        \(report.end), \(Units.grouped(report.events)) inputs in \(Units.wall(wall)), "

@@ -22,6 +22,7 @@ protocol ErasedRun: Sendable {
     /// Renders the run as a page, optionally from a virtual time on; the run must not have started.
     func page(from: Instant?) -> ViewPage
     mutating func advance(events: UInt64) -> Bool
+    mutating func advance(events: UInt64, shouldStop: () -> Bool) -> Bool
     mutating func advance(events: UInt64, to time: Instant) -> Bool
     mutating func takeTrace() -> [UInt8]
     mutating func beginDiagram()
@@ -68,6 +69,7 @@ extension BasicDebugger: ErasedDebugger {
 /// An exploration of a run's branches, with its state machine type erased.
 protocol ErasedExploration: Sendable {
     var branches: [ExploredBranch] { get }
+    mutating func advance(events: UInt64, shouldStop: () -> Bool) -> Bool
     mutating func advance(events: UInt64) -> Bool
 }
 

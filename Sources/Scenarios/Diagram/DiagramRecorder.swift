@@ -75,7 +75,7 @@ struct DiagramRecorder: Sendable {
             records.append(.violation(Diagram.BrokenProperty(violation: violation, isDemanded: false)))
         }
         records.append(
-            .end(verdict: report.verdict.text, digest: report.digest.description, events: report.events))
+            .end(verdict: report.checkedVerdict.text, digest: report.digest.description, events: report.events))
     }
 }
 

@@ -30,7 +30,7 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
     /// The result of every candidate, by the digest of its text.
     private var known = SortedMap<UInt64, Bool>()
 
-    /// Returns `nil` if the scenario does not fail with this seed.
+    /// Returns `nil` if the scenario does not fail with this seed, or if the observer stops that run.
     init?(_ scenario: Scenario, seed: UInt64, budget: UInt64, _ observer: Listener) {
         var original = scenario
         original.variations = []
@@ -42,7 +42,7 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
             }
         }
         let resolved = original.sampled(seed: seed)
-        let (events, failure) = Self.outcome(of: resolved, events: UInt64.max)
+        let (events, failure) = Self.outcome(of: resolved, events: UInt64.max, observer)
         guard let (report, signature) = failure, let identity = FailureIdentity(report) else { return nil }
         self.original = original
         self.best = resolved
@@ -170,7 +170,8 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
             return false
         }
         runs += 1
-        let (spent, failure) = Self.outcome(of: read, events: events)
+        let (spent, failure) = Self.outcome(of: read, events: events, observer)
+        if failure == nil, observer.wantsStop { isCutShort = true }
         eventCount += spent
         let isKept = failure.map { FailureIdentity($0.report) == identity && isFair($0.report) } ?? false
         known[digest.value] = isKept
@@ -191,14 +192,14 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         constraints == nil || VoterSet(report).isAsCapable(as: originalVoters)
     }
 
-    /// Runs a scenario for at most this many events.
+    /// Runs a scenario for at most this many events, unless the observer stops it.
     ///
     /// - Returns: The number of its events, and its failure, if any.
     private static func outcome(
-        of scenario: Scenario, events: UInt64
+        of scenario: Scenario, events: UInt64, _ observer: Listener
     ) -> (events: UInt64, failure: (report: Report, signature: FailureSignature)?) {
         var run = BasicRun<Tested>(scenario, seed: scenario.onlySeed)
-        guard run.advance(events: events) else { return (run.eventCount, nil) }
+        guard run.advance(events: events, shouldStop: { observer.wantsStop }) else { return (run.eventCount, nil) }
         let report = run.report
         guard report.verdict == .broken, let signature = FailureSignature(report) else { return (run.eventCount, nil) }
         return (run.eventCount, (report, signature))

@@ -50,6 +50,7 @@ struct BenchOutput {
         if let json { try Files.write(Array((report.json + "\n").utf8), to: json) }
         guard let path = plot else { return }
         guard let plot = report.plot else {
+            guard !Interruption.hasOccurred else { return }
             throw UsageError("--plot: there is nothing to plot", hint: "no row has a value")
         }
         try Files.write(Array(plot.svg.utf8), to: path)
@@ -64,19 +65,21 @@ extension BenchOutput {
     ///   - work: Runs the task with this index; returns `nil` if it was stopped.
     static func runTasks<Result: Sendable>(
         jobs: Int, label: String, costs: [UInt64], _ stop: StopFlag,
-        work: @escaping @Sendable (Int) async -> Result?, take: (Int, Result) -> Void
-    ) async throws {
+        work: @escaping @Sendable (Int) -> Result?, take: (Int, Result) -> Void
+    ) throws {
         let progress = Progress(
             label: label, total: UInt64(costs.count), unit: "runs", hasBar: true, cost: costs.reduce(0, +))
-        try await WorkerPool.run(jobs: jobs) { index in
+        try WorkerPool.run(jobs: jobs) {
+            stop.isRaised
+        } while: { index in
             index < costs.count && !stop.isRaised
         } work: { index in
-            let result = await work(Int(index))
-            if result != nil { await progress.finishOne(cost: costs[Int(index)]) }
+            let result = work(Int(index))
+            if result != nil { progress.finishOne(cost: costs[Int(index)]) }
             return result
         } take: { index, result in
             take(Int(index), result)
         }
-        await progress.clear()
+        progress.clear()
     }
 }

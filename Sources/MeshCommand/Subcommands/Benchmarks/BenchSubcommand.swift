@@ -46,13 +46,13 @@ enum BenchSubcommand {
             ("mesh bench scenarios/gossip/convergence-table.mesh --seeds 1..20", "a scenario's parameter sweep"),
         ],
         operandKind: .wordAndFiles(["convergence"]),
-        run: { try await run($0) })
+        run: { try run($0) })
 
     private static var defaultProtocolNames: String {
         ConvergenceOptions.defaultFamilies.map { $0.name }.joined(separator: ",")
     }
 
-    static func run(_ arguments: Arguments) async throws -> ExitStatus {
+    static func run(_ arguments: Arguments) throws -> ExitStatus {
         guard let operand = arguments.operands.first.map(Gallery.path) else {
             throw UsageError(
                 "\"mesh bench\" needs \"convergence\" or a scenario",
@@ -64,9 +64,12 @@ enum BenchSubcommand {
         let output = try BenchOutput(arguments)
         let stop = StopFlag()
         stop.raiseOnSignals()
+        Interruption.exitWhenOverdue()
+        // The table that says so may go to a file.
+        defer { if stop.isRaised { Terminal.error("interrupted") } }
         if operand == "convergence" {
             let options = try ConvergenceOptions(arguments)
-            let report = try await ConvergenceReport.run(options, stop)
+            let report = try ConvergenceReport.run(options, stop)
             try output.write(report)
             return report.isComplete ? .success : .unknown
         }
@@ -78,7 +81,7 @@ enum BenchSubcommand {
                 hint: Suggestion.text(for: operand, among: ["convergence"])
                     ?? "name a scenario with vary and measure, or write \"mesh bench convergence\"")
         }
-        let report = try await ScenarioBenchReport.run(operand, arguments, stop)
+        let report = try ScenarioBenchReport.run(operand, arguments, stop)
         try output.write(report)
         return report.status
     }

@@ -27,14 +27,14 @@ struct ConvergenceReport: BenchReport {
         hasDefaultSizes = options.hasDefaultSizes
     }
 
-    static func run(_ options: ConvergenceOptions, _ stop: StopFlag) async throws -> ConvergenceReport {
+    static func run(_ options: ConvergenceOptions, _ stop: StopFlag) throws -> ConvergenceReport {
         var report = ConvergenceReport(options)
         let seeds = options.seeds.count
         let costs = options.cells.flatMap { Array(repeating: ConvergenceOptions.cost($0), count: Int(seeds)) }
-        try await BenchOutput.runTasks(jobs: options.jobs, label: "convergence", costs: costs, stop) { index in
+        try BenchOutput.runTasks(jobs: options.jobs, label: "convergence", costs: costs, stop) { index in
             var setting = options.cells[index / Int(seeds)]
             setting.seed = options.seeds[UInt64(index) % seeds]
-            return await measure(setting, stop)
+            return measure(setting, stop)
         } take: { index, outcome in
             report.rows[index / Int(seeds)].outcome.add(outcome)
             report.rows[index / Int(seeds)].seeds += 1
@@ -42,8 +42,7 @@ struct ConvergenceReport: BenchReport {
         return report
     }
 
-    @concurrent
-    private static func measure(_ setting: Convergence.Experiment, _ stop: StopFlag) async -> Convergence.Outcome? {
+    private static func measure(_ setting: Convergence.Experiment, _ stop: StopFlag) -> Convergence.Outcome? {
         Convergence.measure(setting) { !stop.isRaised }
     }
 }

@@ -21,17 +21,40 @@ struct ScenarioBenchReport: BenchReport {
 
     private let file: ScenarioFile
     private(set) var rows: [Row]
+    /// The runs of all rows.
+    private var sweep: Sweep
+    /// Whether the runs use the file's own seeds.
+    private let hasOwnSeeds: Bool
 
-    /// The exit status, which is success only if every expectation held in all planned runs.
+    private var verdict: Verdict {
+        sweep.verdict(isComplete: hasOwnSeeds, cells: rows.map(\.sweep), isInterrupted: !isComplete)
+    }
+
+    /// The status of the verdict, except that a file without expectations only has to finish its measurements.
     var status: ExitStatus {
-        if rows.contains(where: { $0.sweep.brokenCount > 0 }) { return .failure }
-        return rows.allSatisfy { $0.sweep.runCount == $0.plannedRuns && $0.sweep.unknownCount == 0 }
-            ? .success : .unknown
+        let isOnlyMeasured = file.scenario.expectations.isEmpty && isComplete && sweep.brokenCount == 0
+        return isOnlyMeasured && unknownRuns.isEmpty ? .success : ReplaySubcommand.status(verdict)
+    }
+
+    /// The runs that a checker could not decide or that did not reach their end, by reason.
+    private var unknownRuns: [UnknownRuns] = []
+
+    private func verdict(of row: Row) -> Verdict {
+        let isFinished = row.sweep.runCount == row.plannedRuns
+        let verdict = row.sweep.verdict(ofCell: hasOwnSeeds && isFinished)
+        return verdict == .held && !isFinished ? .unknown : verdict
+    }
+
+    private init(_ file: ScenarioFile, _ cells: [BenchmarkCell], seeds: Scenario.Seeds?) {
+        self.file = file
+        rows = cells.map { Row($0, of: file, seeds: seeds) }
+        sweep = Sweep(file.scenario)
+        hasOwnSeeds = seeds == nil
     }
 
     private var isComplete: Bool { rows.allSatisfy { $0.sweep.runCount == $0.plannedRuns } }
 
-    static func run(_ path: String, _ arguments: Arguments, _ stop: StopFlag) async throws -> ScenarioBenchReport {
+    static func run(_ path: String, _ arguments: Arguments, _ stop: StopFlag) throws -> ScenarioBenchReport {
         for option in ["--protocol", "--nodes", "--loss", "--fanout", "--topology", "--quick"]
         where arguments.has(option) {
             throw UsageError(
@@ -46,24 +69,28 @@ struct ScenarioBenchReport: BenchReport {
                 "\(path) measures nothing", hint: "add lines such as \"measure\" and \"  messages per node\" to it")
         }
         let cells = file.scenario.cells
-        var report = ScenarioBenchReport(file: file, rows: cells.map { Row($0, of: file, seeds: seeds) })
+        var report = ScenarioBenchReport(file, cells, seeds: seeds)
         let jobs = cells.enumerated().flatMap { row, cell in
             let seeds = seeds ?? cell.scenario.seeds
             return (0..<seeds.count).map { (row: row, scenario: cell.scenario, seed: seeds[$0]) }
         }
         let costs = [UInt64](repeating: 1, count: jobs.count)
-        try await BenchOutput.runTasks(jobs: replayOptions.jobs, label: path, costs: costs, stop) { index in
-            await runSeed(jobs[index].scenario, jobs[index].seed, stop)
+        try BenchOutput.runTasks(jobs: replayOptions.jobs, label: path, costs: costs, stop) { index in
+            runSeed(jobs[index].scenario, jobs[index].seed, stop)
         } take: { index, result in
             report.rows[jobs[index].row].add(result)
+            report.sweep.add(result)
+            guard result.verdict == .unknown, let group = UnknownRuns(result, index: UInt64(index), file: nil) else {
+                return
+            }
+            report.unknownRuns = UnknownRuns.merged(report.unknownRuns, [group])
         }
         return report
     }
 
-    @concurrent
-    private static func runSeed(_ scenario: Scenario, _ seed: UInt64, _ stop: StopFlag) async -> Report? {
+    private static func runSeed(_ scenario: Scenario, _ seed: UInt64, _ stop: StopFlag) -> Report? {
         var run = scenario.run(seed: seed)
-        while !run.advance(events: 50_000) {
+        while !run.advance(events: 50_000, shouldStop: { stop.isRaised }) {
             if stop.isRaised { return nil }
         }
         return run.report
@@ -83,8 +110,6 @@ extension ScenarioBenchReport.Row {
         times.samples = samples[measure]
         return times.percentile(percent)
     }
-
-    var verdict: Verdict { sweep.verdict(ofCell: sweep.runCount == plannedRuns) }
 }
 
 // MARK: - Text and files
@@ -106,7 +131,7 @@ extension ScenarioBenchReport {
                 let missing = row.sweep.runCount - UInt64(row.samples[index].count)
                 lines.append(
                     [metric.description] + row.values + ["\(row.sweep.runCount)", "\(missing)"] + figures
-                        + [row.verdict.text])
+                        + [verdict(of: row).text])
             }
         }
         text += TableFormat.table(headers, lines, left: 1)
@@ -129,6 +154,11 @@ extension ScenarioBenchReport {
             } else if samples != runs {
                 notes.append("\(metric.description): \"without\" counts the runs that did not reach it")
             }
+        }
+        notes += unknownRuns.map { "unknown: \($0.text)" }
+        if isComplete { notes += sweep.gapReasons(isComplete: hasOwnSeeds) }
+        if file.scenario.expectations.isEmpty, sweep.heldCount == 0 {
+            notes.append("nothing was checked: the scenario has no expectation")
         }
         if rows.allSatisfy({ $0.plannedRuns == 1 }) {
             notes.append("each row is one run: --seeds 1..20 shows the variation")
@@ -162,7 +192,7 @@ extension ScenarioBenchReport {
                     (head: "runs", text: "\(row.sweep.runCount)", isText: false),
                     (head: "samples", text: "\(row.samples[index].count)", isText: false),
                 ]
-                return (row.values, front + figures + [(head: "verdict", text: row.verdict.text, isText: true)])
+                return (row.values, front + figures + [(head: "verdict", text: verdict(of: row).text, isText: true)])
             }
         }
     }
@@ -182,7 +212,7 @@ extension ScenarioBenchReport {
         }
         let json: JSON = [
             "bench": .text(file.path), "title": .text(file.scenario.title.description), "complete": .flag(isComplete),
-            "rows": .list(rows),
+            "rows": .list(rows), "verdict": .text(verdict.text), "unknown_reasons": .list(unknownRuns.map(\.json)),
         ]
         return "\(json)"
     }

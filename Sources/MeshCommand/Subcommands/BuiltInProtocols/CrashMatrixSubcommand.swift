@@ -37,11 +37,11 @@ enum CrashMatrixSubcommand {
             ("mesh crash-matrix --points 1000000 --only log", "a longer test of the log"),
         ],
         operandKind: .word([]),
-        run: { try await run($0) })
+        run: { try run($0) })
 
     static let defaultPoints: UInt64 = 20_000
 
-    static func run(_ arguments: Arguments) async throws -> ExitStatus {
+    static func run(_ arguments: Arguments) throws -> ExitStatus {
         guard arguments.operands.isEmpty else { throw UsageError("\"mesh crash-matrix\" takes no files") }
         let points =
             try arguments.value("--points").map { UInt64(try OptionValueParser.count($0, of: "--points")) }
@@ -59,8 +59,8 @@ enum CrashMatrixSubcommand {
             var matrix = CrashMatrix(
                 seed: seed, limit: points, settings: CrashMatrix.smallSettings, hazard: known.hazard)
             let progress = Progress(label: known.name, total: points, unit: "points")
-            while !matrix.advance() { await progress.reach(matrix.points) }
-            await progress.clear()
+            while !matrix.advance() { progress.reach(matrix.points) }
+            progress.clear()
             total.add(known.title, matrix.points, matrix.refusals, matrix.failure?.description)
             if known.hazard == .rot {
                 Terminal.print("  \(matrix.cuts) lost the last batch, which looks torn")
@@ -70,8 +70,8 @@ enum CrashMatrixSubcommand {
         for known in raftParts where part == nil || part == known.name {
             var matrix = ClusterCrashMatrix(seed: seed, limit: points, rots: known.rots)
             let progress = Progress(label: known.name, total: points, unit: "points")
-            while !matrix.advance() { await progress.reach(matrix.points) }
-            await progress.clear()
+            while !matrix.advance() { progress.reach(matrix.points) }
+            progress.clear()
             total.add(known.title, matrix.points, matrix.refusals, matrix.failure?.description)
             if known.rots {
                 Terminal.print(

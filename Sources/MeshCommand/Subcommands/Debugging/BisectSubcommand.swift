@@ -64,21 +64,25 @@ enum BisectSubcommand {
             { \(build); } >&2 || exit 125
             .build/debug/\(name) replay "$0" --seed \(seed) >&2
             status=$?
+            # Lines that this one seed does not test make the verdict unknown, although its run held.
+            [ $status -ne 3 ] || ! .build/debug/\(name) replay "$0" --seed \(seed) --json |
+                grep -q '"seed":\(seed),"verdict":"held"' || status=0
             [ $status -le 1 ] || status=125
             exit $status
             """
         let step = ["sh", "-c", script, folder + ".mesh"]
-        switch try call(step, in: folder) {
+        switch try call(step, in: folder, stop: stop) {
+        case _ where stop.isRaised: return interrupted()
         case 0: break
         case 1: throw UsageError("seed \(seed) breaks at \(good) as well", hint: "name an older commit")
         case _: throw UsageError("\(good) does not build, or cannot run \(path)", hint: "name a later commit")
         }
         let head = try output(["git", "rev-parse", "HEAD"], in: ".") ?? "HEAD"
         _ = try call(["git", "bisect", "start", head, commit], in: folder)
-        let status = try call(["git", "bisect", "run"] + step, in: folder)
+        let status = try call(["git", "bisect", "run"] + step, in: folder, stop: stop)
         // Git 2.39 does not terminate its last line.
         Terminal.error("")
-        guard !stop.isRaised else { return .interrupted }
+        guard !stop.isRaised else { return interrupted() }
         guard status == 0,
             let found = try output(["git", "show", "-s", "--format=%h %s", "refs/bisect/bad"], in: folder)
         else {
@@ -89,9 +93,16 @@ enum BisectSubcommand {
         return .success
     }
 
+    private static func interrupted() -> ExitStatus {
+        Terminal.error("interrupted before the commit was found")
+        return .interrupted
+    }
+
     /// Runs a program with its output redirected to standard error, and returns its exit status.
-    private static func call(_ words: [String], in folder: String) throws -> Int32 {
-        try start(words, in: folder, output: FileHandle.standardError)
+    ///
+    /// - Parameter stop: Kills the program and its children when it is raised.
+    private static func call(_ words: [String], in folder: String, stop: StopFlag? = nil) throws -> Int32 {
+        try start(words, in: folder, output: FileHandle.standardError, stop: stop)
     }
 
     /// The first line that a program prints; `nil` if it fails.
@@ -102,13 +113,19 @@ enum BisectSubcommand {
         return text.split(separator: "\n").first.map(String.init)
     }
 
-    private static func start(_ words: [String], in folder: String, output: Any) throws -> Int32 {
+    private static func start(_ words: [String], in folder: String, output: Any, stop: StopFlag? = nil) throws -> Int32
+    {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
         process.arguments = words
         process.currentDirectoryURL = URL(fileURLWithPath: folder)
         process.standardOutput = output
         do { try process.run() } catch { throw UsageError("cannot start \(words[0]): \(Files.reason(error))") }
+        while let stop, process.isRunning {
+            // The program leads its own process group, which the terminal's signals do not reach.
+            if stop.isRaised { _ = kill(-process.processIdentifier, SIGKILL) }
+            Thread.sleep(forTimeInterval: Interruption.pollInterval)
+        }
         process.waitUntilExit()
         return process.terminationStatus
     }

@@ -29,7 +29,8 @@ enum ShrinkSubcommand {
         exitStatuses: [
             .success: "the shrunk scenario was written",
             .usage: "invalid arguments or files",
-            .unknown: "no seed fails, so there is nothing to shrink",
+            .unknown: "no failing seed was found, so there is nothing to shrink",
+            .interrupted: "interrupted by Ctrl-C; the smallest scenario so far was written",
         ],
         examples: [
             ("mesh shrink failing.mesh --seed 7", "print the smallest scenario found"),
@@ -46,22 +47,47 @@ enum ShrinkSubcommand {
         let defaultBudget = ProgramSubject.isInRealTime(file.scenario) ? "2min" : "2000"
         let (runs, time) = try budget(arguments.value("--budget") ?? defaultBudget)
         let seeds = try arguments.value("--seed").map { try OptionValueParser.seeds($0) } ?? file.scenario.seeds
-        var monitor = ShrinkMonitor(label: file.path, limit: time)
-        for index in 0..<seeds.count {
-            let name = ReproCommand("mesh shrink \(path.shellWord) --seed \(seeds[index])")
-            guard
-                let shrunk = name.during({
-                    file.scenario.shrunk(seed: seeds[index], budget: runs, watching: &monitor)
-                })
-            else { continue }
-            monitor.line.clear()
-            try write(shrunk, of: file, seed: seeds[index], to: arguments.value("-o"))
-            return .success
+        let stop = StopFlag()
+        stop.raiseOnSignals()
+        Interruption.exitWhenOverdue()
+        var monitor = ShrinkMonitor(label: file.path, limit: time, stop: stop)
+        var unknown: [UnknownRuns] = []
+        var sweep = Sweep(file.scenario)
+        let cells = file.scenario.cells
+        search: for index in 0..<seeds.count {
+            let seed = seeds[index]
+            let name = ReproCommand("mesh shrink \(path.shellWord) --seed \(seed)")
+            for cell in cells {
+                guard let report = name.during({ report(of: cell.scenario, seed, monitor) }) else { break search }
+                sweep.add(report)
+                unknown = UnknownRuns.merged(unknown, UnknownRuns(report, index: index, file: nil).map { [$0] } ?? [])
+                guard report.verdict == .broken || report.outcomes.contains(where: { $0.failure != nil }),
+                    let shrunk = name.during({ cell.scenario.shrunk(seed: seed, budget: runs, watching: &monitor) })
+                else { continue }
+                monitor.line.clear()
+                try write(shrunk, of: cell.scenario, seed: seed, to: arguments.value("-o"), monitor)
+                return .success
+            }
         }
-        monitor.line.clear()
+        if monitor.wantsStop {
+            let cause = stop.isRaised ? "interrupted" : "out of time"
+            Terminal.error("\(file.path): \(cause) before a failure could be shrunk")
+            return stop.isRaised ? .interrupted : .unknown
+        }
         let which = seeds.count == 1 ? "seed \(seeds[0])" : "any of the \(seeds.count) seeds"
+        guard sweep.verdict(isComplete: false) == .held else {
+            Terminal.error("\(file.path) has the verdict unknown: there is nothing to shrink")
+            for text in unknown.map(\.text) + sweep.gapReasons(isComplete: false) { Terminal.error("  \(text)") }
+            return .unknown
+        }
         Terminal.error("\(file.path) breaks no property with \(which): there is nothing to shrink")
         return .unknown
+    }
+
+    /// Runs one seed; returns `nil` if the monitor stops it.
+    private static func report(of scenario: Scenario, _ seed: UInt64, _ monitor: ShrinkMonitor) -> Report? {
+        var run = scenario.run(seed: seed)
+        return run.advance(events: .max) { monitor.wantsStop } ? run.report : nil
     }
 
     /// Resolves a failure bundle to the scenario file in it.
@@ -77,10 +103,12 @@ enum ShrinkSubcommand {
         return (UInt64.max, .nanoseconds(time.nanoseconds))
     }
 
-    private static func write(_ shrunk: ShrinkResult, of file: ScenarioFile, seed: UInt64, to path: String?) throws {
-        let text = shrunk.text(from: file.scenario, seed: seed)
-        try Files.write(Array(text.utf8), to: path ?? "-")
-        Terminal.error("\(shrunk.signature.property): \(shrunk.summary(from: file.scenario, seed: seed))")
+    private static func write(
+        _ shrunk: ShrinkResult, of original: Scenario, seed: UInt64, to path: String?, _ monitor: ShrinkMonitor
+    ) throws {
+        try Files.write(Array(shrunk.text(from: original, seed: seed).utf8), to: path ?? "-")
+        let summary = shrunk.summary(from: original, seed: seed, isOutOfTime: monitor.wantsStop)
+        Terminal.error("\(shrunk.signature.property): \(summary)")
         for line in shrunk.report.ineffectiveLines {
             Terminal.error("no effect: \(line.text)\n  \(line.reason): \(line.advice)")
         }

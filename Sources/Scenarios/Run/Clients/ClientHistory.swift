@@ -69,13 +69,16 @@ struct ClientHistory: Sendable {
 
     /// Checks the recorded history for linearizability.
     ///
-    /// - Parameter budget: The maximum number of attempts to apply an operation to a state.
-    func check(budget: UInt64) -> CheckResult {
+    /// - Parameters:
+    ///   - budget: The maximum number of attempts to apply an operation to a state.
+    ///   - shouldStop: Ends the search as if its budget had run out.
+    func check(budget: UInt64, shouldStop: () -> Bool) -> CheckResult {
         let recorded = entries.filter { !$0.isRefused }
         guard recorded.contains(where: { $0.operation.returned != nil }) else {
             return .unknown("no client got an answer, so there is nothing to check")
         }
-        let result = Linearizability.check(recorded.map { $0.operation }, model: .keyValue, budget: budget)
+        let result = Linearizability.check(
+            recorded.map { $0.operation }, model: .keyValue, budget: budget, shouldStop: shouldStop)
         switch result.verdict {
         case .holds: return .holds
         case .unknown(let key):

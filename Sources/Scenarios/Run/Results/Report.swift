@@ -30,17 +30,30 @@ public struct Outcome: Sendable {
     public var failure: Violation?
     /// Why the expectation could not have failed in this run, with advice; `nil` if it was tested.
     ///
-    /// This does not affect the verdict of a single run. For all seeds of a file, see ``Sweep/verdict(isComplete:)``.
+    /// This does not affect ``Report/verdict``, because another seed may test it; see ``Sweep/verdict(isComplete:)``.
     public var untested: UntestedLine?
     /// The facts that explain a failure, most relevant first.
     public var failureContext: [FailureContext] = []
+
+    /// Whether the run was compared with this expectation, which is not so for a digest of another seed or build.
+    func isChecked(seed: UInt64) -> Bool {
+        switch expectation.claim {
+        case .sometimes: occurrences > 0
+        case .failure: true
+        case .digest(let digestSeed, _): digestSeed == seed && note == nil && result == .holds
+        case .always, .never, .within, .atEnd, .compares: result == .holds
+        }
+    }
 }
 
 /// The result of one run of a scenario.
 public struct Report: Sendable {
     /// The seed of the run.
     public var seed: UInt64
-    /// The verdict over every expectation that one run can decide.
+    /// The verdict over every expectation that this run tested.
+    ///
+    /// It is `held` even if the run tested nothing. To decide whether a test passes, add the reports of its seeds to a
+    /// ``Sweep`` and use ``Sweep/verdict(isComplete:)``.
     public var verdict: Verdict
     /// The outcome of each expectation, in file order.
     public var outcomes: [Outcome]
@@ -64,6 +77,32 @@ public struct Report: Sendable {
     public var states: [UInt64]
     /// The coverage marks and fault points that the machines' code evaluated.
     public var codeMarks: [CodeMark] = []
+    /// Why the run did not reach its end, unless a violation or the caller's time limit ended it.
+    var abortReason: String?
+    /// Whether an assertion or invariant was checked, which needs no expectation.
+    var hasCheckedInvariant: Bool = false
+}
+
+extension Report {
+    /// The verdict as every front end shows it: a run that checked nothing is unknown.
+    package var checkedVerdict: Verdict {
+        guard verdict == .held else { return verdict }
+        return hasCheckedInvariant || outcomes.contains { $0.isChecked(seed: seed) } ? .held : .unknown
+    }
+
+    /// Why ``checkedVerdict`` is unknown; empty if it is not.
+    package var unknownReasons: [String] {
+        guard checkedVerdict == .unknown else { return [] }
+        var reasons: [String] = []
+        for outcome in outcomes where outcome.untested == nil || verdict == .held {
+            if case .failure = outcome.expectation.claim { continue }
+            if case .unknown(let reason) = outcome.result { reasons.append("\(outcome.expectation): \(reason)") }
+        }
+        guard reasons.isEmpty else { return reasons }
+        if let abortReason { return [abortReason] }
+        let cause = outcomes.isEmpty ? "the scenario has no expectation" : "no expectation applies to this run"
+        return ["nothing was checked: \(cause)"]
+    }
 }
 
 extension BasicRun {
@@ -85,7 +124,6 @@ extension BasicRun {
 
     /// The time of the last disturbance or write.
     private var lastActivity: Instant {
-        guard healthyNodes != nil else { return simulation.now }
         var last = lastDisturbance
         for state in workloads where state.workload.kind != .kv && state.workload.kind != .propose {
             let until = state.workload.until.map { Instant.zero + $0.value } ?? end
@@ -106,6 +144,7 @@ extension BasicRun {
         switch monitor.expectation.claim {
         case .always(let name): return checkProperties(name, faultFreeTime)
         case .failure(let name): return monitor.failure == nil ? .unknown("\(name) held in this run") : .holds
+        case .within where stopsAt != nil && monitor.decided == 0: return .unknown(unknownReason ?? cutShortReason)
         case .never, .sometimes, .within: return unknownReason.map { .unknown($0) } ?? .holds
         case .atEnd(let condition):
             return resultAtEnd(isTrue(condition), "it is not true at the end")
@@ -131,10 +170,12 @@ extension BasicRun {
         return Tested.Dialect.vocabulary.metrics.contains { $0.name == name && $0.isSampled }
     }
 
+    private var cutShortReason: String { "the run was cut short at \(simulation.now)" }
+
     private func resultAtEnd(_ holds: Bool, _ text: String) -> CheckResult {
         if let unknownReason { return .unknown(unknownReason) }
+        if stopsAt != nil { return .unknown(cutShortReason) }
         if holds { return .holds }
-        if stopsAt != nil { return .unknown("the run was cut short at \(simulation.now)") }
         let evidence = Evidence(event: simulation.eventCount, time: simulation.now, node: NodeID(0), "the run ends")
         return .broken(Violation(ScenarioProperties.expectation, text, evidence: [evidence]))
     }
@@ -175,9 +216,21 @@ extension BasicRun {
     /// The default limit for attempts to apply an operation to a state.
     private static var checkBudget: UInt64 { 2_000_000 }
 
-    private func checkHistory() -> CheckResult {
+    private func checkHistory(shouldStop: () -> Bool = { false }) -> CheckResult {
+        if let historyResult { return historyResult }
         let budget = scenario.budget.checks.map { UInt64(clamping: $0) } ?? Self.checkBudget
-        return clients.history?.check(budget: budget) ?? .unknown("the run recorded no history")
+        return clients.history?.check(budget: budget, shouldStop: shouldStop) ?? .unknown("the run recorded no history")
+    }
+
+    /// Searches for a linearization of the clients' history, if the end-of-run checks need one.
+    ///
+    /// - Returns: `false` if the search was stopped; the next call starts it again.
+    mutating func searchHistory(_ shouldStop: () -> Bool) -> Bool {
+        guard clients.history != nil, !recorder.isViolated || hasFailureExpectation else { return true }
+        let result = checkHistory(shouldStop: shouldStop)
+        if case .unknown = result, shouldStop() { return false }
+        historyResult = result
+        return true
     }
 
     /// All violations, including those of properties that the scenario does not require.
@@ -188,7 +241,8 @@ extension BasicRun {
     /// The report; complete once ``advance(events:)`` returned true.
     public var report: Report {
         var outcomes: [Outcome] = []
-        var verdict = Verdict.held
+        let abortReason = isFinished ? unknownReason : "the run is not over"
+        var verdict: Verdict = abortReason == nil ? .held : .unknown
         for monitor in expectations {
             let result = monitor.result ?? .unknown("the run is not over")
             outcomes.append(
@@ -210,7 +264,7 @@ extension BasicRun {
         if !recorder.assertions.violations.isEmpty || violations.contains(where: { constant.contains($0.property) }) {
             verdict = .broken
         }
-        if hasFailureExpectation && verdict == .broken && recorder.isViolated { verdict = .held }
+        if verdict == .broken, recorder.isViolated, areFailuresExpected(outcomes) { verdict = .held }
         let otherViolations = violations.filter { !recorder.requiredProperties.contains($0.property) }
         return Report(
             seed: seed, verdict: verdict, outcomes: outcomes, violation: firstViolation(outcomes),
@@ -218,11 +272,37 @@ extension BasicRun {
             end: simulation.now,
             metrics: metrics, measures: scenario.measures.map { value(of: $0.metric) },
             ineffectiveLines: ineffectiveLines,
-            throughputs: workloadThroughputs, states: recorder.states.found, codeMarks: recorder.assertions.marks)
+            throughputs: workloadThroughputs, states: recorder.states.found, codeMarks: recorder.assertions.marks,
+            abortReason: abortReason,
+            hasCheckedInvariant: recorder.assertions.hasEvaluated || (!constant.isEmpty && simulation.eventCount > 0))
     }
 
-    /// The note for a digest from another build.
+    /// The properties whose violation a `failure` line expects.
+    private var expectedFailures: [Property] {
+        var properties: [Property] = []
+        for monitor in expectations {
+            if case .failure(let name) = monitor.expectation.claim {
+                properties += Tested.Dialect.promises(named: name)
+            }
+        }
+        return properties
+    }
+
+    /// Returns whether `failure` lines expect everything that broke in this run.
+    private func areFailuresExpected(_ outcomes: [Outcome]) -> Bool {
+        guard hasFailureExpectation else { return false }
+        let expected = expectedFailures
+        // One step can violate several properties, so the others are effects of an expected violation.
+        guard violations.contains(where: { expected.contains($0.property) }) else { return false }
+        return !outcomes.contains { outcome in
+            guard case .broken(let violation) = outcome.result else { return false }
+            return violation.property == ScenarioProperties.expectation
+        }
+    }
+
+    /// The note for a property that the run tested only in part, or for a digest from another build.
     private func note(on expectation: Scenario.Expectation) -> String? {
+        if case .always(let name) = expectation.claim { return coverageNote(for: name) }
         guard case .digest(seed, _) = expectation.claim, expectation.digestVersion != Self.digestVersion else {
             return nil
         }

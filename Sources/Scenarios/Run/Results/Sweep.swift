@@ -7,11 +7,11 @@ import Simulator
 public struct Sweep: Sendable {
     /// The number of runs.
     public private(set) var runCount: UInt64 = 0
-    /// The number of runs that held.
+    /// The number of runs that checked something and held.
     public private(set) var heldCount: UInt64 = 0
     /// The number of runs with a violation.
     public private(set) var brokenCount: UInt64 = 0
-    /// The number of runs with the verdict unknown.
+    /// The number of runs that have the verdict unknown or checked nothing.
     public private(set) var unknownCount: UInt64 = 0
     /// The number of machine inputs in all runs.
     public private(set) var events: UInt64 = 0
@@ -29,15 +29,32 @@ public struct Sweep: Sendable {
     /// The throughput of each workload over all runs.
     public private(set) var throughputs: [WorkloadThroughput] = []
 
+    /// The number of runs that the scenario asks for: its seeds in every cell of its table.
+    package let plannedRuns: UInt64
+    /// Whether a checker could not decide a run; a run that only tested nothing is made up for by others.
+    private var hasUndecidedRun: Bool = false
     private let expectations: [Scenario.Expectation]
-    /// The expectations that no run tested, with the reason from the first run.
+    /// The expectations that no run tested, with the first reason.
     private var untested: [UntestedLine] = []
+    /// For each expectation, whether a run tested it.
+    private var isTested: [Bool]
+    /// For each expectation, the first outcome with a note.
+    private var noted: [Outcome?]
+    /// For each `always` line, whether it held in a run without a note.
+    private var hasHeldWithoutNote: [Bool]
     /// The `digest` expectations whose seeds have not been run.
     private var missedDigests: [UntestedLine] = []
 
     public init(_ scenario: Scenario) {
+        self.plannedRuns = scenario.variations.reduce(scenario.seeds.count) { count, variation in
+            let (product, overflow) = count.multipliedReportingOverflow(by: UInt64(variation.values.count))
+            return overflow ? UInt64.max : product
+        }
         self.expectations = scenario.expectations
         self.occurrences = [UInt64](repeating: 0, count: scenario.expectations.count)
+        self.isTested = [Bool](repeating: false, count: scenario.expectations.count)
+        self.hasHeldWithoutNote = [Bool](repeating: false, count: scenario.expectations.count)
+        self.noted = [Outcome?](repeating: nil, count: scenario.expectations.count)
         for (index, expectation) in scenario.expectations.enumerated() {
             guard case .digest(let seed, _) = expectation.claim else { continue }
             missedDigests.append(
@@ -52,13 +69,11 @@ public struct Sweep: Sendable {
         if runCount == 0 {
             throughputs = report.throughputs
             ineffectiveLines = report.ineffectiveLines
-            untested = report.outcomes.compactMap { $0.untested }
         }
         for (index, throughput) in report.throughputs.enumerated() where runCount > 0 && index < throughputs.count {
             throughputs[index].add(throughput)
         }
         ineffectiveLines.removeAll { idle in !report.ineffectiveLines.contains { $0.index == idle.index } }
-        untested.removeAll { $0.index < report.outcomes.count && report.outcomes[$0.index].untested == nil }
         missedDigests.removeAll { line in
             if case .digest(report.seed, _) = expectations[line.index].claim { true } else { false }
         }
@@ -66,12 +81,14 @@ public struct Sweep: Sendable {
         events += report.events
         simulated = simulated + (report.end - Instant.zero)
         digest.mix(report.digest.value)
-        switch report.verdict {
+        if report.verdict == .unknown { hasUndecidedRun = true }
+        switch report.checkedVerdict {
         case .held: heldCount += 1
         case .broken: brokenCount += 1
         case .unknown: unknownCount += 1
         }
         for index in 0..<min(occurrences.count, report.outcomes.count) {
+            add(report.outcomes[index], at: index, isDecided: report.verdict != .unknown)
             if case .failure = expectations[index].claim {
                 if report.outcomes[index].result == .holds { occurrences[index] += 1 }
             } else {
@@ -79,6 +96,24 @@ public struct Sweep: Sendable {
             }
         }
     }
+
+    private mutating func add(_ outcome: Outcome, at index: Int, isDecided: Bool) {
+        if noted[index] == nil, outcome.note != nil { noted[index] = outcome }
+        if case .always = outcome.expectation.claim, outcome.result == .holds, outcome.note == nil {
+            hasHeldWithoutNote[index] = true
+        }
+        guard !isTested[index] else { return }
+        if let line = outcome.untested {
+            guard !untested.contains(where: { $0.index == index }) else { return }
+            untested.insert(line, at: untested.firstIndex { $0.index > index } ?? untested.count)
+        } else if isDecided || outcome.result == .holds {
+            isTested[index] = true
+            untested.removeAll { $0.index == index }
+        }
+    }
+
+    /// The outcomes whose notes apply to the runs as a whole, at most one for each expectation.
+    package var notes: [Outcome] { noted.indices.compactMap { hasHeldWithoutNote[$0] ? nil : noted[$0] } }
 
     /// The `sometimes` and `failure` expectations that no run satisfied.
     public var missed: [Scenario.Expectation] {
@@ -98,22 +133,64 @@ public struct Sweep: Sendable {
     ///   included.
     public func untested(isComplete: Bool) -> [UntestedLine] { untested + (isComplete ? missedDigests : []) }
 
+    /// The ``missed`` expectations, with the kind of gap that each one leaves.
+    package var missedLines: [(line: UntestedLine, gap: VerdictBasis.Gap)] {
+        missed.map { expectation in
+            var gap = VerdictBasis.Gap.event
+            if case .failure = expectation.claim { gap = .expectation }
+            let line = UntestedLine(
+                location: expectation.location, text: expectation.description, reason: "no run met it",
+                advice: "run more seeds, or add a line that causes it", index: 0)
+            return (line, gap)
+        }
+    }
+
     /// The verdict over all runs.
     ///
-    /// A complete sweep has the verdict unknown if a timeline line never had an effect or no run tested an expectation.
+    /// It is unknown if a run is, if nothing was checked, or if no run tested an expectation or had an expected failure.
+    /// After as many runs as the scenario has seeds, it is also unknown if a timeline line never had an effect or a
+    /// `sometimes` was never met.
     ///
-    /// - Parameter isComplete: Whether every seed of the scenario was run; `sometimes` is checked only then.
-    public func verdict(isComplete: Bool) -> Verdict {
-        let verdict = verdict(ofCell: isComplete)
-        guard isComplete, verdict == .held else { return verdict }
-        return ineffectiveLines.isEmpty && untested(isComplete: true).isEmpty ? .held : .unknown
+    /// - Parameter isComplete: Whether the runs are those of the scenario's own seeds; a `sometimes` or `failure` that
+    ///   none of them met is then broken.
+    public func verdict(isComplete: Bool) -> Verdict { verdict(isComplete: isComplete, cells: []) }
+
+    /// Returns the verdict over all runs of a table.
+    ///
+    /// - Parameters:
+    ///   - cells: The runs of each cell.
+    ///   - isInterrupted: Whether some of the chosen runs did not end.
+    package func verdict(isComplete: Bool, cells: [Sweep], isInterrupted: Bool = false) -> Verdict {
+        let isComplete = isComplete && !isInterrupted
+        var basis = basis(isComplete: isComplete)
+        if cells.contains(where: { $0.verdict(ofCell: isComplete) == .broken }) { basis.hasFailure = true }
+        if isInterrupted { basis.lacksResult = true }
+        let planned = isComplete ? 0 : plannedRuns
+        if !untested(isComplete: isComplete).isEmpty { basis.add(.expectation, runs: runCount, of: planned) }
+        if !ineffectiveLines.isEmpty { basis.add(.event, runs: runCount, of: planned) }
+        for missed in missedLines { basis.add(missed.gap, runs: runCount, of: planned) }
+        return basis.verdict
     }
 
     /// Returns the verdict for one cell of a table, ignoring untested lines because another cell may test them.
     ///
     /// - Parameter isComplete: Whether every seed of the cell was run.
-    public func verdict(ofCell isComplete: Bool) -> Verdict {
-        if brokenCount > 0 || (isComplete && !missed.isEmpty) { return .broken }
-        return unknownCount > 0 ? .unknown : .held
+    public func verdict(ofCell isComplete: Bool) -> Verdict { basis(isComplete: isComplete).verdict }
+
+    private func basis(isComplete: Bool) -> VerdictBasis {
+        VerdictBasis(
+            hasFailure: brokenCount > 0 || (isComplete && !missed.isEmpty), hasPass: heldCount > 0,
+            lacksResult: hasUndecidedRun)
+    }
+
+    /// Describes the lines that no run exercised and that therefore prevent a pass.
+    package func gapReasons(isComplete: Bool) -> [String] {
+        var lines = untested(isComplete: isComplete)
+        let planned = isComplete ? 0 : plannedRuns
+        if VerdictBasis.preventsPass(.event, runs: runCount, of: planned) { lines += ineffectiveLines }
+        for missed in missedLines where VerdictBasis.preventsPass(missed.gap, runs: runCount, of: planned) {
+            lines.append(missed.line)
+        }
+        return lines.map { "line \($0.location.line), \($0.text): \($0.reason): \($0.advice)" }
     }
 }

@@ -17,6 +17,13 @@ extension Linearizability {
     public static func check(
         _ history: [Operation], model: Model, initial: Value? = nil, budget: UInt64
     ) -> Result {
+        check(history, model: model, initial: initial, budget: budget, shouldStop: { false })
+    }
+
+    /// Checks a history, and treats its remaining keys as undecided once `shouldStop` returns `true`.
+    package static func check(
+        _ history: [Operation], model: Model, initial: Value? = nil, budget: UInt64, shouldStop: () -> Bool
+    ) -> Result {
         var keys = SortedMap<Bytes, [Int]>()
         for index in 0..<history.count { keys[history[index].key, default: []].append(index) }
         var order = Array(0..<keys.count)
@@ -29,9 +36,12 @@ extension Linearizability {
             let share = (budget - min(budget, result.steps)) / UInt64(UInt(bitPattern: order.count - rank))
             let partition = Partition(keys.keys[index], keys.values[index], history, initial: initial, model)
             var search = Search(partition, budget: share)
-            let outcome = search.run()
+            let outcome = search.run(shouldStop: shouldStop)
             result.steps += search.tried
             switch outcome {
+            case nil:
+                result.verdict = .unknown(key: partition.key)
+                return result
             case .found: break
             case .outOfBudget: if result.verdict == .holds { result.verdict = .unknown(key: partition.key) }
             case .exhausted:

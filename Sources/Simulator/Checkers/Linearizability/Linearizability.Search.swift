@@ -97,13 +97,23 @@ extension Linearizability {
 // MARK: - Main loop
 
 extension Linearizability.Search {
+    /// The number of steps between two calls of a stop function.
+    private static var pollInterval: UInt64 { 4_096 }
+
     /// Searches until it finds a linearization, proves that there is none, or runs out of budget.
-    mutating func run() -> Outcome {
+    ///
+    /// - Returns: `nil` if it was stopped.
+    mutating func run(shouldStop: () -> Bool) -> Outcome? {
+        var nextPoll: UInt64 = 0
         takeReadOnly()
         var entry = next[0]
         var pending = -1
         while remaining > 0 {
-            if tried >= budget { return .outOfBudget }
+            if tried >= nextPoll {
+                if tried >= budget { return .outOfBudget }
+                if shouldStop() { return nil }
+                nextPoll = tried + min(Self.pollInterval, budget - tried)
+            }
             if pending < 0, isCall(entry) {
                 if take(number(of: entry)) { entry = next[0] } else { entry = next[Int(entry)] }
                 continue

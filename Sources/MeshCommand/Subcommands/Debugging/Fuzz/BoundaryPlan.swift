@@ -26,13 +26,16 @@ struct BoundaryPlan: Sendable {
 
     /// Runs each seed once to count its syncs.
     ///
-    /// - Throws: `UsageError` when no node writes anything.
-    init(_ file: ScenarioFile, first: UInt64, seeds: UInt64) throws {
+    /// - Throws: `UsageError` when no node writes anything, or when these runs take longer than `time`.
+    init(_ file: ScenarioFile, first: UInt64, seeds: UInt64, time: Duration?) throws {
         self.file = file
+        let deadline = time.map { ContinuousClock.now + $0 }
         for offset in 0..<seeds {
             let seed = first &+ offset
             var run = file.scenario.run(seed: seed)
-            while !run.advance(events: 1_000_000) {}
+            guard run.advance(events: .max, shouldStop: { deadline.map { .now > $0 } ?? false }) else {
+                throw UsageError("\(file.path): --time ended before the syncs were counted", hint: "raise --time")
+            }
             var scenario = run.scenario
             scenario.duration = .fixed(run.end - Instant.zero)
             baseRuns.append(

@@ -21,6 +21,8 @@ struct CampaignOutcome {
     /// The coverage marks that the campaign should have hit but did not.
     var missedMarks: [CoverageMarkFile.MissedMark] = []
     var marks: String?
+    /// Descriptions of the work that the time limit ended.
+    var unfinished: [String] = []
 
     struct Finding {
         var failure: TallyRecord.Failure
@@ -63,17 +65,33 @@ struct CampaignOutcome {
         unknownReasons.reduce(record.regressions.unknown + record.campaign.unknown) { $0 - min($0, $1.runs) }
     }
 
+    /// The lines that no run exercised, for each file or for the profile.
+    var untested: [UntestedFile] {
+        guard record.plan.profile != nil else { return record.untested ?? [] }
+        return (record.untested ?? []) + record.plan.sources.map { UntestedFile($0, record.properties) }
+    }
+
     /// The verdict of the campaign, from which the summary, the JSON, the JUnit report and the status are derived.
+    ///
+    /// Unknown runs do not prevent a pass, because a search among many seeds cannot decide each of them.
     var verdict: Verdict {
-        if record.campaign.broken + record.regressions.broken > 0 || !missedMarks.isEmpty { return .broken }
-        return neverDecided.isEmpty && (!isMerged || record.isComplete) ? .held : .unknown
+        var basis = VerdictBasis(
+            hasFailure: record.campaign.broken + record.regressions.broken > 0 || !missedMarks.isEmpty,
+            hasPass: neverDecided.isEmpty, lacksResult: !isComplete)
+        // Another shard may exercise a line, so the merge checks them.
+        let sources = isShard ? [] : record.plan.sources
+        for file in untested where sources.contains(file.file) {
+            for line in file.lines { basis.add(line.gap, runs: file.runs, of: file.plannedRuns) }
+        }
+        return basis.verdict
     }
 
     /// The verdict in the words of the summary.
     var headline: String {
         if verdict == .broken { return "failures found" }
         if isEmptyShard { return "this shard has no runs" }
-        if neverDecided.isEmpty { return "nothing failed" }
+        if verdict == .held || (neverDecided.isEmpty && !isComplete) { return "nothing failed" }
+        if neverDecided.isEmpty { return "some lines were never tested" }
         if record.campaign.runs == 0 { return "no run was made" }
         if neverDecided == record.plan.sources { return "no run was decided" }
         return "no run was decided for \(neverDecided.count) of \(record.plan.files.count) files"
@@ -82,8 +100,7 @@ struct CampaignOutcome {
     var status: ExitStatus {
         if !record.nondeterministicRuns.isEmpty { return .notDeterministic }
         if !record.problems.isEmpty { return .usage }
-        // The status of an interrupted campaign only says whether it found a failure; `--resume` may still decide it.
-        if wasStopped, verdict == .unknown { return .success }
+        if wasStopped, verdict == .unknown { return .interrupted }
         return ReplaySubcommand.status(verdict)
     }
 

@@ -20,6 +20,7 @@ extension CampaignRecord: RecordValue {
         // Without the field, the totals still show whether any run was decided.
         let isAnyDecided = campaign.unknown < campaign.runs &+ campaign.branches
         neverDecided = try json.optionalField("never_decided") ?? (isAnyDecided ? [] : plan.sources)
+        properties = try json.optionalField("properties") ?? []
     }
 
     var json: JSON {
@@ -28,6 +29,7 @@ extension CampaignRecord: RecordValue {
             "milliseconds": milliseconds, "campaign": campaign, "regressions": regressions, "states": states,
             "news": stability, "leaks": nondeterministicRuns, "problems": problems, "untested": untested,
             "never_decided": neverDecided.isEmpty ? nil : neverDecided,
+            "properties": properties.isEmpty ? nil : properties,
         ])
     }
 }
@@ -131,9 +133,32 @@ extension UnknownRuns: RecordValue {
         seed = try json.field("seed")
         file = try json.optionalField("file")
         runs = try json.field("runs")
+        others = try json.optionalField("others") ?? []
     }
 
-    var json: JSON { .fields(["reason": reason, "place": index, "seed": seed, "file": file, "runs": runs]) }
+    var json: JSON {
+        .fields(["reason": reason, "place": index, "seed": seed, "file": file, "runs": runs, "others": others])
+    }
+}
+
+extension UnknownRuns.Other: RecordValue {
+    init(json: JSON) throws(RecordError) {
+        index = try json.field("place")
+        seed = try json.field("seed")
+        file = try json.optionalField("file")
+    }
+
+    var json: JSON { .fields(["place": index, "seed": seed, "file": file]) }
+}
+
+extension PropertyTests: RecordValue {
+    init(json: JSON) throws(RecordError) {
+        text = try json.field("text")
+        runs = try json.field("runs")
+        untested = try json.optionalField("untested")
+    }
+
+    var json: JSON { .fields(["text": text, "runs": runs, "untested": untested]) }
 }
 
 extension TallyRecord.Mark: RecordValue {
@@ -200,9 +225,11 @@ extension UntestedFile: RecordValue {
     init(json: JSON) throws(RecordError) {
         file = try json.field("file")
         lines = try json.field("lines")
+        runs = try json.optionalField("runs") ?? 0
+        plannedRuns = try json.optionalField("planned_runs") ?? 1
     }
 
-    var json: JSON { .fields(["file": file, "lines": lines]) }
+    var json: JSON { .fields(["file": file, "lines": lines, "runs": runs, "planned_runs": plannedRuns]) }
 }
 
 extension UntestedFile.Line: RecordValue {
@@ -212,9 +239,13 @@ extension UntestedFile.Line: RecordValue {
         reason = try json.field("reason")
         advice = try json.field("advice")
         isExpectation = try json.field("is_expectation")
+        isMissed = try json.optionalField("is_missed") ?? false
     }
 
     var json: JSON {
-        .fields(["line": line, "text": text, "reason": reason, "advice": advice, "is_expectation": isExpectation])
+        .fields([
+            "line": line, "text": text, "reason": reason, "advice": advice, "is_expectation": isExpectation,
+            "is_missed": isMissed,
+        ])
     }
 }

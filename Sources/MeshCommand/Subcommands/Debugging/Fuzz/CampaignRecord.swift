@@ -93,6 +93,8 @@ struct CampaignRecord: Sendable {
     ///
     /// Branches do not count, because they may drop the expectations that could not be checked.
     var neverDecided: [String] = []
+    /// The `always` lines of the generated scenarios; optional in the stored format.
+    var properties: [PropertyTests] = []
 
     /// Whether every shard is present and complete.
     var isComplete: Bool { missing.isEmpty }

@@ -49,10 +49,13 @@ struct FuzzCampaign {
     private var nondeterministicRuns: [CampaignRecord.NondeterministicRun] = []
     private var problems: [String] = []
     /// The results per scenario file in order of first run, and the untested lines that earlier processes recorded.
-    private var sweeps: [(file: String, sweep: Sweep)] = []
+    private var sweeps: [(file: String, sweep: Sweep, seedCount: UInt64)] = []
     private var earlierUntested: [UntestedFile] = []
     /// The files, or the profile, of which no run has held or broken yet.
     private var neverDecided: [String]
+    private var properties: [PropertyTests] = []
+    /// Descriptions of the work that the time limit ended.
+    private var unfinished: [String] = []
     /// Whether a write to the folder failed, after which nothing more is written.
     private var hasWriteFailed = false
     private var saved = ContinuousClock.now
@@ -95,12 +98,12 @@ struct FuzzCampaign {
             hint: "continue it with --resume, choose another folder, such as --out \(folder)-2, or remove this one")
     }
 
-    mutating func run() async throws -> ExitStatus {
+    mutating func run() throws -> ExitStatus {
         stop.raiseOnSignals()
         for problem in problems { Terminal.error("mesh: \(problem)") }
         save()
-        if !regressions.hasEnded { try await runPhase(\.regressions) }
-        if !main.hasEnded { try await runPhase(\.main) }
+        if !regressions.hasEnded { try runPhase(\.regressions) }
+        if regressions.hasEnded, !main.hasEnded { try runPhase(\.main) }
         let wall = ContinuousClock.now - start
         shrinkDeadline = ContinuousClock.now + options.shrinkTime
         finish(\.regressions)
@@ -112,6 +115,7 @@ struct FuzzCampaign {
             uniquingKeysWith: { first, _ in first })
         var outcome = CampaignOutcome(
             record: record, folders: options.out, wall: wall, reports: reports, wasStopped: stop.isRaised)
+        outcome.unfinished = unfinished
         outcome.isStable = stability.isReached
         outcome.shrinkTimeouts = (regressions.bundles + main.bundles).count { $0.isOutOfTime }
         outcome.shrinkTime = options.shrinkTime
@@ -138,8 +142,9 @@ struct FuzzCampaign {
             campaign: main.record, regressions: regressions.record, states: CampaignRecord.States(stability.states),
             stability: CampaignRecord.StabilityState(stability.checkpoint), nondeterministicRuns: nondeterministicRuns,
             problems: problems,
-            untested: UntestedFile.merged(earlierUntested, sweeps.map { UntestedFile($0.file, $0.sweep) }),
-            neverDecided: neverDecided)
+            untested: UntestedFile.merged(
+                earlierUntested, sweeps.map { UntestedFile($0.file, $0.sweep, runs: $0.seedCount) }),
+            neverDecided: neverDecided, properties: properties)
     }
 
     /// Resumes from the record of an earlier process, and reruns the failures whose bundles it did not finish.
@@ -153,6 +158,7 @@ struct FuzzCampaign {
         nondeterministicRuns = record.nondeterministicRuns
         earlierUntested = record.untested ?? []
         neverDecided = record.neverDecided
+        properties = record.properties
         main.tally = tally
         main.unknownReasons = record.campaign.unknownReasons
         main.indices = part.indices
@@ -189,12 +195,11 @@ struct FuzzCampaign {
         }
     }
 
-    private mutating func runPhase(_ phase: WritableKeyPath<FuzzCampaign, Phase>) async throws {
+    private mutating func runPhase(_ phase: WritableKeyPath<FuzzCampaign, Phase>) throws {
         let plan = self[keyPath: phase].plan
         let isRegression = self[keyPath: phase].isRegression
-        // The time limit applies to the campaign proper, not to the regression corpus.
-        let time = isRegression ? nil : options.time.map { max($0 - earlierTime, .zero) }
-        let deadline = time.map { ContinuousClock.now + $0 }
+        let deadline = options.time.map { start + $0 - earlierTime }
+        let time = isRegression ? nil : deadline.map { max($0 - .now, .zero) }
         var line = StatusLine()
         var state = self
         let enough = StopFlag()
@@ -205,7 +210,7 @@ struct FuzzCampaign {
             self[keyPath: phase].hasEnded = true
             return
         }
-        let isComplete = try await FuzzRunner.run(
+        let ended = try FuzzRunner.run(
             plan, without: self[keyPath: phase].indices, jobs: options.jobs, deadline: deadline, stop: stop,
             enough: enough, keepsGaps: !untilStable && !untilFailure
         ) { runIndex, result in
@@ -229,7 +234,15 @@ struct FuzzCampaign {
         }
         line.clear()
         self = state
-        self[keyPath: phase].hasEnded = isComplete
+        let runs = self[keyPath: phase].tally.runs
+        if isRegression, let count = plan.count, runs < count, !stop.isRaised {
+            unfinished.append("--time ended after \(runs) of the \(count) runs of the regression corpus: raise it")
+            return
+        }
+        unfinished += ended.map { job in
+            "\(job.path.map { "\($0), " } ?? "")seed \(job.seed): the run had not ended at the time limit"
+        }
+        self[keyPath: phase].hasEnded = !stop.isRaised
     }
 
     /// Records the result of a run.
@@ -241,7 +254,7 @@ struct FuzzCampaign {
         let inCampaign = self[keyPath: phase].plan.campaignIndex(runIndex)
         self[keyPath: phase].tally.add(result.report, runIndex: inCampaign, isVerified: result.isVerified)
         self[keyPath: phase].indices.insert(runIndex)
-        if let file = result.job.path, !result.job.isBoundary { sweep(file, result) }
+        noteTestedLines(of: result, isRegression: self[keyPath: phase].isRegression)
         noteVerdicts(of: result, at: inCampaign, phase)
         if let text = result.difference {
             nondeterministicRuns.append(
@@ -263,19 +276,25 @@ struct FuzzCampaign {
     private mutating func noteVerdicts(
         of result: FuzzRunner.Result, at index: UInt64, _ phase: WritableKeyPath<FuzzCampaign, Phase>
     ) {
-        if !self[keyPath: phase].isRegression, result.report.verdict != .unknown {
+        if !self[keyPath: phase].isRegression, result.report.checkedVerdict != .unknown {
             neverDecided.removeAll { result.job.path == nil || result.job.path == $0 }
         }
         let reports = [result.report] + result.branches.map(\.report)
-        let unknown = reports.compactMap { UnknownRuns($0, index: index, job: result.job) }
+        let unknown = reports.compactMap { UnknownRuns($0, index: index, file: result.job.path) }
         guard !unknown.isEmpty else { return }
         self[keyPath: phase].unknownReasons = UnknownRuns.merged(self[keyPath: phase].unknownReasons, unknown)
     }
 
-    private mutating func sweep(_ file: String, _ result: FuzzRunner.Result) {
+    private mutating func noteTestedLines(of result: FuzzRunner.Result, isRegression: Bool) {
+        guard let file = result.job.path else {
+            properties = PropertyTests.merged(properties, PropertyTests.all(in: result.report))
+            return
+        }
         let index = sweeps.firstIndex { $0.file == file } ?? sweeps.count
-        if index == sweeps.count { sweeps.append((file, Sweep(result.job.scenario))) }
+        if index == sweeps.count { sweeps.append((file, Sweep(result.job.scenario), 0)) }
         sweeps[index].sweep.add(result.report)
+        // Every shard repeats the regression corpus, and the crash points of a file share their seeds.
+        if !isRegression, !result.job.isBoundary { sweeps[index].seedCount += 1 }
     }
 
     /// Starts a failure bundle if this is the run with the lowest index that has this failure signature.
@@ -319,16 +338,22 @@ struct FuzzCampaign {
             // The remaining time is split equally among the bundles that are still to be shrunk.
             let waiting = (regressions.bundles + main.bundles).count { !$0.wasShrinkAttempted }
             let time = max((shrinkDeadline - ContinuousClock.now) / max(waiting, 1), .zero)
-            do {
-                try bundle.finish(
-                    budget: options.shrinkBudget, time: time, stop: stop, needsReport: options.junit != nil)
-            } catch {
-                abandonFolder(error)
-                bundle.abandonFolder()
+            let finished = Interruption.unlessOverdue { [bundle, options, stop] () -> (FailureBundle, (any Error)?) in
+                var bundle = bundle
+                do {
+                    try bundle.finish(
+                        budget: options.shrinkBudget, time: time, stop: stop, needsReport: options.junit != nil)
+                } catch {
+                    bundle.abandonFolder()
+                    return (bundle, error)
+                }
+                return (bundle, nil)
             }
+            bundle = finished?.0 ?? bundle
+            if let error = finished?.1 { abandonFolder(error) }
             self[keyPath: phase].bundles[index] = bundle
             FuzzPrinter.failure(bundle, options)
-            save()
+            if finished != nil { save() }
         }
     }
 

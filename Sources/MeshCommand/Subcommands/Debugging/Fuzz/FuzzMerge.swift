@@ -147,6 +147,7 @@ enum FuzzMerge {
         record.nondeterministicRuns = []
         record.problems = []
         record.untested = nil
+        record.properties = []
         var regressions = record.regressions
         for source in sources {
             if let tally = source.record.campaign.tally { campaign.add(tally) }
@@ -156,6 +157,7 @@ enum FuzzMerge {
                 !record.nondeterministicRuns.contains($0)
             }
             record.untested = UntestedFile.merged(record.untested ?? [], source.record.untested ?? [])
+            record.properties = PropertyTests.merged(record.properties, source.record.properties)
             record.neverDecided.removeAll { !source.record.neverDecided.contains($0) }
             record.problems += source.record.problems.map { "\(source.folder): \($0)" }
             for part in source.record.parts { record.add(part) }
@@ -242,7 +244,7 @@ enum FuzzMerge {
                     + "(\(from)seed \(failure.seed), \(failure.runs) runs)")
             Terminal.print("  \(failure.text)")
             if let shrunk = failure.bundle?.shrunk {
-                Terminal.print("  shrunk to \(shrunk.lines) events, \(shrunk.nodes) nodes")
+                Terminal.print("  smallest scenario: \(shrunk.lines) timeline lines, \(shrunk.nodes) nodes")
             }
             Terminal.print("  reproduce with: \(Terminal.bold(outcome.command(of: failure)))")
         }

@@ -100,7 +100,7 @@ struct FuzzOptions: Sendable {
         }
         let (first, seeds) = try arguments.value("--seeds").map { try Self.seeds($0) } ?? (file.scenario.seeds[0], 1)
         self.first = first
-        boundaries = try BoundaryPlan(file, first: first, seeds: seeds ?? 1)
+        boundaries = try BoundaryPlan(file, first: first, seeds: seeds ?? 1, time: time)
         count = boundaries?.count
         exploration = .all(.once)
         explorationName = Self.everyBoundary

@@ -33,6 +33,8 @@ struct FuzzPlan: Sendable {
     var shard: (index: UInt64, of: UInt64)
     private var exploration = ExplorationPlan.all(.once)
     private var isInRealTime = false
+    /// The cells of each file's parameter sweep, which the seeds use in turn.
+    private var cells: [[Scenario]] = []
 
     init(_ options: FuzzOptions) {
         exploration = options.exploration
@@ -40,6 +42,7 @@ struct FuzzPlan: Sendable {
         source =
             options.boundaries.map { .boundaries($0) }
             ?? (options.files.isEmpty ? .generated(options.profile) : .files(options.files))
+        cells = options.files.map { $0.scenario.cells.map(\.scenario) }
         first = options.first
         shard = options.shard
         // Runs are assigned to shards round-robin.
@@ -65,10 +68,10 @@ struct FuzzPlan: Sendable {
             let seed = first &+ index
             return Job(scenario: try profile.generate(seed), seed: seed, kind: exploration.kind(ofSeed: seed))
         case .files(let files):
-            let file = files[Int(index % UInt64(files.count))]
+            let number = Int(index % UInt64(files.count))
             let seed = first &+ index / UInt64(files.count)
-            return Job(
-                scenario: file.scenario, seed: seed, path: file.path, kind: exploration.kind(ofSeed: seed))
+            let cell = cells[number][Int(seed % UInt64(cells[number].count))]
+            return Job(scenario: cell, seed: seed, path: files[number].path, kind: exploration.kind(ofSeed: seed))
         case .regressions(let files):
             guard let (file, seed) = Self.regression(index, files) else {
                 throw UsageError("the regression corpus has no run \(index)")

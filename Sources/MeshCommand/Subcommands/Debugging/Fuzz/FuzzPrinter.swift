@@ -28,11 +28,8 @@ enum FuzzPrinter {
                 + "(\(from)seed \(bundle.job.seed), \(failure.count) runs)")
         Terminal.print("  \(text)")
         if let shrunk = bundle.shrunk {
-            let cut = bundle.isOutOfTime ? ", out of time" : ", out of budget"
-            let lines = bundle.job.scenario.withExactActions(ofSeed: bundle.job.seed).timeline.count
-            Terminal.print(
-                "  shrunk \(lines) -> \(shrunk.scenario.timeline.count) events, \(shrunk.scenario.cluster.nodeCount) "
-                    + "nodes (\(shrunk.runs) runs\(shrunk.isMinimal ? "" : cut))")
+            let job = bundle.job
+            Terminal.print("  " + shrunk.summary(from: job.scenario, seed: job.seed, isOutOfTime: bundle.isOutOfTime))
             if bundle.folder == nil {
                 for line in shrunk.text(from: bundle.job.scenario, seed: bundle.job.seed).split(
                     separator: "\n", omittingEmptySubsequences: false)
@@ -138,9 +135,9 @@ enum FuzzPrinter {
             Terminal.print("coverage marks not checked: the campaign is incomplete")
         }
         for problem in record.problems { Terminal.print("\(Terminal.red("PROBLEM")) \(problem)") }
-        for file in record.untested ?? [] {
+        for file in outcome.untested {
             for line in file.lines {
-                Terminal.print("\(Terminal.yellow("note")): \(file.file):\(line.line) \(line.what): \(line.text)")
+                Terminal.print("\(Terminal.yellow("note")): \(line.place(in: file.file)) \(line.what): \(line.text)")
                 Terminal.print("  \(line.reason): \(line.advice)")
             }
         }
@@ -154,6 +151,7 @@ enum FuzzPrinter {
         if outcome.unlistedUnknown > 0 {
             Terminal.print("\(label): \(outcome.unlistedUnknown) runs whose reasons are not listed")
         }
+        for text in outcome.unfinished { Terminal.print("\(label): \(text)") }
         guard outcome.verdict == .unknown else { return }
         for source in outcome.neverDecided { Terminal.print("\(Terminal.yellow("NEVER DECIDED")) \(source)") }
     }
@@ -218,7 +216,7 @@ enum FuzzPrinter {
             json += ["stable": isStable ? "yes" : "no", "is_stable": .flag(isStable)]
         }
         json.add("not_shrunk_wholly", outcome.shrinkTimeouts > 0 ? .number(UInt64(outcome.shrinkTimeouts)) : nil)
-        let untested = (record.untested ?? []).flatMap { file in
+        let untested = outcome.untested.flatMap { file in
             file.lines.map { line -> JSON in
                 [
                     "file": .text(file.file), "line": .number(UInt64(line.line)), "text": .text(line.text),
@@ -241,7 +239,7 @@ enum FuzzPrinter {
         json += [
             "verdict": .text(outcome.verdict.text), "never_decided": .texts(outcome.neverDecided),
             "unknown_reasons": .list(outcome.unknownReasons.map(\.json)),
-            "unlisted_unknown": .number(outcome.unlistedUnknown),
+            "unlisted_unknown": .number(outcome.unlistedUnknown), "unfinished": .texts(outcome.unfinished),
         ]
         json += [
             "unlisted_broken": .number(tally.unlisted),

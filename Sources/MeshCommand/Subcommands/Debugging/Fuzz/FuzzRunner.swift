@@ -15,42 +15,50 @@ enum FuzzRunner {
         var difference: String?
     }
 
-    /// The number of events between checks of the stop flags.
+    /// How long the runs in progress at the time limit may continue.
+    private static let overtime: Duration = .milliseconds(500)
+
+    /// The number of events per call of a run, which also checks the stop conditions in between.
     private static let eventsPerSlice: UInt64 = 5_000
 
     /// - Parameters:
     ///   - done: The indices to skip because they have already run.
     ///   - enough: Ends the plan early without marking it incomplete.
-    /// - Returns: Whether the plan finished its runs or reached its time limit.
+    ///   - keepsGaps: Whether results that follow an interrupted run count.
+    /// - Returns: The runs that the time limit ended.
     static func run(
         _ plan: FuzzPlan, without done: RunIndexSet, jobs: Int, deadline: ContinuousClock.Instant?, stop: StopFlag,
         enough: StopFlag, keepsGaps: Bool, _ body: (UInt64, Result) -> Void
-    ) async throws -> Bool {
+    ) throws -> [FuzzPlan.Job] {
         let first = done.firstMissing(from: 0)
-        // A stop can leave gaps in the indices; results after a gap still count, unless the order matters.
-        try await WorkerPool.run(
-            jobs: jobs, from: first, next: { done.firstMissing(from: $0 + 1) }, keepsGaps: keepsGaps
-        ) { runIndex in
-            // Do at least one run, however short the time limit is.
+        // Reading the clock is left to the pool's thread, so that runs only check flags.
+        let timeout = StopFlag()
+        let shouldStop: @Sendable () -> Bool = { stop.isRaised || enough.isRaised || timeout.isRaised }
+        let unfinished = try WorkerPool.run(
+            jobs: jobs, from: first, next: { done.firstMissing(from: $0 + 1) }, keepsGaps: keepsGaps || !stop.isRaised
+        ) {
+            if let deadline, .now > deadline + overtime { timeout.raise() }
+            return shouldStop()
+        } while: { runIndex in
+            // Start at least one run, however short the time limit is.
             let isInTime = runIndex == first || deadline.map { ContinuousClock.now < $0 } ?? true
-            return runIndex < plan.count ?? .max && isInTime && !stop.isRaised && !enough.isRaised
+            return runIndex < plan.count ?? .max && isInTime && !shouldStop()
         } work: { runIndex in
-            try await runJob(plan, runIndex, stop, enough)
+            try runJob(plan, runIndex, stop, shouldStop)
         } take: { runIndex, result in
             body(runIndex, result)
         }
-        return !stop.isRaised
+        return stop.isRaised || enough.isRaised ? [] : try unfinished.map(plan.job)
     }
 
-    @concurrent
     private static func runJob(
-        _ plan: FuzzPlan, _ runIndex: UInt64, _ stop: StopFlag, _ enough: StopFlag
-    ) async throws -> Result? {
+        _ plan: FuzzPlan, _ runIndex: UInt64, _ stop: StopFlag, _ shouldStop: () -> Bool
+    ) throws -> Result? {
         let job = try plan.job(runIndex)
         let name = ReproCommand(plan.command(of: job))
         var exploration = name.during { job.scenario.exploration(seed: job.seed, kind: job.kind) }
-        while !name.during({ exploration.advance(events: eventsPerSlice) }) {
-            if stop.isRaised || enough.isRaised { return nil }
+        while !name.during({ exploration.advance(events: eventsPerSlice, shouldStop: shouldStop) }) {
+            if shouldStop() { return nil }
         }
         ExternalCallLog.check(stop)
         let branches = exploration.branches
@@ -61,7 +69,10 @@ enum FuzzRunner {
         for (index, branch) in branches.enumerated() {
             var again = job
             if index > 0 { again.scenario = branch.scenario }
-            guard let report = finish(again, name, stop, enough) else { return nil }
+            // A failure must not be lost because its repetition was stopped.
+            guard let report = finish(again, name, shouldStop) else {
+                return branches.contains { $0.report.verdict == .broken } ? result : nil
+            }
             guard report.digest != branch.report.digest || report.verdict != branch.report.verdict else { continue }
             result.difference = name.during { difference(again) }
         }
@@ -69,14 +80,9 @@ enum FuzzRunner {
         return result
     }
 
-    private static func finish(
-        _ job: FuzzPlan.Job, _ name: ReproCommand, _ stop: StopFlag, _ enough: StopFlag
-    ) -> Report? {
+    private static func finish(_ job: FuzzPlan.Job, _ name: ReproCommand, _ shouldStop: () -> Bool) -> Report? {
         var run = name.during { job.scenario.run(seed: job.seed) }
-        while !name.during({ run.advance(events: eventsPerSlice) }) {
-            if stop.isRaised || enough.isRaised { return nil }
-        }
-        return run.report
+        return name.during { run.advance(events: .max, shouldStop: shouldStop) } ? run.report : nil
     }
 
     /// Runs a seed twice with tracing and compares the traces line by line.

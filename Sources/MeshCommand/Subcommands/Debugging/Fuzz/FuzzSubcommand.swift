@@ -11,7 +11,7 @@ enum FuzzSubcommand {
         options: [
             Option(
                 name: "--seeds", value: "A..B|A+N|A", summary: "the seeds (default: 1+1000); A may be a commit hash"),
-            Option(name: "--time", value: "T", summary: "run for this long, such as 60s"),
+            Option(name: "--time", value: "T", summary: "run for this long, such as 60s, and then shrink"),
             Option(
                 name: "--explore", value: "KIND",
                 summary: "how to explore branches of each run: once, branching, boundaries or mix (default: mix)"),
@@ -60,17 +60,18 @@ enum FuzzSubcommand {
             files, each seed runs every file. A campaign first replays the regression corpus in
             scenarios/regressions.
             One run in twenty is repeated to check determinism. The same seeds give the same failures and digest for
-            any --jobs. Ctrl-C ends the campaign early with the usual report, and status 0 if nothing failed.
+            any --jobs. Ctrl-C ends the campaign early with the usual report.
             "mesh fuzz merge" combines the records of several shards. It counts each run once and lists missing
             runs.
             """,
         exitStatuses: [
-            .success: "no failure was found, and a run of each file held; also after Ctrl-C, or for an empty shard",
+            .success: "no failure was found, and a run of each file held; also for an empty shard",
             .failure: "a run failed, or a coverage mark of --marks was not reached",
             .usage: "invalid arguments or files, or reading or writing failed",
-            .unknown: "no failure was found, but no run, or no run of a file, was decided; merge: runs are missing",
+            .unknown: "no failure was found, but a file was never decided or a line never tested, or runs are missing",
             .notDeterministic: "a run was not deterministic",
             .contractViolation: "an external program violated the contract",
+            .interrupted: "interrupted by Ctrl-C before a failure was found",
         ],
         examples: [
             ("mesh fuzz --time 60s --out failures", "all kinds of scenarios for a minute, on every core"),
@@ -86,11 +87,11 @@ enum FuzzSubcommand {
             ("mesh fuzz merge part-1 part-2 part-3 --out all", "the combined result"),
             ("mesh fuzz --profile raft --seeds 7 --effective", "the scenario generated from seed 7"),
         ],
-        run: { try await run($0) })
+        run: { try run($0) })
 
     private static func names(of profiles: [ScenarioProfile]) -> String { profiles.map(\.name).joined(separator: ", ") }
 
-    static func run(_ arguments: Arguments) async throws -> ExitStatus {
+    static func run(_ arguments: Arguments) throws -> ExitStatus {
         Platform.ignoreFileSizeSignal()
         if arguments.operands.first == "merge" { return try FuzzMerge.run(arguments) }
         if arguments.has("--any-build") { throw UsageError("--any-build is for \"mesh fuzz merge\"") }
@@ -101,7 +102,8 @@ enum FuzzSubcommand {
             return .success
         }
         if !options.isJSON { DebugBuild.warn() }
+        if options.files.isEmpty { for text in options.profile.warnings { Terminal.error("warning: \(text)") } }
         var campaign = try FuzzCampaign(options)
-        return try await campaign.run()
+        return try campaign.run()
     }
 }

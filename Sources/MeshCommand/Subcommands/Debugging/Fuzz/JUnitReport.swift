@@ -30,9 +30,10 @@ enum JUnitReport {
                 "<error message=\"\(escaped(text))\" type=\"files\"/>")
         }
         // An untested line is reported as a skipped test.
-        let untested = (record.untested ?? []).flatMap { file in
+        let untested = outcome.untested.flatMap { file in
             file.lines.map { line in
-                let message = escaped("line \(line.line) \(line.what): \(line.reason): \(line.advice)")
+                let message = escaped(
+                    "\(line.line == 0 ? "it" : "line \(line.line)") \(line.what): \(line.reason): \(line.advice)")
                 return test(file.file, line.text, "<skipped message=\"\(message)\"/>")
             }
         }
@@ -70,10 +71,17 @@ enum JUnitReport {
             let text = escaped(lines.joined(separator: "\n"))
             return test(className, name, "<error message=\"\(escaped(message))\" type=\"unknown\">\(text)</error>")
         }
-        let reasons = outcome.unknownReasons.map(\.text)
+        let reasons = outcome.unknownReasons.map(\.text) + outcome.unfinished
         let errors = outcome.neverDecided.map { error($0, "a run is decided", outcome.headline, reasons) }
-        guard outcome.isMerged, !outcome.record.isComplete else { return errors }
-        return errors + [error("mesh fuzz", "every run is made", "runs are missing", outcome.record.missing)]
+        if outcome.isMerged, !outcome.isComplete {
+            return errors + [error("mesh fuzz", "every run is made", "runs are missing", outcome.record.missing)]
+        }
+        guard errors.isEmpty else { return errors }
+        guard outcome.isComplete else { return [error("mesh fuzz", "every run is made", "stopped early", reasons)] }
+        let lines = outcome.untested.flatMap { file in
+            file.lines.map { "\($0.place(in: file.file)) \($0.what): \($0.text): \($0.reason)" }
+        }
+        return [error("mesh fuzz", "every line is tested", outcome.headline, lines)]
     }
 
     /// A skipped test for each reason for unknown runs, and for a shard without runs.
@@ -83,6 +91,7 @@ enum JUnitReport {
         }
         var tests = outcome.unknownReasons.map { skipped("unknown: \($0.shape)", $0.text) }
         if outcome.unlistedUnknown > 0 { tests.append(skipped("unknown: other", "\(outcome.unlistedUnknown) runs")) }
+        tests += outcome.unfinished.map { skipped("unknown: ended by the time limit", $0) }
         if outcome.isEmptyShard { tests.append(skipped(mainTest, outcome.headline)) }
         return tests
     }

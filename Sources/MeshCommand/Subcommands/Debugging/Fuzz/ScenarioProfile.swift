@@ -32,6 +32,12 @@ struct ScenarioProfile: Sendable {
             } + [ScenarioProfile(name: "journal") { try SimulatedChannelNode.generateScenario(seed: $0) }]
     }
 
+    /// What the scenarios generated for a custom protocol cannot check.
+    var warnings: [String] {
+        let subjects = CommandLineTool.current.customSubjects
+        return subjects.first { "\($0.vocabulary.custom?.name ?? "")" == name }?.generatorWarnings ?? []
+    }
+
     /// The prefix that precedes the command in the name of a ``program(_:)`` profile.
     private static let programName = "program "
 

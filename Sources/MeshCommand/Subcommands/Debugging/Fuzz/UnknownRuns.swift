@@ -13,6 +13,16 @@ struct UnknownRuns: Equatable, Sendable {
     var seed: UInt64
     var file: String?
     var runs: UInt64
+    /// The next runs of the group, at most ``otherLimit``.
+    var others: [Other] = []
+
+    struct Other: Equatable, Sendable {
+        var index: UInt64
+        var seed: UInt64
+        var file: String?
+    }
+
+    static let otherLimit: Int = 500
 
     /// The reason with each number replaced by `#`.
     var shape: String {
@@ -28,10 +38,15 @@ struct UnknownRuns: Equatable, Sendable {
         return shape
     }
 
-    /// The count, the first seed and the reason.
+    /// The count, the first seed, the reason and the next seeds.
     var text: String {
-        "\(runs) \(runs == 1 ? "run" : "runs"), first \(file.map { "\($0), " } ?? "")seed \(seed): \(reason)"
+        let text = "\(runs) \(runs == 1 ? "run" : "runs"), first \(file.map { "\($0), " } ?? "")seed \(seed): \(reason)"
+        guard !others.isEmpty else { return text }
+        let seeds = others.prefix(10).map { "\($0.seed)" + ($0.file == file ? "" : " of \($0.file ?? "the profile")") }
+        return "\(text) (other seeds: \(seeds.joined(separator: ", "))\(others.count > seeds.count ? ", ..." : ""))"
     }
+
+    private var listedRuns: [Other] { [Other(index: index, seed: seed, file: file)] + others }
 
     /// Merges the groups of two disjoint sets of runs, and keeps those that occurred first.
     static func merged(_ left: [UnknownRuns], _ right: [UnknownRuns]) -> [UnknownRuns] {
@@ -43,8 +58,12 @@ struct UnknownRuns: Equatable, Sendable {
                 continue
             }
             let runs = merged[index].runs + other.runs
+            let known = merged[index].listedRuns
+            // The branches of a run share its index.
+            let listed = known + other.listedRuns.filter { run in !known.contains { $0.index == run.index } }
             if other.index < merged[index].index { merged[index] = other }
             merged[index].runs = runs
+            merged[index].others = Array(listed.sorted { $0.index < $1.index }.dropFirst().prefix(otherLimit))
         }
         return Array(merged.sorted { $0.index < $1.index }.prefix(limit))
     }
@@ -52,13 +71,8 @@ struct UnknownRuns: Equatable, Sendable {
 
 extension UnknownRuns {
     /// Creates the group of one run; `nil` unless its verdict is unknown.
-    init?(_ report: Report, index: UInt64, job: FuzzPlan.Job) {
-        guard report.verdict == .unknown else { return nil }
-        let reasons = report.outcomes.compactMap { outcome -> String? in
-            if case .failure = outcome.expectation.claim { return nil }
-            guard outcome.untested == nil, case .unknown(let reason) = outcome.result else { return nil }
-            return "\(outcome.expectation): \(reason)"
-        }
-        self.init(reason: reasons.first ?? "no reason given", index: index, seed: job.seed, file: job.path, runs: 1)
+    init?(_ report: Report, index: UInt64, file: String?) {
+        guard let reason = report.unknownReasons.first else { return nil }
+        self.init(reason: reason, index: index, seed: report.seed, file: file, runs: 1)
     }
 }

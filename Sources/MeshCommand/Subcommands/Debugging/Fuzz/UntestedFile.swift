@@ -9,28 +9,23 @@ struct UntestedFile: Equatable, Sendable {
         var advice: String
         /// Whether the line is an expectation, rather than a timeline line that had no effect.
         var isExpectation: Bool
+        /// Whether the line is a `sometimes` that was never met.
+        var isMissed: Bool = false
 
-        init(_ line: UntestedLine, isExpectation: Bool) {
-            self.line = Int(line.location.line)
-            text = line.text
-            reason = line.reason
-            advice = line.advice
-            self.isExpectation = isExpectation
-        }
+        var what: String { isMissed ? "did not occur" : isExpectation ? "was not tested" : "had no effect" }
 
-        var what: String { isExpectation ? "was not tested" : "had no effect" }
+        var gap: VerdictBasis.Gap { isExpectation && !isMissed ? .expectation : .event }
+
+        /// The place of the line in a file; a line of generated scenarios has the number 0.
+        func place(in file: String) -> String { line == 0 ? file : "\(file):\(line)" }
     }
 
     var file: String
     /// Empty if every line was tested by some run.
     var lines: [Line]
-
-    init(_ file: String, _ sweep: Sweep) {
-        self.file = file
-        lines =
-            sweep.ineffectiveLines.map { Line($0, isExpectation: false) }
-            + sweep.untested(isComplete: false).map { Line($0, isExpectation: true) }
-    }
+    /// The number of the campaign's own runs of the file, and the number that the file asks for.
+    var runs: UInt64 = 0
+    var plannedRuns: UInt64 = 1
 
     /// Merges the results of two sets of runs: a line stays untested only if neither set tested it.
     static func merged(_ left: [UntestedFile], _ right: [UntestedFile]) -> [UntestedFile] {
@@ -40,10 +35,38 @@ struct UntestedFile: Equatable, Sendable {
                 merged.append(other)
                 continue
             }
+            merged[index].runs += other.runs
             merged[index].lines.removeAll { line in
                 !other.lines.contains { $0.line == line.line && $0.text == line.text }
             }
         }
         return merged
+    }
+}
+
+extension UntestedFile {
+    init(_ file: String, _ sweep: Sweep, runs: UInt64) {
+        func line(_ line: UntestedLine, isExpectation: Bool, isMissed: Bool = false) -> Line {
+            Line(
+                line: Int(line.location.line), text: line.text, reason: line.reason, advice: line.advice,
+                isExpectation: isExpectation, isMissed: isMissed)
+        }
+        // The crash that `--boundaries` adds is not a line of the file.
+        var lines = sweep.ineffectiveLines.filter { $0.location.line > 0 }.map { line($0, isExpectation: false) }
+        lines += sweep.untested(isComplete: false).map { line($0, isExpectation: true) }
+        lines += sweep.missedLines.map { line($0.line, isExpectation: true, isMissed: $0.gap == .event) }
+        self.init(file: file, lines: lines, runs: runs, plannedRuns: sweep.plannedRuns)
+    }
+
+    /// Creates the entry of a profile, with the lines that enough of its scenarios had and none of them tested.
+    init(_ profile: String, _ properties: [PropertyTests]) {
+        let lines = properties.filter { $0.runs >= PropertyTests.sampleSize }.compactMap { property in
+            property.untested.map { reason in
+                Line(
+                    line: 0, text: property.text, reason: reason,
+                    advice: "--effective prints a scenario", isExpectation: true)
+            }
+        }
+        self.init(file: profile, lines: lines)
     }
 }

@@ -8,7 +8,7 @@ import Simulator
 /// A second process has different hash seeds, addresses and start times. If any of them affects a run, the digests
 /// differ.
 enum DeterminismCheck {
-    static func run(_ files: [ScenarioFile], _ options: ReplaySubcommand.Options) async throws -> ExitStatus {
+    static func run(_ files: [ScenarioFile], _ options: ReplaySubcommand.Options) throws -> ExitStatus {
         var worst = ExitStatus.success
         if let file = files.first(where: { ProgramSubject.isInRealTime($0.scenario) }) {
             throw UsageError(
@@ -20,22 +20,31 @@ enum DeterminismCheck {
             let unit = file.scenario.variations.isEmpty ? "seeds" : "runs"
             var runs: [Fingerprint] = []
             var sweep = Sweep(file.scenario)
+            var cells: [Sweep] = []
+            var failures = FailedRuns()
             // Each cell of a sweep is a separate scenario; both processes run them in the same order.
             for cell in file.scenario.cells {
-                try await WorkerPool.run(cell.scenario, seeds, options, label: file.path) { report in
+                var cellSweep = Sweep(cell.scenario)
+                try WorkerPool.run(cell.scenario, seeds, options, label: file.path) { report in
                     runs.append(Fingerprint(seed: report.seed, digest: report.digest.description))
-                    worst = ReplaySubcommand.worse(worst, ReplaySubcommand.status(report.verdict))
                     sweep.add(report)
+                    cellSweep.add(report)
+                    failures.add(report)
                 }
+                cells.append(cellSweep)
             }
-            let isComplete = options.seeds == nil && options.until == nil
-            worst = ReplaySubcommand.worse(worst, ReplaySubcommand.status(sweep.verdict(isComplete: isComplete)))
+            let isComplete = options.isComplete
+            let verdict = sweep.verdict(isComplete: isComplete, cells: cells)
+            worst = ReplaySubcommand.worse(worst, ReplaySubcommand.status(verdict))
             let others = try otherRuns(file, options)
             let shared = zip(runs, others).prefix { $0 == $1 }.count
             guard shared < max(runs.count, others.count) else {
                 Terminal.print("\(Terminal.green("same")) \(file.path): \(runs.count) \(unit), two processes")
+                if verdict != .held { Terminal.print("\(TextPrinter.label(verdict)) \(file.path)") }
                 TextPrinter.idle(sweep.ineffectiveLines)
                 TextPrinter.untested(sweep.untested(isComplete: isComplete))
+                TextPrinter.missed(sweep, isComplete: isComplete)
+                failures.print(file, sweep, options)
                 continue
             }
             let seed = (shared < runs.count ? runs[shared] : others[shared]).seed
@@ -99,6 +108,8 @@ enum DeterminismCheck {
         let pipe = Pipe()
         process.standardOutput = pipe
         do { try process.run() } catch { throw UsageError("cannot start the second process: \(error)") }
+        ProcessGroups.add(process.processIdentifier)
+        defer { ProcessGroups.remove(process.processIdentifier) }
         let output = [UInt8](pipe.fileHandleForReading.readDataToEndOfFile())
         process.waitUntilExit()
         return output

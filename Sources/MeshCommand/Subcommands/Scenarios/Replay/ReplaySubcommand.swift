@@ -51,7 +51,7 @@ enum ReplaySubcommand {
             .success: "every expectation held",
             .failure: "an expectation or a property was broken, or --real found a resource leak",
             .usage: "invalid arguments or files",
-            .unknown: "the verdict is unknown: a checker could not decide, or a line of the file tested nothing",
+            .unknown: "the verdict is unknown: a checker could not decide, or the file or a line tested nothing",
             .notDeterministic: "a run was not deterministic, or differs from its recording",
             .contractViolation: "an external program violated the contract",
             .interrupted: "interrupted by Ctrl-C",
@@ -69,7 +69,7 @@ enum ReplaySubcommand {
             ("mesh replay n1.recording n2.recording --out failure", "save the failure, with a diagram: run.html"),
             ("mesh replay FILE --seed 7 --effective", "the values that seed 7 chooses from the file's ranges"),
         ],
-        run: { try await run($0) })
+        run: { try run($0) })
 
     struct Options: Sendable {
         var seeds: Scenario.Seeds?
@@ -110,20 +110,28 @@ enum ReplaySubcommand {
             return (file, first)
         }
 
+        /// Whether the runs are those that the file asks for.
+        var isComplete: Bool { seeds == nil && until == nil }
+
         /// Prints a single run in full, followed by a remark on the files written.
         func show(_ file: ScenarioFile, _ report: Report, _ remark: String) -> ExitStatus {
+            let sweep = Sweep(file.scenario, only: report)
+            let verdict = sweep.verdict(isComplete: false)
             if isJSON {
                 JSONPrinter.run(file, report)
             } else {
-                TextPrinter.seed(report)
-                if report.verdict != .held { TextPrinter.failure(file, report, self) }
+                TextPrinter.seed(report, verdict)
+                TextPrinter.missed(sweep, isComplete: false)
+                var failures = FailedRuns()
+                failures.add(report)
+                failures.print(file, sweep, self)
                 Terminal.print(remark)
             }
-            return ReplaySubcommand.status(report.verdict)
+            return ReplaySubcommand.status(verdict)
         }
     }
 
-    static func run(_ arguments: Arguments) async throws -> ExitStatus {
+    static func run(_ arguments: Arguments) throws -> ExitStatus {
         if try Recordings.areRecordings(arguments.operands) {
             return try Recordings.replay(arguments.operands, arguments)
         }
@@ -155,8 +163,8 @@ enum ReplaySubcommand {
         if arguments.has("--effective") { return printEffective(files, options) }
         if let disks = options.disks { return try DiskExport.write(files, options, to: disks) }
         if let trace = options.trace { return try writeTrace(files, options, to: trace) }
-        if arguments.has("--verify") { return try await DeterminismCheck.run(files, options) }
-        return try await replay(files, options)
+        if arguments.has("--verify") { return try DeterminismCheck.run(files, options) }
+        return try replay(files, options)
     }
 
     private static func printEffective(_ files: [ScenarioFile], _ options: Options) -> ExitStatus {
@@ -168,15 +176,16 @@ enum ReplaySubcommand {
     }
 
     /// Runs all seeds of all files and prints the results.
-    private static func replay(_ files: [ScenarioFile], _ options: Options) async throws -> ExitStatus {
+    private static func replay(_ files: [ScenarioFile], _ options: Options) throws -> ExitStatus {
         var worst = ExitStatus.success
         var totals = ReplayTotals()
         options.stop.raiseOnSignals()
+        Interruption.exitWhenOverdue()
         let start = ContinuousClock.now
         for file in files {
             let isTable = !file.scenario.variations.isEmpty
             let status =
-                try await isTable ? VariationTable.run(file, options, &totals) : replayOne(file, options, &totals)
+                try isTable ? VariationTable.run(file, options, &totals) : replayOne(file, options, &totals)
             worst = worse(worst, status)
             if status == .interrupted { break }
         }
@@ -186,19 +195,17 @@ enum ReplaySubcommand {
 
     private static func replayOne(
         _ file: ScenarioFile, _ options: Options, _ totals: inout ReplayTotals
-    ) async throws -> ExitStatus {
+    ) throws -> ExitStatus {
         let seeds = options.seeds ?? file.scenario.seeds
         let start = ContinuousClock.now
         var sweep = Sweep(file.scenario)
-        var failures: [Report] = []
+        var failures = FailedRuns()
         var shown: Report?
-        var noted: [Outcome] = []
         var expected: [(failure: Outcome, seed: UInt64)] = []
-        let stopped = try await WorkerPool.run(file.scenario, seeds, options, label: file.path) { report in
+        let stopped = try WorkerPool.run(file.scenario, seeds, options, label: file.path) { report in
             sweep.add(report)
-            if report.verdict != .held && failures.count < TextPrinter.failureLimit { failures.append(report) }
+            failures.add(report)
             if shown == nil { shown = report }
-            noted += report.outcomes.filter { $0.note != nil }
             for outcome in report.outcomes where outcome.failure != nil {
                 let location = outcome.expectation.location
                 guard !expected.contains(where: { $0.failure.expectation.location == location }) else { continue }
@@ -208,14 +215,14 @@ enum ReplaySubcommand {
             if options.isVerbose && !options.isJSON { TextPrinter.seed(report) }
         }
         let isStopped = sweep.runCount < seeds.count
-        let isComplete = options.seeds == nil && options.until == nil && !isStopped
-        let verdict = sweep.verdict(isComplete: isComplete)
+        let isComplete = options.isComplete && !isStopped
+        let verdict = sweep.verdict(isComplete: isComplete, cells: [], isInterrupted: isStopped)
         totals.add(sweep, verdict)
         if isStopped {
             if options.isJSON {
                 JSONPrinter.file(file, sweep, verdict, isComplete: false, isStopped: true)
             } else {
-                TextPrinter.stopped(file, sweep, stopped, failures, of: seeds.count)
+                TextPrinter.stopped(file, sweep, stopped, failures.shown, of: seeds.count)
             }
             return .interrupted
         }
@@ -228,12 +235,12 @@ enum ReplaySubcommand {
                 TextPrinter.untested(sweep.untested(isComplete: isComplete))
             }
             TextPrinter.paces(sweep.throughputs)
-            if isComplete { TextPrinter.missed(sweep) }
+            TextPrinter.missed(sweep, isComplete: isComplete)
             if seeds.count > 1 && !options.isVerbose {
                 for (failure, seed) in expected { TextPrinter.failure(failure, seed: seed) }
-                TextPrinter.notes(noted)
+                TextPrinter.notes(sweep.notes)
             }
-            for report in failures { TextPrinter.failure(file, report, options) }
+            failures.print(file, sweep, options)
         }
         return status(verdict)
     }
@@ -254,8 +261,9 @@ enum ReplaySubcommand {
         var line = StatusLine()
         var isOver = false
         options.stop.raiseOnSignals()
+        Interruption.exitWhenOverdue()
         while !isOver, !options.stop.isRaised {
-            isOver = run.advance(events: 20_000)
+            isOver = run.advance(events: 20_000) { options.stop.isRaised }
             let position = RunPosition(run)
             line.show { "\(file.path): \(position)\(position.remaining(after: $0))" }
             do {
@@ -270,7 +278,7 @@ enum ReplaySubcommand {
             return .interrupted
         }
         let report = run.report
-        guard path != "-" else { return status(report.verdict) }
+        guard path != "-" else { return status(Sweep(file.scenario, only: report).verdict(isComplete: false)) }
         return options.show(file, report, "trace of \(report.events) events written to \(path)")
     }
 
@@ -280,6 +288,13 @@ enum ReplaySubcommand {
         case .broken: .failure
         case .unknown: .unknown
         }
+    }
+}
+
+extension Sweep {
+    fileprivate init(_ scenario: Scenario, only report: Report) {
+        self.init(scenario)
+        add(report)
     }
 }
 

@@ -73,7 +73,7 @@ enum RealReplay {
         if report.verdict == .broken { show(kept) }
         let leaks = used.flatMap(\.leaks)
         for leak in leaks { Terminal.print("        \(Terminal.red("x")) \(leak)") }
-        return leaks.isEmpty ? ReplaySubcommand.status(report.verdict) : .failure
+        return leaks.isEmpty ? ReplaySubcommand.status(report.checkedVerdict) : .failure
     }
 
     /// Prints the command that shows the recordings of the processes.
@@ -91,7 +91,7 @@ enum RealReplay {
     /// Runs a scenario in the simulator; `nil` when `stop` was raised.
     private static func simulate(_ scenario: Scenario, _ seed: UInt64, _ stop: StopFlag) -> Run? {
         var run = Run(scenario, seed: seed)
-        while !run.advance(events: 100_000) { if stop.isRaised { return nil } }
+        while !run.advance(events: 100_000, shouldStop: { stop.isRaised }) { if stop.isRaised { return nil } }
         return run
     }
 
