@@ -94,6 +94,6 @@ struct ReachabilityTests {
         let lines = "  on n3\ntimeline\n  at 0s isolate n3"
         let outcome = try outcome(
             "always gossip-convergence", run: "gossip", nodes: 3, seconds: 30, lines, MeshSubject.self)
-        #expect(outcome.untested?.reason == "the nodes that reach each other hold no value")
+        #expect(outcome.untested?.reason == "no write reached the nodes that were compared")
     }
 }

@@ -43,8 +43,9 @@ extension Run {
             return idleWorkloadReason(.gossip, "no value was written", limit: "gossip value-limit")
         }
         if property == GossipProperties.convergence {
-            return untestedComparisonReason(for: property) ?? emptyGroupsReason
+            return untestedComparisonReason(for: property) ?? unseenWritesReason(for: property)
         }
+        if property == GossipProperties.noLostWrite { return unseenWritesReason(for: property) }
         if property == GossipProperties.oneValue { return noDeliveryReason }
         guard property == GossipProperties.noResurrection else { return nil }
         let deletes = scenario.workloads.contains { $0.kind == .gossip && $0.mix.contains { $0.operation == .delete } }
@@ -53,17 +54,6 @@ extension Run {
         }
         return deletes || removes
             ? noDeliveryReason : UntestedReason("no value was deleted", "add a \"delete\", or let a value expire")
-    }
-
-    /// Reports that all writes were made by nodes that are compared with no other.
-    private var emptyGroupsReason: UntestedReason? {
-        let compared = comparedGroups(for: GossipProperties.convergence).filter { $0.nodes.count > 1 }.flatMap {
-            $0.nodes
-        }
-        guard !compared.isEmpty, compared.count < simulation.nodeCount,
-            compared.allSatisfy({ simulation[$0].gossip?.stateHash == 0 })
-        else { return nil }
-        return UntestedReason("the nodes that reach each other hold no value", "let one of them write")
     }
 
     private func untestedReason(ofBroadcast property: Property) -> UntestedReason? {

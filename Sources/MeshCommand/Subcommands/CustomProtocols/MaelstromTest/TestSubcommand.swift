@@ -72,6 +72,8 @@ enum TestSubcommand {
         let options = try TestOptions(arguments)
         var test = MaelstromTest(options, workload: try TestWorkloads.make(options.workload, options.model))
         test.run()
+        // The checks of a long history do not watch for signals.
+        Interruption.exitWhenOverdue()
         return try TestReport(test).write()
     }
 }
