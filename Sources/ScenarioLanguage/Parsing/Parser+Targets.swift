@@ -182,7 +182,7 @@ extension Parser {
     }
 
     /// Whether a percentage, or a range of percentages, comes next.
-    private var isShareAhead: Bool {
+    var isShareAhead: Bool {
         guard current?.kind == .number else { return false }
         let last = isAhead("..", by: 1) && position + 2 < tokens.count ? 2 : 0
         return bytes(of: tokens[position + last]).last == 0x25 || isAhead("%", by: last + 1)

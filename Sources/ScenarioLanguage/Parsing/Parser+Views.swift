@@ -7,7 +7,8 @@ extension Parser {
         let event = try event()
         var window = Scenario.Window()
         if accept("after") {
-            if current?.kind == .number { window.from = try setting(.time) } else { window.after = try self.event() }
+            let isTime = current?.kind == .number && !isShareAhead
+            if isTime { window.from = try setting(.time) } else { window.after = try self.event() }
         }
         if window.from == nil, accept("from") { window.from = try setting(.time) }
         if accept("until") { window.until = try setting(.time) }
@@ -39,7 +40,7 @@ extension Parser {
 
     /// Parses `no healthy node considers n1 dead`, `nobody considers n1 dead` or `no follower suspects n1`.
     mutating func acceptDenial() throws(Scenario.ParseError) -> Scenario.Condition? {
-        guard isAhead("no") || isAhead("nobody") && !isAhead("suspects", by: 1),
+        guard isAhead("no") || isAhead("nobody") && isAhead("considers", by: 1),
             tokens[position...].contains(where: { matches($0, "considers") || matches($0, "suspects") })
         else { return nil }
         var observers = Scenario.Target.all

@@ -107,7 +107,7 @@ struct QuantityErrorTests {
             t.mesh:8:11: error: a time cannot be negative: -5ms
               latency -5ms
                       ^~~~
-            t.mesh:10:11: error: a number of nodes is at least 1
+            t.mesh:10:11: error: a number of clients is at least 1
               clients 0
                       ^
             t.mesh:11:8: error: a rate is at most 1000000/s

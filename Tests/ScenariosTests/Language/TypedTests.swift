@@ -157,11 +157,16 @@ enum Typed {
         ("timeline at 2s crash half of the nodes", "timeline at 2s crash 50% of nodes cleanly"),
         ("timeline at 2s crash a third of the nodes", "timeline at 2s crash 33.3333% of nodes cleanly"),
         ("timeline at 2s crash 20..40% of followers", "timeline at 2s crash 20%..40% of followers cleanly"),
-        ("workload kv\nexpect at end: n4 answers", "workload kv\nexpect at end: clients of n4 get answers"),
-        ("workload kv\nexpect clients get answers", "workload kv\nexpect at end: clients get answers"),
+        ("workload kv\nexpect at end: n4 answers", "workload kv expect at end: clients of n4 get answers"),
+        ("workload kv\nexpect clients get answers", "workload kv expect at end: clients get answers"),
         (
             "workload kv\nexpect at end: workload 1 gets answers",
-            "workload kv\nexpect at end: clients of workload 1 get answers"
+            "workload kv expect at end: clients of workload 1 get answers"
+        ),
+        ("expect never heal after 50% crashed", "expect never heal after 50% of nodes crashed"),
+        (
+            "expect within 1s of nobody knows \"k\": nobody suspects n1",
+            "expect within 1s after nobody knows \"k\": nobody suspects n1"
         ),
         ("expect all nodes agree", "expect at end: converged"),
         ("workload kv 100 writes/s", "workload kv rate 100/s"),

@@ -19,6 +19,6 @@ extension Run {
 
     var untestedGossipReason: UntestedReason? {
         guard recorder.metrics.writes == 0 else { return nil }
-        return idleWorkloadReason(.gossip, "no value was written", limit: "gossip message-limit")
+        return idleWorkloadReason(.gossip, "no value was written", limit: "gossip value-limit")
     }
 }

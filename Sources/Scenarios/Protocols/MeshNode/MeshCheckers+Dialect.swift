@@ -24,6 +24,7 @@ extension MeshCheckers: SubjectDialect {
         }
         if properties.contains(ExactlyOnceProperties.exactlyOnce) { exactlyOnce = ExactlyOnceChecker() }
         if properties.contains(StabilityProperties.membership) { detectorActivity = DetectorActivity() }
+        if properties.contains(StabilityProperties.gossip) { gossip.activity = GossipActivity() }
     }
 
     public static func judge(_ property: Property, after faultFreeTime: Interval, in run: Run) -> CheckResult {
@@ -91,6 +92,7 @@ extension MeshCheckers: SubjectDialect {
 
     public mutating func clockWasSet(of node: NodeID, at time: Instant) {
         hasClockJumped = true
+        gossip.activity?.clockWasSet(at: time)
         rumors?.clockWasSet(of: node, at: time)
     }
 
