@@ -7,6 +7,7 @@ extension MutantSpec {
         MutantSpec(.timeToLiveOffByOne, "textbook", "floods", ["broadcast-hops"]),
         MutantSpec(.seenForgottenEarly, "peerpigeon: nonces cleared whole", "floods", ["broadcast-once"]),
         MutantSpec(.seenByTimeAlone, "", "longSleepers", ["broadcast-once"]),
+        MutantSpec(.roundsNeverEnd, "", "steadyRumors", ["broadcast-stability"]),
         MutantSpec(.treeWithoutLazyRepair, "", "trees", ["broadcast-reaches-all"]),
         MutantSpec(.graftNotSent, "", "trees", ["broadcast-reaches-all"]),
         MutantSpec(.namesForgottenWithPayloads, "", "trees", ["broadcast-once"]),
@@ -14,6 +15,7 @@ extension MutantSpec {
         MutantSpec(.lostMessagesAskedFor, "", "forgetfulTellers", ["broadcast-reaches-all"]),
         MutantSpec(.silentRequestsAwaited, "", "silentTellers", ["broadcast-reaches-all"]),
         MutantSpec(.duplicatesNotPruned, "", "calmTrees", ["plumtree-tree"]),
+        MutantSpec(.everyMessageChangesTree, "riak_core #378", "manySenders", ["broadcast-stability"]),
     ]
 }
 #endif

@@ -74,6 +74,9 @@ extension Broadcast.Node {
             let envelope = activeRumors[index].envelope
             push(envelope, at: now, into: &outbox)
             activeRumors[index].roundsLeft -= 1
+            #if MUTANTS
+            if Mutant.roundsNeverEnd.isEnabled { activeRumors[index].roundsLeft = 1 }
+            #endif
             guard activeRumors[index].roundsLeft > 0 else { continue }
             activeRumors.swapAt(kept, index)
             kept += 1

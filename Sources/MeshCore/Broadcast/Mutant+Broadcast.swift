@@ -1,7 +1,9 @@
 #if MUTANTS
 /// The mutants of broadcast.
 extension Mutant {
-    static var broadcastMutants: [Mutant] { [.timeToLiveOffByOne, .seenForgottenEarly, .seenByTimeAlone] }
+    static var broadcastMutants: [Mutant] {
+        [.timeToLiveOffByOne, .seenForgottenEarly, .seenByTimeAlone, .roundsNeverEnd]
+    }
 
     /// A message makes one hop too many.
     public static var timeToLiveOffByOne: Mutant { Mutant(82) }
@@ -9,5 +11,7 @@ extension Mutant {
     public static var seenForgottenEarly: Mutant { Mutant(83) }
     /// Seen messages expire by age alone, so a machine that was suspended for longer rebroadcasts them.
     public static var seenByTimeAlone: Mutant { Mutant(84) }
+    /// A message that is sent in several rounds is repeated forever.
+    public static var roundsNeverEnd: Mutant { Mutant(128) }
 }
 #endif

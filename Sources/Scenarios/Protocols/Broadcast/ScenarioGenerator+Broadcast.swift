@@ -4,6 +4,7 @@ import MeshCore
 extension ScenarioGenerator {
     /// Generates a scenario for flooding in a small cluster or for Plumtree over HyParView.
     mutating func generateBroadcast() {
+        if chooser.chance(35, "steady broadcasts") { return generateSteadyBroadcast() }
         let isTree = chooser.chance(60, "tree")
         chooseNodeCount(isTree ? [3, 5, 5, 8, 8, 12, 20] : [2, 3, 3, 5, 8, 12])
         begin(isTree ? "Plumtree" : "Broadcasts", running: isTree ? "plumtree" : "broadcast")
@@ -16,7 +17,8 @@ extension ScenarioGenerator {
         var text =
             "workload broadcast\n  rate \(chooser.one(of: [1, 5, 20] as [Int64], "broadcast rate"))/s  values 64B\n"
         if !isTree { text += "  mix broadcast 70% send 30%\n" }
-        text += "  until \(faultEnd)ms\n"
+        // The last messages are sent after the faults, which may destroy every copy of the others.
+        text += "  until \(faultEnd + 2_000)ms\n"
         workloads.append(text)
         expect.append("always broadcast-safety")
         timeline.append("at \(faultEnd)ms  heal everything")
@@ -35,7 +37,7 @@ extension ScenarioGenerator {
         if chooser.chance(40, "degree") {
             cluster.append("broadcast degree \(chooser.one(of: [2, 4] as [Int64], "links each"))")
         }
-        recoveryTime = 5_000
+        recoveryTime = 7_000
     }
 
     private mutating func generatePlumtree() {
@@ -47,5 +49,62 @@ extension ScenarioGenerator {
         if chooser.chance(40, "graft") { cluster.append("plumtree graft \(length(100, 1_000, "graft after"))") }
         if chooser.chance(40, "active") { cluster.append("hyparview active \(chooser.number(2, 6, "neighbours"))") }
         recoveryTime = 65_000
+    }
+}
+
+// MARK: - Sustained load
+
+extension ScenarioGenerator {
+    /// Generates sustained load from one, a few or all nodes, which continues after any faults have ended.
+    ///
+    /// The settings that decide whether `broadcast-stability` can be checked are stated, so that they are not randomized.
+    private mutating func generateSteadyBroadcast() {
+        let isTree = chooser.chance(80, "steady tree")
+        chooseNodeCount(isTree ? [4, 5, 8, 8, 12, 12, 20] : [3, 5, 8])
+        begin(isTree ? "Plumtree under load" : "Broadcasts under load", running: isTree ? "plumtree" : "broadcast")
+        let rounds = isTree ? 1 : chooser.number(1, 2, "rounds")
+        if isTree {
+            cluster.append("plumtree graft 500ms  keep 60s")
+            cluster.append("hyparview beat 1s  silence 3  root-life 10")
+            if chooser.chance(30, "threshold") {
+                cluster.append("plumtree threshold \(chooser.number(1, 7, "shorter by"))")
+            }
+        } else {
+            cluster.append("broadcast rounds \(rounds)  payload-limit 24KiB")
+        }
+        let rate = chooser.one(of: nodes > 8 ? [10, 20, 30] : [10, 30, 60] as [Int64], "broadcast rate")
+        let isNarrow = chooser.chance(25, "narrow links")
+        generateSteadyLinks(bytesPerSecond: isNarrow && rate >= 30 ? rate * rounds * 1_200 : 0)
+        faultStart = isTree ? 5_000 : 1_000
+        faultEnd = faultStart
+        if chooser.chance(40, "faults before the load") {
+            faultEnd += chooser.number(4, 10, "storm") * 1_000
+            let faults = ["crash random 1", "pause random 1", "isolate minority", "loss 30% on any -> any"]
+            let fault = chooser.one(of: faults, "repeated fault")
+            timeline.append(
+                "every \(length(1_000, 3_000, "repeat")) \(window)  \(fault) for \(length(200, 900, "for"))")
+            timeline.append("at \(faultEnd)ms  heal everything")
+        }
+        // The overlay may take several rounds of shuffling to fill its views, and each change restarts the measurement.
+        recoveryTime = isTree ? 35_000 : 15_000
+        let senders = chooser.one(of: [1, 2, 3, nodes, nodes, nodes], "senders")
+        workloads.append(
+            "workload broadcast\n  rate \(rate)/s  values \(isNarrow ? 700 : 64)B\n  on n1..n\(senders)\n"
+                + "  from \(faultStart)ms until \(faultEnd + recoveryTime)ms\n")
+        expect += ["always broadcast-safety", "always broadcast-stability"]
+    }
+
+    /// Generates links on which a message crosses the tree well within the graft timeout.
+    ///
+    /// - Parameter bytesPerSecond: The bandwidth, or 0 for no limit.
+    private mutating func generateSteadyLinks(bytesPerSecond: Int64) {
+        let longest = chooser.number(8, bytesPerSecond > 0 ? 12 : 25, "steady latency")
+        let latencies = ["constant \(longest)ms", "uniform 1ms..\(longest)ms", "uniform 7ms..\(longest)ms"]
+        network.append("latency \(chooser.one(of: latencies, "steady latency kind"))")
+        guard bytesPerSecond == 0 else { return network.append("bandwidth \(bytesPerSecond / 1_024)KiB/s") }
+        if chooser.chance(20, "steady duplicates") {
+            network.append("duplicate \(chooser.number(1, 20, "steady duplicate share"))%")
+        }
+        if chooser.chance(20, "steady reordering") { network.append("reorder 10% by 10ms") }
     }
 }

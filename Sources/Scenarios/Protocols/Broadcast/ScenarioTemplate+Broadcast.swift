@@ -21,6 +21,22 @@ extension ScenarioTemplate {
               from 1s until 12s
             """),
         ScenarioTemplate(
+            "steadyRumors", .gossip,
+            """
+            scenario "Every message is repeated for a few rounds"
+            duration 32s
+            cluster
+              nodes 5
+              run broadcast
+              broadcast fanout 2  rounds 3  interval 500ms
+            network
+              latency uniform 1ms..20ms
+            workload broadcast
+              rate 6/s
+            expect
+              always broadcast-stability
+            """),
+        ScenarioTemplate(
             "trees", .gossip,
             """
             scenario "A lossy tree of which most crashes"
@@ -106,6 +122,22 @@ extension ScenarioTemplate {
             expect
               always broadcast-reaches-all
               always plumtree-tree
+            """),
+        ScenarioTemplate(
+            "manySenders", .gossip,
+            """
+            scenario "Messages of many senders overlap"
+            duration 50s
+            cluster
+              nodes 12
+              run plumtree
+            network
+              latency uniform 15ms..30ms
+            workload broadcast
+              rate 20/s
+              from 10s until 50s
+            expect
+              always broadcast-stability
             """),
         ScenarioTemplate(
             "longSleepers", .gossip,

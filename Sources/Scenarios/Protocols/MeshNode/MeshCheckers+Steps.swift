@@ -9,8 +9,9 @@ extension MeshCheckers {
         case .receive(.raft(.appendReply), from: let peer), .receive(.raft(.snapshotReply), from: let peer):
             acknowledgingPeer = peer
         case .restarted: isStarting = true
-        case .receive(.broadcast(let message), from: _): broadcast.arrives(message)
-        case .receive(.plumtree(.payload(let id, _, _, _)), from: _): broadcast.countCopy(id)
+        case .receive(.broadcast(let message), from: _): broadcast.arrives(message, at: simulation.now)
+        case .receive(.plumtree(.payload(let id, _, _, _)), from: _): broadcast.countCopy(id, at: simulation.now)
+        case .receive(.heartbeat, from: let peer): revivals.receivesHeartbeat(node, from: peer, at: simulation.now)
         case .receive, .timer, .command, .persisted: break
         }
     }
@@ -40,9 +41,13 @@ extension MeshCheckers {
             case .output(.heartbeat(let output)): recordBelief(output.beliefChange, context, simulation, &recorder)
             case .output(.broadcast(let output)): broadcast.emitted(output, context)
             case .output(.plumtree(let output)): broadcast.emitted(output, context)
-            case .send(.swim(let message), to: let peer):
-                guard rumors != nil, let settings = simulation[context.node].swim?.settings else { return }
-                rumors?.sent(message, to: peer, settings, context)
+            case .output(.hyparview): broadcast.linksChanged()
+            case .send(.swim(let message), to: let peer): sent(message, to: peer, context, simulation)
+            case .send(.heartbeat(let message), to: _): sent(message, context, simulation)
+            case .send(.gossip(let message), to: _):
+                guard gossip.activity != nil else { return }
+                let isConverged = stateHashes.isUnanimous
+                gossip.activity?.sent(message, isConverged: isConverged, at: context.time)
             case .persist, .output, .send, .setTimer, .cancelTimer: break
             }
         }

@@ -21,6 +21,11 @@ public struct BroadcastChecker: Sendable {
     /// The latency of each delivery, in nanoseconds.
     public private(set) var delays: [Int64] = []
 
+    /// The deliveries that happened in the epoch in which their message was sent.
+    package private(set) var steadyDeliveries: [Delivery] = []
+    /// Increases whenever a node starts or the overlay changes.
+    private var epoch: UInt32 = 0
+
     private var messageIndices = SortedMap<Broadcast.MessageID, Int>()
     private var directMessages = SortedMap<Broadcast.MessageID, DirectRecord>()
     private var incarnations: [Incarnation]
@@ -38,6 +43,15 @@ public struct BroadcastChecker: Sendable {
         /// The latency of the last delivery.
         public internal(set) var lastDelay = Interval.zero
 
+        /// The size of the payload in bytes.
+        package var size: Int
+        /// Equal for two messages if no node started and the overlay did not change between them.
+        package var epoch: UInt32
+        /// The number of copies that arrived in that epoch.
+        package var steadyCopies: Int64 = 0
+        /// The arrival of the latest copy.
+        package var lastCopy: Instant = .zero
+
         var event: UInt64
         var fingerprint: UInt64
         /// The nodes that have the message in their current incarnation.
@@ -45,6 +59,13 @@ public struct BroadcastChecker: Sendable {
         /// For each node, one plus the index of the node that it received the message from; empty if messages carry no
         /// path.
         var parents: [UInt32] = []
+    }
+
+    package struct Delivery: Sendable {
+        /// The index in ``BroadcastChecker/messages``.
+        package let message: Int32
+        package let hops: Int32
+        package let delay: Interval
     }
 
     private struct DirectRecord: Sendable {
@@ -82,6 +103,7 @@ public struct BroadcastChecker: Sendable {
 extension BroadcastChecker {
     /// Records that a node started, for the first time or after a crash.
     public mutating func started(_ node: NodeID, at time: Instant) {
+        epoch &+= 1
         incarnations[nodeIndex(node)].number += 1
         incarnations[nodeIndex(node)].start = time
         guard incarnations[nodeIndex(node)].number > 1 else { return }
@@ -93,18 +115,27 @@ extension BroadcastChecker {
         incarnations[nodeIndex(node)].lastCrash = time
     }
 
+    /// Records that a node gained or lost a neighbour in the overlay.
+    package mutating func linksChanged() { epoch &+= 1 }
+
     /// Records a broadcast protocol message that a node is about to process.
-    public mutating func arrives(_ message: Broadcast.Message) {
+    public mutating func arrives(_ message: Broadcast.Message) { arrives(message, at: .zero) }
+
+    package mutating func arrives(_ message: Broadcast.Message, at time: Instant) {
         switch message {
-        case .broadcast(let envelope): countCopy(envelope.id)
+        case .broadcast(let envelope): countCopy(envelope.id, at: time)
         case .direct, .receipt: break
         }
     }
 
     /// Counts a copy of a payload that arrives at any node.
-    public mutating func countCopy(_ id: Broadcast.MessageID) {
-        let (index, isKnown) = messageIndices.position(of: id)
-        if isKnown { messages[messageIndices.values[index]].copies += 1 }
+    public mutating func countCopy(_ id: Broadcast.MessageID) { countCopy(id, at: .zero) }
+
+    package mutating func countCopy(_ id: Broadcast.MessageID, at time: Instant) {
+        guard let index = messageIndices[id] else { return }
+        messages[index].copies += 1
+        messages[index].lastCopy = time
+        if messages[index].epoch == epoch { messages[index].steadyCopies += 1 }
     }
 
     /// Checks an output of the broadcast protocol.
@@ -145,8 +176,8 @@ extension BroadcastChecker {
     /// Records that a node sent a broadcast.
     public mutating func sent(_ id: Broadcast.MessageID, _ payload: Bytes, _ context: EventContext) {
         var record = Record(
-            id: id, time: context.time, event: context.event, fingerprint: Self.fingerprint(payload),
-            replicas: BitSet())
+            id: id, time: context.time, size: payload.count, epoch: epoch, event: context.event,
+            fingerprint: Self.fingerprint(payload), replicas: BitSet())
         record.replicas.insert(nodeIndex(context.node))
         if id.origin != context.node || messageIndices.contains(id) {
             return violations.addFirst(
@@ -179,10 +210,16 @@ extension BroadcastChecker {
         messages[index].lastHop = hops
         messages[index].lastDelay = context.time - messages[index].time
         delays.append(messages[index].lastDelay.nanoseconds)
+        if messages[index].epoch == epoch {
+            steadyDeliveries.append(
+                Delivery(message: Int32(clamping: index), hops: Int32(clamping: hops), delay: messages[index].lastDelay)
+            )
+        }
         if let path { checkPath(path, index, context) }
     }
 
-    private func sendEvidence(_ index: Int) -> Evidence {
+    /// The sending of the message with this index in ``messages``.
+    package func sendEvidence(_ index: Int) -> Evidence {
         let record = messages[index]
         return Evidence(event: record.event, time: record.time, node: record.id.origin, "sends \(record.id)")
     }
@@ -244,6 +281,24 @@ extension BroadcastChecker {
 // MARK: - End-of-run checks
 
 extension BroadcastChecker {
+    /// Returns whether ``checkReach(_:catchUp:at:)`` requires one of the nodes to have a message from another.
+    package func requiresDelivery(among nodes: [NodeID], catchUp: Interval) -> Bool {
+        messages.contains { record in
+            mustSpread(record, among: nodes)
+                && nodes.contains { $0 != record.id.origin && mustReceive(record, $0, catchUp) }
+        }
+    }
+
+    private func mustSpread(_ record: Record, among nodes: [NodeID]) -> Bool {
+        let sender = incarnations[nodeIndex(record.id.origin)]
+        if let crash = sender.lastCrash, crash >= record.time, crash - record.time < .seconds(1) { return false }
+        return nodes.contains { record.replicas.contains(nodeIndex($0)) }
+    }
+
+    private func mustReceive(_ record: Record, _ node: NodeID, _ catchUp: Interval) -> Bool {
+        incarnations[nodeIndex(node)].start <= record.time + catchUp
+    }
+
     /// Checks that messages travelled along a tree: ignoring the first ten, there is at most one redundant copy per two
     /// deliveries.
     public func checkTree(at time: Instant) -> Violation? {
@@ -262,18 +317,16 @@ extension BroadcastChecker {
     /// Checks that every node has delivered every message.
     ///
     /// - Parameters:
-    ///   - nodes: The nodes that are up.
+    ///   - nodes: The nodes that are up and can reach each other.
     ///   - catchUp: A node that starts within this time after a message was sent must still receive it.
     /// - Returns: A violation for the first message that a node lacks. A message is exempt if its sender crashed within
     ///   a second of sending it, since the first copies may be lost, or if every node that had it has crashed.
     public func checkReach(_ nodes: [NodeID], catchUp: Interval, at time: Instant) -> Violation? {
         for index in messages.indices {
             let record = messages[index]
-            let sender = incarnations[nodeIndex(record.id.origin)]
-            if let crash = sender.lastCrash, crash >= record.time, crash - record.time < .seconds(1) { continue }
-            guard nodes.contains(where: { record.replicas.contains(nodeIndex($0)) }) else { continue }
+            guard mustSpread(record, among: nodes) else { continue }
             for node in nodes where !record.replicas.contains(nodeIndex(node)) {
-                guard incarnations[nodeIndex(node)].start <= record.time + catchUp else { continue }
+                guard mustReceive(record, node, catchUp) else { continue }
                 return Violation(
                     BroadcastProperties.reachesAll, "\(node) never got \(record.id)",
                     evidence: [
