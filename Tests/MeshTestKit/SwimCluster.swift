@@ -88,7 +88,7 @@ extension SwimCluster {
         }
         self.isUp = [Bool](repeating: false, count: count)
         self.groups = [Int](repeating: 0, count: count)
-        self.timerSequences = [[UInt64]](repeating: [0, 0, 0, 0], count: count)
+        self.timerSequences = [[UInt64]](repeating: [0, 0, 0, 0, 0], count: count)
         self.clockOffsets = [Interval](repeating: .zero, count: count)
         if starts { for node in nodes { start(node.id) } }
     }
@@ -107,7 +107,7 @@ extension SwimCluster {
     /// Stops a node at once; its timers and the messages to it are lost.
     public mutating func crash(_ id: NodeID) {
         isUp[index(id)] = false
-        timerSequences[index(id)] = [0, 0, 0, 0]
+        timerSequences[index(id)] = [0, 0, 0, 0, 0]
     }
 
     /// Gives a node a command.
@@ -243,6 +243,7 @@ extension SwimCluster {
         case .probeTimeout: 1
         case .gossip: 2
         case .suspicion: 3
+        case .challenge: 4
         }
     }
 }

@@ -20,6 +20,9 @@ extension MutantSpec {
         MutantSpec(.sameAccuserCounted, "", "loneAccusers", ["swim-patience"]),
         MutantSpec(.presentLifeRefused, "", "shortLives", ["swim-accuracy"]),
         MutantSpec(.oldMetadataKept, "", "tellers", ["swim-metadata"]),
+        MutantSpec(.formerMemberRevived, "", "longSleep", ["swim-no-resurrection"]),
+        MutantSpec(.lateHeartbeatTrusted, "", "heldHeartbeats", ["swim-no-resurrection"]),
+        MutantSpec(.helpersAlwaysAsked, "", "longSleep", ["swim-stability"]),
     ]
 }
 #endif

@@ -4,8 +4,9 @@ extension Heartbeat {
         /// A heartbeat.
         ///
         /// - Parameters:
-        ///   - life: The sender's incarnation, which differs for each start.
+        ///   - life: The sender's incarnation, which is the time of its start.
         ///   - count: The sequence number within the incarnation, which identifies duplicate and reordered messages.
+        ///     It counts the intervals since the start, so that it also dates the heartbeat.
         case beat(life: UInt64, count: UInt64)
         /// The sender is shutting down; shares its sequence numbers with the heartbeats.
         case farewell(life: UInt64, count: UInt64)

@@ -25,6 +25,10 @@ extension Heartbeat {
             var hasHeartbeat = false
             /// The deadline of the peer's entry in the heap.
             var dueAt: Interval = .zero
+            /// Whether the peer is disconnected because it sent a farewell.
+            var hasLeft: Bool = false
+            /// The arrival of the first late heartbeat since the peer died or left, on the elapsed clock.
+            var lateSince: Interval?
 
             /// Returns whether a message is newer than all earlier ones.
             ///
@@ -47,6 +51,8 @@ extension Heartbeat {
                 if hasHeartbeat && status == .connected { history?.add(reading - lastHeardAt) }
                 lastHeardAt = reading
                 hasHeartbeat = true
+                hasLeft = false
+                lateSince = nil
             }
         }
 
@@ -119,6 +125,9 @@ extension Heartbeat.Node {
     /// - Complexity: O(log n) in the number of peers.
     public func status(of peer: NodeID) -> Heartbeat.Status? { peers[peer]?.status }
 
+    /// Whether the node has not started yet or has been stopped.
+    package var isStopped: Bool { !isRunning }
+
     /// The connected peers, in id order; suspects do not count.
     ///
     /// - Complexity: O(n) in the number of peers.
@@ -149,6 +158,8 @@ extension Heartbeat.Node {
             peers[at: index].lastHeardAt = .zero
             peers[at: index].history = Self.history(settings)
             peers[at: index].hasHeartbeat = false
+            peers[at: index].hasLeft = false
+            peers[at: index].lateSince = nil
             scheduleDeadline(index)
         }
         sendHeartbeats(at: now, into: &effects)
@@ -165,8 +176,15 @@ extension Heartbeat.Node {
     private mutating func sendHeartbeats(at now: Instant, into effects: inout Effects) {
         clock.set(at: now, for: settings.interval)
         effects.setTimer(.interval, at: now + settings.interval)
-        sentCount += 1
+        // Intervals that were missed in a pause count too, so that the heartbeat does not look late.
+        sentCount = max(sentCount, intervals(since: incarnation, at: now)) + 1
         for peer in peers.keys { effects.send(.beat(life: incarnation, count: sentCount), to: peer) }
+    }
+
+    /// Returns the number of whole intervals since an incarnation started, according to this node's clock.
+    private func intervals(since incarnation: UInt64, at now: Instant) -> UInt64 {
+        let elapsed = now.nanoseconds &- Int64(bitPattern: incarnation)
+        return UInt64(max(elapsed, 0) / settings.interval.nanoseconds)
     }
 
     private mutating func handleStop(into effects: inout Effects) {
@@ -207,6 +225,9 @@ extension Heartbeat.Node {
         let reading = clock.reading(at: now)
         guard let index = accept(incarnation, count, from: sender, at: reading, into: &effects) else { return }
         let old = peers.values[index].status
+        if old == .dead || peers.values[index].hasLeft, !provesReturn(incarnation, count, index, at: now) {
+            return effects.output(.ignored(.stale))
+        }
         peers[at: index].recordHeartbeat(at: reading)
         peers[at: index].status = .connected
         switch old {
@@ -219,6 +240,25 @@ extension Heartbeat.Node {
         restartMonitoring(index, at: now, into: &effects)
     }
 
+    /// Returns whether a heartbeat shows that a dead or departed peer is running again.
+    ///
+    /// One that is three intervals old may have been held back since before the peer stopped. It may also only look old
+    /// because the clocks differ. Messages that were held back arrive together, so a late heartbeat counts if it
+    /// follows another at about the usual distance.
+    private mutating func provesReturn(_ incarnation: UInt64, _ count: UInt64, _ index: Int, at now: Instant) -> Bool {
+        #if MUTANTS
+        if Mutant.lateHeartbeatTrusted.isEnabled { return true }
+        #endif
+        let expected = intervals(since: incarnation, at: now)
+        if expected <= count || expected - count < 2 { return true }
+        let reading = clock.reading(at: now)
+        if let since = peers.values[index].lateSince, reading - since <= settings.interval * 4 {
+            return reading - since >= settings.interval / 2
+        }
+        peers[at: index].lateSince = reading
+        return false
+    }
+
     private mutating func handleFarewell(
         _ incarnation: UInt64, _ count: UInt64, from sender: NodeID, at now: Instant, into effects: inout Effects
     ) {
@@ -228,6 +268,8 @@ extension Heartbeat.Node {
         peers[at: index].status = .disconnected
         peers[at: index].generation = lastGeneration
         peers[at: index].hasHeartbeat = false
+        peers[at: index].hasLeft = true
+        peers[at: index].lateSince = nil
         effects.output(.disconnected(sender))
     }
 

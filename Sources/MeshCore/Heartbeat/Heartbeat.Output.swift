@@ -41,7 +41,7 @@ extension Heartbeat {
     public enum IgnoreReason: UInt8, Sendable, CaseIterable, CustomStringConvertible {
         /// The sender is not monitored.
         case unknownPeer = 0
-        /// The message is a duplicate, or was overtaken by a later one.
+        /// The message is a duplicate, was overtaken by a later one, or is too old to show that a dead peer is back.
         case stale = 1
         /// The command names this node, node 0, or a peer that is (or is not) monitored already.
         case pointlessCommand = 2
@@ -49,7 +49,7 @@ extension Heartbeat {
         public var description: String {
             switch self {
             case .unknownPeer: "a message from a node that is not watched"
-            case .stale: "a double or an overtaken message"
+            case .stale: "a duplicate, overtaken or late message"
             case .pointlessCommand: "a command that changes nothing"
             }
         }

@@ -5,7 +5,7 @@ extension Mutant {
         [
             .noRefutation, .suspicionNeverExpires, .incarnationReused, .viewNeverShown, .buddyLeftOut, .deathToldAgain,
             .tombstoneForgotten, .rumoursNeverEnd, .helperAnswersItself, .retransmitOffByOne, .accusesAfterTimeAlone,
-            .sameAccuserCounted, .oldMetadataKept,
+            .sameAccuserCounted, .oldMetadataKept, .formerMemberRevived, .helpersAlwaysAsked,
         ]
     }
 
@@ -35,5 +35,9 @@ extension Mutant {
     public static var sameAccuserCounted: Mutant { Mutant(80) }
     /// A restarted member does not refute the metadata of its earlier incarnation.
     public static var oldMetadataKept: Mutant { Mutant(81) }
+    /// Once a tombstone has expired, a stale view or a delayed message revives the member.
+    public static var formerMemberRevived: Mutant { Mutant(135) }
+    /// Every probe asks the helpers without waiting for the direct ack.
+    public static var helpersAlwaysAsked: Mutant { Mutant(137) }
 }
 #endif

@@ -3,20 +3,31 @@
 extension Swim.Node {
     /// Applies a claim about a member, and disseminates it if it is new.
     ///
+    /// A claim that would bring back a dead, departed or former member may have to be verified first.
+    ///
     /// - Parameter spreadsNewcomers: Whether claims about unknown members are disseminated too.
     /// - Returns: Whether the claim was new.
     /// - Complexity: O(1) expected, amortised.
     @discardableResult
     mutating func apply(
-        _ update: Swim.Update, spreadsNewcomers: Bool = true, at now: Instant, into effects: inout Effects
+        _ update: Swim.Update, from source: Swim.Source, spreadsNewcomers: Bool = true, at now: Instant,
+        into effects: inout Effects
     ) -> Bool {
         if update.node == id { return applyToSelf(update.claim, at: now, into: &effects) }
         guard let position = members.position(of: update.node) else {
+            if update.status.isLive && mustVerifyUnknown(update.node, from: source) {
+                challenge(update, from: source, at: now, into: &effects)
+                return false
+            }
             return addMember(update, spreads: spreadsNewcomers, at: now, into: &effects)
         }
         let known = members.claim(at: position)
         if update.status == .suspect && update.claim == known { return confirm(update, at: now, into: &effects) }
         guard update.claim.overrides(known) else { return false }
+        if update.status.isLive && !known.status.isLive && mustVerifyReturn(update, from: source) {
+            challenge(update, from: source, at: now, into: &effects)
+            return false
+        }
         transition(update, position, at: now, into: &effects)
         return true
     }
@@ -53,6 +64,8 @@ extension Swim.Node {
         _ position: Int, since old: Swim.Status?, by accuser: NodeID, at now: Instant, into effects: inout Effects
     ) {
         let member = members[position]
+        // Only the answer to a ping that was sent after the latest change proves anything.
+        if !challenges.isEmpty { challenges[member.node] = nil }
         switch member.status {
         case .alive:
             if old != .alive { effects.output(.alive(member.node)) }
@@ -113,11 +126,12 @@ extension Swim.Node {
     private mutating func addTombstone(_ member: Swim.Update) {
         let period = periodCount + settings.periods(in: settings.deadRetention)
         tombstones.append(Tombstone(period: period, update: member))
+        formerMembers.remove(member.node)
     }
 
-    /// Removes members whose tombstones have expired, unless they have returned.
+    /// Removes members whose tombstones have expired, unless they have returned, and keeps only their ids.
     ///
-    /// - Complexity: O(1) for each, amortised.
+    /// - Complexity: O(former members) for each.
     mutating func expireTombstones() {
         #if MUTANTS
         if Mutant.tombstoneForgotten.isEnabled {
@@ -126,7 +140,9 @@ extension Swim.Node {
         #endif
         while let tombstone = tombstones.first, tombstone.period <= periodCount {
             _ = tombstones.popFirst()
+            guard members.claim(about: tombstone.update.node) == tombstone.update.claim else { continue }
             members.remove(tombstone.update)
+            formerMembers.insert(tombstone.update.node)
             dropNotice(of: tombstone.update.node)
         }
     }

@@ -53,11 +53,12 @@ extension Swim.Node {
     /// - Complexity: O(log n) in the number of members with metadata, and O(n) to store that of a new one.
     @discardableResult
     mutating func applyMetadata(
-        _ notice: Swim.MetadataNotice, spreadsNewcomers: Bool = true, at now: Instant, into effects: inout Effects
+        _ notice: Swim.MetadataNotice, from source: Swim.Source, spreadsNewcomers: Bool = true, at now: Instant,
+        into effects: inout Effects
     ) -> Bool {
         if notice.node == id { return refuteMetadata(notice.stamp, at: now, into: &effects) }
         let claim = Swim.Update(notice.node, .alive, notice.version)
-        apply(claim, spreadsNewcomers: spreadsNewcomers, at: now, into: &effects)
+        apply(claim, from: source, spreadsNewcomers: spreadsNewcomers, at: now, into: &effects)
         guard members.position(of: notice.node) != nil, stamp(of: notice.node) < notice.stamp else { return false }
         guard let metadata = notice.metadata else { return true }
         store(notice)
@@ -115,7 +116,7 @@ extension Swim.Node {
 
 extension Swim.Node {
     /// The hash compared in a sync, which covers the live members, their incarnations and their metadata.
-    var viewHash: UInt64 { members.viewHash &+ noticeHash }
+    package var viewHash: UInt64 { members.viewHash &+ noticeHash }
 
     /// Requests referenced metadata from a peer, in as many messages as necessary.
     mutating func ask(_ mentions: [Swim.MetadataNotice], of peer: NodeID, into effects: inout Effects) {

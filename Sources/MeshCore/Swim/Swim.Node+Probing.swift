@@ -21,6 +21,7 @@ extension Swim.Node {
         retryJoin(into: &effects)
         syncIfDue(into: &effects)
         retryUnreachable(into: &effects)
+        if !challenges.isEmpty { expireChallenges(at: now) }
     }
 
     /// Continues the current probe if it has periods left, as it may on an unhealthy node, and returns whether it did.
@@ -53,13 +54,19 @@ extension Swim.Node {
         let randomBits = random.bits(.swimProbe, startID, UInt64(bitPattern: periodCount))
         guard let next = members.nextToProbe(randomBits: randomBits) else { return }
         let member = members[next]
-        sequence = sequence == .max ? 1 : sequence + 1
+        advanceSequence()
         probe = Probe(
             target: member.node, incarnation: member.incarnation, sequence: sequence,
             start: clock.reading(at: now), periodsLeft: healthMultiplier)
         send(.ping(sequence: sequence, requester: nil), to: member.node, into: &effects)
+        #if MUTANTS
+        if Mutant.helpersAlwaysAsked.isEnabled { return effects.setTimer(.probeTimeout, at: now) }
+        #endif
         effects.setTimer(.probeTimeout, at: now + directTimeout)
     }
+
+    /// Moves to the next sequence number for a ping, skipping that of pings to suspects.
+    mutating func advanceSequence() { sequence = sequence == .max ? 1 : sequence + 1 }
 
     /// Starts an indirect probe, since only the direct path to the target may be broken.
     mutating func handleProbeTimeout(at now: Instant, into effects: inout Effects) {

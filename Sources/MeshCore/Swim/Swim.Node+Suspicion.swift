@@ -205,7 +205,8 @@ extension Swim.Node {
 
     /// Limits the heap to twice the number of suspects, regardless of what peers send.
     private mutating func dropStaleDeadlines() {
-        let suspicions = suspicions
-        deadlines.filter { deadline in suspicions[deadline.suspect]?.next == deadline.reading }
+        // Filtering would keep the duplicates of a deadline that was set repeatedly at the same time.
+        deadlines = MinHeap()
+        for (suspect, suspicion) in suspicions { deadlines.insert(Deadline(reading: suspicion.next, suspect: suspect)) }
     }
 }

@@ -21,6 +21,12 @@ extension Swim.Node {
         if let partner { requestSync(partner, into: &effects) }
     }
 
+    /// Schedules the next sync within two periods, and restarts the backoff.
+    mutating func syncSoon() {
+        syncDelay = 2
+        nextSync = min(nextSync, periodCount + 2)
+    }
+
     /// Replies with the full view if it differs from the peer's, in as many messages as necessary.
     ///
     /// Metadata is sent by reference, and the peer requests what it lacks.
@@ -51,16 +57,14 @@ extension Swim.Node {
         _ part: ViewPart, _ isComplete: Bool, from peer: NodeID, at now: Instant, into effects: inout Effects
     ) {
         var hasChanged = false
-        for update in part.updates where merge(update, at: now, into: &effects) { hasChanged = true }
+        for update in part.updates where merge(update, from: peer, at: now, into: &effects) { hasChanged = true }
         var wanted: [Swim.MetadataNotice] = []
-        for notice in part.notices where applyMetadata(notice, spreadsNewcomers: !isNewcomer, at: now, into: &effects) {
+        for notice in part.notices
+        where applyMetadata(notice, from: .view(peer), spreadsNewcomers: !isNewcomer, at: now, into: &effects) {
             hasChanged = true
             if notice.metadata == nil && notice.node != id { wanted.append(notice) }
         }
-        if hasChanged {
-            syncDelay = 2
-            nextSync = min(nextSync, periodCount + 2)
-        }
+        if hasChanged { syncSoon() }
         ask(wanted, of: peer, into: &effects)
         guard isComplete, part.lower <= part.upper else { return }
         // Both sides are sorted by id, so one pass finds the claims that the peer lacks or has in an older version.
@@ -82,12 +86,15 @@ extension Swim.Node {
     ///
     /// After a partition each side considers the other dead. Accepting deaths directly would let one sync kill half of
     /// the group, whereas suspects have time to refute. Source: memberlist, `mergeState`.
-    private mutating func merge(_ update: Swim.Update, at now: Instant, into effects: inout Effects) -> Bool {
+    private mutating func merge(
+        _ update: Swim.Update, from peer: NodeID, at now: Instant, into effects: inout Effects
+    ) -> Bool {
         guard update.status == .dead, update.node != id else {
-            return apply(update, spreadsNewcomers: !isNewcomer, at: now, into: &effects)
+            return apply(update, from: .view(peer), spreadsNewcomers: !isNewcomer, at: now, into: &effects)
         }
         guard let status = status(of: update.node), status.isLive else { return false }
-        let hasChanged = apply(Swim.Update(update.node, .suspect, update.incarnation), at: now, into: &effects)
+        let suspicion = Swim.Update(update.node, .suspect, update.incarnation)
+        let hasChanged = apply(suspicion, from: .view(peer), at: now, into: &effects)
         // Shorten an existing suspicion in the same way as a new one.
         if suspicions[update.node]?.incarnation == update.incarnation {
             confirmFully(update.node, at: now, into: &effects)

@@ -104,6 +104,10 @@ extension Swim {
         /// The deadline for which the suspicion timer is set.
         var suspicionTimerDeadline: Interval?
         var tombstones = Ring<Tombstone>()
+        var formerMembers: FormerMembers = FormerMembers()
+        /// The pings that ask dead, departed and former members whether they are back.
+        var challenges: SortedMap<NodeID, Challenge> = SortedMap()
+        var isChallengeTimerSet: Bool = false
         /// The nodes to join through that are not yet known as live members.
         var joinTargets: [NodeID] = []
         /// The number of join retries left, which counts down once another member is known.
@@ -155,6 +159,7 @@ extension Swim {
             case .timer(.probeTimeout): handleProbeTimeout(at: now, into: &outbox)
             case .timer(.gossip): handleGossip(at: now, into: &outbox)
             case .timer(.suspicion): handleSuspicion(at: now, into: &outbox)
+            case .timer(.challenge): handleChallengeTimeout(at: now, into: &outbox)
             case .command(.join(let nodes)): handleJoin(nodes, at: now, into: &outbox)
             case .command(.leave): handleLeave(at: now, into: &outbox)
             case .command(.describe(let metadata)): handleDescribe(metadata, at: now, into: &outbox)
@@ -224,27 +229,31 @@ extension Swim.Node {
         guard sender != id, sender.rawValue != 0 else { return effects.output(.ignored(.impossibleSender)) }
         if isIsolated { prolongSuspicions(at: now, into: &effects) }
         lastHeardPeriod = periodCount
+        let isAnswer = !challenges.isEmpty && acceptAnswer(message, from: sender, at: now, into: &effects)
         // Apply the sender's claim about itself first: every sender is a member, and the reply depends on that claim.
-        apply(Swim.Update(sender, message.sender.status, message.sender.incarnation), at: now, into: &effects)
+        let ownClaim = Swim.Update(sender, message.sender.status, message.sender.incarnation)
+        apply(ownClaim, from: .message(sender), at: now, into: &effects)
         if case .syncReply(let lower, let upper, let isComplete) = message.purpose {
             let part = ViewPart(lower: lower, upper: upper, updates: message.updates, notices: message.notices)
             return handleSyncReply(part, isComplete, from: sender, at: now, into: &effects)
         }
         // Emptying the message here destroys it as its concrete type. Otherwise the caller would destroy the enclosing
         // generic input, which costs 120 instructions in the runtime.
-        for update in message.takeUpdates() { apply(update, at: now, into: &effects) }
+        for update in message.takeUpdates() { apply(update, from: .message(sender), at: now, into: &effects) }
         if case .ask = message.purpose { return handleAsk(message.notices, from: sender, into: &effects) }
-        for notice in message.notices { applyMetadata(notice, at: now, into: &effects) }
+        for notice in message.notices { applyMetadata(notice, from: .message(sender), at: now, into: &effects) }
         switch message.purpose {
         case .ping(let sequence, let requester):
             handlePing(sequence, requester, from: sender, into: &effects)
         case .pingRequest(let sequence, let target):
             handlePingRequest(sequence, target, from: sender, into: &effects)
         case .ack(let sequence, let target, let requester):
-            handleAck(sequence, target, requester, from: sender, at: now, into: &effects)
+            if !isAnswer { handleAck(sequence, target, requester, from: sender, at: now, into: &effects) }
         case .gossip: break
         case .nack(let sequence): handleNack(sequence)
-        case .sync(let viewHash): handleSync(viewHash, from: sender, into: &effects)
+        case .sync(let viewHash):
+            handleSync(viewHash, from: sender, into: &effects)
+            challengeIfRestarted(ownClaim, at: now, into: &effects)
         case .syncReply, .ask: break
         }
     }

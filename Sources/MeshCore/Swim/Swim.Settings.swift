@@ -49,10 +49,10 @@ extension Swim {
 
         /// The minimum time for which a dead or departed member's tombstone is kept; 10 minutes by default.
         ///
-        /// During that time stale rumors cannot revive the member, and a dead member is contacted periodically, so this
-        /// is also the longest partition that heals without seeds. The default is our own: memberlist drops dead
-        /// members after 30 s and leaves the rest to Serf, which keeps them for 24 h. Each tombstone costs about 30
-        /// bytes.
+        /// During that time a dead member is contacted periodically, so this is also the longest partition that heals
+        /// without seeds. Afterwards only its id is kept, and it must answer a ping to return. The default is our own:
+        /// memberlist drops dead members after 30 s and leaves the rest to Serf, which keeps them for 24 h. Each
+        /// tombstone costs about 30 bytes.
         public var deadRetention: Interval = .seconds(600)
 
         /// The time between attempts to reach a dead member or an unknown seed; 30 s by default.

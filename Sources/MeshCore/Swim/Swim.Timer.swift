@@ -9,6 +9,8 @@ extension Swim {
         case gossip
         /// The earliest deadline of a suspicion is reached.
         case suspicion
+        /// A member that is claimed to be back has not answered its ping.
+        case challenge
 
         public var description: String {
             switch self {
@@ -16,6 +18,7 @@ extension Swim {
             case .probeTimeout: "probe-timeout"
             case .gossip: "gossip"
             case .suspicion: "suspicion"
+            case .challenge: "challenge"
             }
         }
     }

@@ -80,6 +80,8 @@ public struct Network: Sendable {
     private var wireVersions: [UInt64] = []
     /// The PCT schedule that delays links, if any; see ``LinkPriorities``.
     public var priorities: LinkPriorities?
+    /// The longest time in flight of any message so far, not counting clogs or times when all links were plain.
+    package private(set) var longestDelay: Interval = .zero
     private var priorityState = LinkPriorityState()
 
     /// Creates a network without nodes.
@@ -320,6 +322,7 @@ extension Network {
             faults.isDuplicated = true
             route.second = (departure + conditions.latency.sample(Random.further(bits, 5))).nanoseconds
         }
+        longestDelay = max(longestDelay, Instant(nanoseconds: max(route.first, route.second)) - now)
         if conditions.corruption > .zero, Random.isHit(conditions.corruption, from: Random.further(bits, 6)) {
             counters.corrupted &+= 1
             faults.isDamaged = true

@@ -128,11 +128,44 @@ struct HeartbeatTests {
         var harness = started([2])
         for round in 1...3 as ClosedRange<UInt64> {
             harness.clearEffects()
-            heartbeat(&harness, 2, round)
+            heartbeat(&harness, 2, 8 * round - 7)
             harness.advance(.seconds(40))
             let first: Heartbeat.Output = round == 1 ? .connected(NodeID(2)) : .recovered(NodeID(2))
             #expect(harness.outputs == [first, .suspect(NodeID(2)), .dead(NodeID(2))])
         }
+    }
+
+    @Test("Heartbeats that were held back do not revive a dead peer", arguments: [9, 10] as [UInt64])
+    func heldBack(incarnation: UInt64) {
+        var harness = started([2])
+        heartbeat(&harness, 2, 1)
+        harness.advance(.seconds(60))
+        for count in 2...9 as ClosedRange<UInt64> { heartbeat(&harness, 2, count, incarnation: incarnation) }
+        #expect(harness.machine.status(of: NodeID(2)) == .dead)
+        harness.advance(.seconds(60))
+        heartbeat(&harness, 2, 10, incarnation: incarnation)
+        #expect(harness.machine.status(of: NodeID(2)) == .dead)
+    }
+
+    @Test("A dead peer that restarts recovers at once, or with its second heartbeat if its clock is behind")
+    func restartOfTheDead() {
+        var harness = started([2, 3])
+        harness.advance(.seconds(60))
+        heartbeat(&harness, 2, 1, incarnation: UInt64(harness.now.nanoseconds))
+        heartbeat(&harness, 3, 1)
+        #expect(harness.machine.connectedPeers == [NodeID(2)])
+        harness.advance(.seconds(5))
+        heartbeat(&harness, 3, 2)
+        #expect(harness.machine.connectedPeers == [NodeID(2), NodeID(3)])
+    }
+
+    @Test("The sequence number includes the intervals that were missed in a pause")
+    func countAfterPause() {
+        var harness = started([2])
+        harness.clockOffset = .seconds(100)
+        harness.clearEffects()
+        harness.advance(to: .interval)
+        #expect(harness.sent.map(\.message) == [.beat(life: 0, count: 22)])
     }
 
     @Test("A peer that says goodbye is disconnected, and never becomes suspect or dead")
@@ -145,7 +178,7 @@ struct HeartbeatTests {
         // A heartbeat that the goodbye overtook does not reconnect the peer; its next incarnation does.
         heartbeat(&harness, 2, 1)
         #expect(harness.machine.status(of: NodeID(2)) == .disconnected)
-        heartbeat(&harness, 2, 1, incarnation: 10)
+        heartbeat(&harness, 2, 1, incarnation: UInt64(harness.now.nanoseconds))
         #expect(harness.machine.status(of: NodeID(2)) == .connected)
         harness.advance(.seconds(15))
         #expect(harness.machine.status(of: NodeID(2)) == .suspect)

@@ -42,9 +42,11 @@ struct SwimMembershipTests {
             // A node ignores the death of an unknown member, so both nodes must already know n3.
             var first = Harness(members: [2, 3])
             var second = Harness(members: [2, 3])
-            for claim in claims { first.receive(.gossip, from: 2, claim) }
+            // A suspicion alone does not revive a dead member, so each claim follows the refutation that it implies.
+            let refutation = { (claim: Swim.Update) in Swim.Update(claim.node, .alive, claim.incarnation) }
+            for claim in claims { first.receive(.gossip, from: 2, refutation(claim), claim) }
             claims.sort { $0.status.rawValue > $1.status.rawValue }
-            for claim in claims { second.receive(.gossip, from: 2, claim) }
+            for claim in claims { second.receive(.gossip, from: 2, refutation(claim), claim) }
             #expect(first.machine.status(of: NodeID(3)) == second.machine.status(of: NodeID(3)))
             #expect(first.machine.incarnation(of: NodeID(3)) == second.machine.incarnation(of: NodeID(3)))
         }
@@ -261,6 +263,8 @@ struct SwimMembershipTests {
         harness.receive(.gossip, from: 2, .of(3, .dead, 1))
         harness.advance(.seconds(10))
         harness.receive(.gossip, from: 3, incarnation: 2)
+        let challenge = harness.pings.last?.sequence ?? 0
+        harness.receive(.ack(sequence: challenge, target: NodeID(3), requester: nil), from: 3, incarnation: 2)
         for _ in 0..<5 { harness.receive(.gossip, from: 3, incarnation: 2) }
         #expect(harness.statusChanges.filter { $0 == .alive(NodeID(3)) }.count == 1)
         harness.receive(.gossip, from: 2, .of(3, .dead, 2))

@@ -22,6 +22,9 @@ struct WireFormat: Sendable, CustomTestStringConvertible {
                 guard let value = try? Value(from: &reader) else { continue }
                 // This message belongs to a later wire version, which nodes of the first release never receive.
                 if case .compare? = value as? Plumtree.Message { continue }
+                // The first release does not have this timer.
+                if case .challenge? = value as? Swim.Timer { continue }
+                if case .swim(.challenge)? = value as? MeshNode.Timer { continue }
                 var writer = WireWriter()
                 value.encode(into: &writer)
                 result = (result.count + 1, Checksum.crc32c(writer.bytes, seed: result.checksum))

@@ -52,3 +52,8 @@ extension Heartbeat.Output {
         }
     }
 }
+
+extension MeshNode {
+    /// Whether the node's failure detector has announced its departure; meaningful only while the node is up.
+    var hasLeftMembership: Bool { swim?.hasLeft == true || heartbeat?.isStopped == true }
+}

@@ -9,6 +9,16 @@ extension MeshCheckers {
         if rumors != nil, let node = simulation[context.node].swim {
             if case .suspect(let subject) = output { rumors?.suspected(subject, context) }
             if case .dead(let subject) = output { rumors?.declaredDead(subject, by: node, context) }
+            if case .alive(let subject) = output, node.hasExpiredTombstone(of: subject),
+                simulation.hasNode(subject), membership.belief(of: context.node, about: subject) != .suspect
+            {
+                rumors?.readmitted(subject, by: context.node)
+            }
+        }
+        if case .left(context.node) = output {
+            // The node may have rejoined since an earlier departure.
+            revivals.returned(context.node, isRestart: false)
+            revivals.wentAway(context.node, at: context.time)
         }
         recordBelief(output.beliefChange, context, simulation, &recorder)
     }
@@ -27,6 +37,8 @@ extension MeshCheckers {
             count(belief, instead: before, at: simulation.nodeTable.index(of: context.node))
             recorder.states.isDue = true
         }
+        if views[index].isUp { detectorActivity?.noteChange(to: belief, about: subject, context) }
+        checkRevival(belief, about: subject, context, simulation)
         // A belief may change several times within a step; only the last one counts.
         if let swim = simulation[context.node].swim, let incarnation = swim.incarnation(of: subject),
             Belief(swim.status(of: subject)) == belief
@@ -48,6 +60,56 @@ extension MeshCheckers {
             recorder.emit(.node(subject, .refuted), context.node, context.time)
         case .alive, .unknown: break
         }
+    }
+
+    /// Records that a node sends a message of SWIM.
+    @inline(__always)
+    mutating func sent(_ message: Swim.Message, to peer: NodeID, _ context: EventContext, _ simulation: borrowing View)
+    {
+        detectorActivity?.noteMessage(simulation)
+        guard rumors != nil, let settings = simulation[context.node].swim?.settings else { return }
+        rumors?.sent(message, to: peer, settings, context)
+    }
+
+    /// Records that a node sends a heartbeat or a farewell.
+    mutating func sent(_ message: Heartbeat.Message, _ context: EventContext, _ simulation: borrowing View) {
+        detectorActivity?.noteMessage(simulation)
+        if case .farewell = message { revivals.wentAway(context.node, at: context.time) }
+    }
+
+    /// Records whether a node is gone.
+    mutating func trackAbsence(_ change: HostChange, at node: NodeID, _ simulation: borrowing View) {
+        switch change {
+        case .started: revivals.returned(node, isRestart: true)
+        case .resumed: if !simulation[node].hasLeftMembership { revivals.returned(node, isRestart: false) }
+        case .crashed, .paused: revivals.wentAway(node, at: simulation.now)
+        case .refused, .salvaged, .storageFailed: break
+        }
+    }
+
+    private mutating func checkRevival(
+        _ belief: Belief, about subject: NodeID, _ context: EventContext, _ simulation: borrowing View
+    ) {
+        if belief == .dead || belief == .left { return revivals.reportedGone(subject, by: context.node) }
+        guard belief == .alive else { return }
+        // A node that has left can rejoin without a restart.
+        let isBack = simulation.status(of: subject) == .running && !simulation[subject].hasLeftMembership
+        revivals.reportedAlive(subject, isExcused: isBack || mayRevive(subject, context, simulation), context)
+    }
+
+    /// Returns whether a node has evidence that its protocol must accept, although the member is gone.
+    private func mayRevive(_ subject: NodeID, _ context: EventContext, _ simulation: borrowing View) -> Bool {
+        // SWIM accepts a refutation that overrides a tombstone, which the member may have sent just before it stopped.
+        if let swim = simulation[context.node].swim, !swim.hasExpiredTombstone(of: subject),
+            let incarnation = swim.incarnation(of: subject),
+            incarnation > membership.incarnationAtDeath(of: subject, at: context.node)
+        {
+            return true
+        }
+        guard let interval = simulation[context.node].heartbeat?.settings.interval else { return false }
+        // The age of a heartbeat is known only if the clocks agree. The reports of two detectors are indistinguishable.
+        return hasClockJumped || simulation[context.node].swim != nil
+            || revivals.heartbeatsLookCurrent(of: subject, interval: interval, context)
     }
 
     /// Updates the numbers of nodes that an observer considers suspect or dead.

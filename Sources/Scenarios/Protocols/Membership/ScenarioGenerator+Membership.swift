@@ -4,7 +4,8 @@ import MeshCore
 extension ScenarioGenerator {
     /// Generates a scenario for failure detection by SWIM or by heartbeats.
     mutating func generateFailureDetection() {
-        chooseNodeCount([2, 3, 3, 3, 4, 5, 5, 8, 12])
+        let hasLongAbsences = chooser.chance(30, "long absences")
+        chooseNodeCount(hasLongAbsences ? [3, 4, 5, 5, 6] : [2, 3, 3, 3, 4, 5, 5, 8, 12])
         let isSwim = chooser.chance(75, "swim")
         begin(isSwim ? "SWIM" : "Heartbeats", running: isSwim ? "swim" : "heartbeat")
         faultEnd = chooser.number(5, 20, "storm") * 1_000
@@ -15,8 +16,9 @@ extension ScenarioGenerator {
             cluster.append("heartbeat interval \(period)ms  suspect \(period * 4)ms  dead \(period * 10)ms")
             recoveryTime = period * 24 + 2_000
         }
+        if hasLongAbsences { generateLongAbsences(period, isSwim: isSwim) }
         generateNetwork(roundTrip: period / 8, timeout: period)
-        generateSwarm(share: strategy == .uniform ? 100 : 35, hasDisk: false)
+        generateSwarm(share: hasLongAbsences ? 15 : strategy == .uniform ? 100 : 35, hasDisk: false)
         expect += [
             "always membership-safety", "sometimes any suspected", "sometimes any dead", "sometimes any refuted",
         ]
@@ -30,9 +32,35 @@ extension ScenarioGenerator {
         }
         timeline.append("at \(faultEnd)ms  heal everything")
         // Only nodes that remain unreachable must be detected.
-        generatePermanentFaults(Self.outages)
+        if !generatePermanentFaults(Self.outages) { expect.append("always swim-stability") }
         expect += ["always swim-completeness", "always swim-accuracy"]
         if isSwim { expect += ["always swim-contradiction", "always swim-silence"] }
+    }
+
+    /// Generates rounds in which some nodes hear nothing while a member goes away and its tombstone expires.
+    private mutating func generateLongAbsences(_ period: Int64, isSwim: Bool) {
+        let retention = period * chooser.number(2, 15, "retention")
+        if isSwim { cluster.append("swim retention \(retention)ms") }
+        // This is usually enough to detect the failure.
+        let absence = period * (isSwim ? chooser.number(15, 45, "absence") : 15) + retention
+        let round = absence + period * 40
+        faultEnd = period * 10 + round * chooser.number(1, 3, "rounds")
+        let absent = nodes > 4 && chooser.chance(40, "two absent") ? "n1, n2" : "n1"
+        let victim = "n\(nodes)"
+        let faults = [
+            "pause \(absent)", "isolate \(absent)", "cut any -> \(absent)", "clog \(absent) <-> any",
+            "clog \(victim) -> any",
+        ]
+        let fault = chooser.one(of: isSwim ? faults : Array(faults[3...]), "absence kind")
+        let delay = chooser.number(1, period * 4, "departure")
+        for start in stride(from: period * 10, to: faultEnd, by: Int(round)) {
+            timeline.append("at \(start)ms  \(fault) for \(absence)ms")
+            if chooser.chance(25, "leaves") { timeline.append("at \(start + delay)ms  leave \(victim)") }
+            // A node that has left stays up for a while in half of the scenarios.
+            let crash =
+                delay + (chooser.chance(25, "leaves") && chooser.chance(50, "stays") ? absence + period * 10 : 1)
+            timeline.append("at \(start + crash)ms  crash \(victim) cleanly for \(absence + period * 25 - crash)ms")
+        }
     }
 
     mutating func generateSwim(_ period: Int64) {

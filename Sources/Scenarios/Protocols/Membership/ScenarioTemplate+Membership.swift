@@ -130,5 +130,35 @@ extension ScenarioTemplate {
               always swim-transitions
               always swim-patience
             """),
+        ScenarioTemplate(
+            "longSleep", .membership, weight: 0,
+            """
+            scenario "A member sleeps until the tombstone of another has expired"
+            duration 50s
+            cluster
+              nodes 5
+              run swim
+              swim period 200ms  probe-timeout 60ms  retention 2s
+            timeline
+              at 2s  pause n1 for 15s
+              at 4s  crash n5 for 25s
+            expect
+              always swim-stability
+            """),
+        ScenarioTemplate(
+            "heldHeartbeats", .membership, weight: 0,
+            """
+            scenario "Heartbeats arrive long after their sender has crashed"
+            duration 20s
+            cluster
+              nodes 3
+              run heartbeat
+              heartbeat interval 500ms  suspect 2s  dead 5s
+            timeline
+              at 2s  clog n3 -> any for 12s
+              at 4s  crash n3
+            expect
+              always swim-safety
+            """),
     ]
 }

@@ -11,6 +11,11 @@ public struct MeshCheckers: Sendable {
     var raft: RaftChecker
     var gossip: GossipChecker
     var membership: MembershipChecker
+    var revivals: RevivalChecker
+    /// Present only if the scenario requires the stability of failure detection.
+    var detectorActivity: DetectorActivity?
+    /// Whether the timeline has set a node's clock.
+    var hasClockJumped: Bool = false
     /// Checks broadcasts and direct messages.
     var broadcast: BroadcastChecker
     /// Present only if the scenario requires exactly-once execution.
@@ -47,6 +52,7 @@ public struct MeshCheckers: Sendable {
         self.raft = RaftChecker(nodeCount: nodeCount)
         self.gossip = GossipChecker(nodeCount: nodeCount, retention: retention)
         self.membership = MembershipChecker(nodeCount: nodeCount)
+        self.revivals = RevivalChecker(nodeCount: nodeCount)
         self.broadcast = BroadcastChecker(nodeCount: nodeCount)
         self.views = [NodeView](repeating: NodeView(), count: nodeCount)
     }
@@ -56,19 +62,20 @@ public struct MeshCheckers: Sendable {
         raft.nodeTable = roll
         gossip.nodeTable = roll
         membership.nodeTable = roll
+        revivals.nodeTable = roll
         broadcast.nodeTable = roll
         etcdTrace?.nodeTable = roll
     }
 
     public var violations: [Violation] {
         raft.violations + gossip.violations + membership.violations + (exactlyOnce?.violations ?? [])
-            + broadcast.violations
+            + broadcast.violations + revivals.violations
             + (rumors?.violations ?? [])
     }
 
     /// The number of violations, inlined because a call would copy all checkers (about a kilobyte).
     @inline(__always) public var violationCount: Int {
-        raft.violations.count + gossip.violations.count + membership.violations.count
+        raft.violations.count + gossip.violations.count + membership.violations.count + revivals.violations.count
             + (exactlyOnce?.violations.count ?? 0) + broadcast.violations.count + (rumors?.violations.count ?? 0)
     }
 
@@ -91,6 +98,7 @@ extension MeshCheckers {
     public mutating func didChange(
         _ change: HostChange, at node: NodeID, _ simulation: borrowing View, _ recorder: inout RunRecorder
     ) {
+        trackAbsence(change, at: node, simulation)
         switch change {
         case .started: started(node, simulation)
         case .crashed(let mode): crashed(node, isWiped: mode == .wiped, simulation)

@@ -13,7 +13,7 @@ public enum MembershipProperties {
 
     public static let noResurrection = Property(
         "swim-no-resurrection",
-        "while it is remembered, a member that died or left returns only with a higher incarnation")
+        "a node that saw a member die or leave does not consider it alive again unless it has returned")
 
     public static let contradiction = Property(
         "swim-contradiction", "a node that is up and probes another is not considered dead by it for long")
@@ -51,7 +51,7 @@ public enum Belief: UInt8, Sendable {
 /// - Complexity: O(1) for each report; the end-of-run checks take O(n²). Memory: one byte for each pair of nodes, nine
 ///   after the first reported death.
 public struct MembershipChecker: Sendable {
-    /// The first violation detected during the run, if any.
+    /// The first violation of each property during the run.
     public private(set) var violations: [Violation] = []
     /// The number of times that a node that was up was declared dead.
     public private(set) var falseDeathCount: UInt64 = 0
@@ -63,6 +63,8 @@ public struct MembershipChecker: Sendable {
 
     private let nodeCount: Int
     private var beliefs: [Belief]
+    /// The indices of the nodes whose status has been reported.
+    private var reportedMembers: BitSet = BitSet()
     /// When each node last considered each other one dead.
     private var deaths: [DeathRecord]
 
@@ -100,14 +102,14 @@ public struct MembershipChecker: Sendable {
     public mutating func reported(_ belief: Belief, about subject: NodeID, isUp: Bool, _ context: EventContext) {
         guard isKnown(subject), subject != context.node else { return }
         let pairIndex = pairIndex(context.node, subject)
-        if beliefs[pairIndex] == belief && violations.isEmpty {
-            violations.append(
-                Violation(
-                    MembershipProperties.transitions,
-                    "\(context.node) reported twice that \(subject) is \(Self.name(belief))",
-                    evidence: [context.evidence("reports \(subject) \(Self.name(belief)) again")]))
+        if beliefs[pairIndex] == belief {
+            violations.addFirst(
+                MembershipProperties.transitions,
+                "\(context.node) reported twice that \(subject) is \(Self.name(belief))",
+                [context.evidence("reports \(subject) \(Self.name(belief)) again")])
         }
         beliefs[pairIndex] = belief
+        _ = reportedMembers.insert(nodeTable.index(of: subject))
         guard isUp else { return }
         switch belief {
         case .dead: falseDeathCount += 1
@@ -128,20 +130,27 @@ public struct MembershipChecker: Sendable {
             if deaths.isEmpty { deaths = [DeathRecord](repeating: DeathRecord(), count: nodeCount * nodeCount) }
             deaths[pairIndex] = DeathRecord(incarnation: incarnation.rawValue, time: now)
         case .alive:
-            guard !deaths.isEmpty, violations.isEmpty else { return }
+            guard !deaths.isEmpty else { return }
             let death = deaths[pairIndex]
             guard death.time > 0, death.incarnation >= incarnation.rawValue else { return }
             // A fast clock expires the record sooner, so allow a margin of 25%.
             guard now - death.time < Self.time(retention.nanoseconds / 4 * 3) else { return }
-            violations.append(
-                Violation(
-                    MembershipProperties.noResurrection,
-                    "\(context.node) holds \(subject) for alive at \(incarnation), having held it for gone at "
-                        + "\(death.incarnation)",
-                    evidence: [context.evidence("reports \(subject) alive again")]))
+            violations.addFirst(
+                MembershipProperties.noResurrection,
+                "\(context.node) holds \(subject) for alive at \(incarnation), having held it for gone at "
+                    + "\(death.incarnation)",
+                [context.evidence("reports \(subject) alive again")])
         case .unknown, .suspect: break
         }
     }
+
+    /// The incarnation at which an observer last reported a member dead or departed; 0 if it never did.
+    package func incarnationAtDeath(of subject: NodeID, at observer: NodeID) -> Swim.Incarnation {
+        Swim.Incarnation(deaths.isEmpty ? 0 : deaths[pairIndex(observer, subject)].incarnation)
+    }
+
+    /// Whether any node has ever reported a status of this member.
+    package func wasReported(_ subject: NodeID) -> Bool { reportedMembers.contains(nodeTable.index(of: subject)) }
 
     /// Records that a node restarted, which clears its view of the others and their records of its death.
     public mutating func restarted(_ node: NodeID) {

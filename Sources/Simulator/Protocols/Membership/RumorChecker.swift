@@ -20,7 +20,7 @@ extension MembershipProperties {
 /// - Complexity: O(log n) for each rumor in a message, and O(n) when it is first sent, where n is the number of rumors
 ///   in the run.
 public struct RumorChecker: Sendable {
-    /// The first violation detected, if any.
+    /// The first violation of each property.
     public private(set) var violations: [Violation] = []
 
     private let nodeCount: Int
@@ -75,6 +75,11 @@ public struct RumorChecker: Sendable {
         // their death late.
     }
 
+    /// Records that a node added a member again after its tombstone had expired, which makes old claims new.
+    package mutating func readmitted(_ subject: NodeID, by node: NodeID) {
+        copies.removeAll { $0.sender == node && $0.subject == subject }
+    }
+
     /// Checks the rumors in a message that a node sends.
     public mutating func sent(
         _ message: Swim.Message, to peer: NodeID, _ settings: Swim.Settings, _ context: EventContext
@@ -91,11 +96,10 @@ public struct RumorChecker: Sendable {
                 sender: context.node, subject: update.node, claim: claim, accuser: update.accuser)
             let count = (copies[rumor] ?? 0) + 1
             copies[rumor] = count
-            guard count > limit, violations.isEmpty else { continue }
-            violations.append(
-                Violation(
-                    MembershipProperties.copies, "\(context.node) tells \(update) for the \(count)th time, of \(limit)",
-                    evidence: [context.evidence("sends it once more")]))
+            guard count > limit else { continue }
+            violations.addFirst(
+                MembershipProperties.copies, "\(context.node) tells \(update) for the \(count)th time, of \(limit)",
+                [context.evidence("sends it once more")])
         }
     }
 
@@ -130,13 +134,12 @@ public struct RumorChecker: Sendable {
         // A clock may run slightly fast. After a clock was set, the elapsed part of a period is unknown.
         let period = node.settings.period
         let wasSet = clocksSet[context.node].map { $0 > start - period } ?? false
-        guard waited < timeout - timeout / 50 - (wasSet ? period : .zero), violations.isEmpty else { return }
-        violations.append(
-            Violation(
-                MembershipProperties.suspicionTimeout,
-                "\(context.node) holds \(subject) for dead after \(waited); \(confirmations + 1) accusers demand "
-                    + "\(timeout)",
-                evidence: [context.evidence("declares \(subject) dead")]))
+        guard waited < timeout - timeout / 50 - (wasSet ? period : .zero) else { return }
+        violations.addFirst(
+            MembershipProperties.suspicionTimeout,
+            "\(context.node) holds \(subject) for dead after \(waited); \(confirmations + 1) accusers demand "
+                + "\(timeout)",
+            [context.evidence("declares \(subject) dead")])
     }
 }
 

@@ -58,6 +58,47 @@ struct MembershipPropertiesTests {
         #expect(checked([(1, 2)])?.property == MembershipProperties.contradiction)
     }
 
+    @Test("A violation of one property does not hide that of another")
+    func firstOfEach() {
+        var checker = MembershipChecker(nodeCount: 2)
+        for _ in 0..<3 { checker.reported(.dead, about: NodeID(2), isUp: false, context(1)) }
+        checker.recordIncarnation(.dead, about: NodeID(2), .zero, context(1))
+        for _ in 0..<2 { checker.recordIncarnation(.alive, about: NodeID(2), .zero, context(1)) }
+        #expect(
+            checker.violations.map(\.property) == [
+                MembershipProperties.transitions, MembershipProperties.noResurrection,
+            ])
+
+        var rumors = RumorChecker(nodeCount: 3)
+        var node = Swim.Node(id: NodeID(1), seeds: [], random: Random(seed: 1))
+        var outbox = Outbox<Effect<Swim.Node>>()
+        let message = Swim.Message(.gossip, sender: .init(.alive, .zero), updates: [.init(NodeID(3), .alive, .zero)])
+        node.step(.receive(message, from: NodeID(2)), at: .zero, into: &outbox)
+        for _ in 0..<9 { rumors.sent(message, to: NodeID(2), node.settings, context(1)) }
+        rumors.suspected(NodeID(3), context(1))
+        rumors.declaredDead(NodeID(3), by: node, context(1))
+        #expect(
+            rumors.violations.map(\.property) == [MembershipProperties.copies, MembershipProperties.suspicionTimeout])
+    }
+
+    @Test("A member that has been gone ever since a node saw it die must not become alive there")
+    func revival() {
+        func isBroken(diedWhileGone: Bool = true, returning: UInt64? = nil) -> Bool {
+            var checker = RevivalChecker(nodeCount: 3)
+            if diedWhileGone { checker.wentAway(NodeID(2), at: .zero) }
+            checker.reportedGone(NodeID(2), by: NodeID(1))
+            if let returning { checker.returned(NodeID(returning), isRestart: true) }
+            checker.wentAway(NodeID(2), at: .zero)
+            checker.reportedAlive(NodeID(2), isExcused: false, context(1))
+            return checker.violations.map(\.property) == [MembershipProperties.noResurrection]
+        }
+        #expect(isBroken())
+        #expect(isBroken(returning: 3))
+        #expect(!isBroken(returning: 1))
+        #expect(!isBroken(returning: 2))
+        #expect(!isBroken(diedWhileGone: false))
+    }
+
     @Test("A node that still repeats rumors violates quiescence")
     func quiescence() {
         let checker = MembershipChecker(nodeCount: 2)
