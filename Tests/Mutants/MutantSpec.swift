@@ -65,6 +65,9 @@ struct MutantSpec {
         MutantSpec(.newVotersNotAwaited, "", "absentVoters", ["raft-settles"]),
         MutantSpec(.sleepOfferKept, "cockroach #9372", "fallingAsleep", ["expectation"]),
         MutantSpec(.farVoterNeverReady, "", "farFavourites", ["expectation"]),
+        MutantSpec(.heartbeatsBehindEntries, "", "saturatedLinks", ["raft-stability"]),
+        MutantSpec(.learnerWakesNobody, "", "quiescentLearners", ["expectation"]),
+        MutantSpec(.unfitVoterPreferred, "", "crashingFavourites", ["raft-stability"]),
     ]
 
     private static let replication: [MutantSpec] = [
@@ -126,7 +129,7 @@ struct MutantSpec {
     private static let storage: [MutantSpec] = [
         MutantSpec(
             .syncLeftOut, "textbook", .crashedGroup,
-            ["raft-single-vote", "raft-durability", "raft-quorum-commit", "raft-match"] + twoLeaders),
+            ["raft-single-vote", "raft-durability", "raft-quorum-commit", "raft-match", "disk-recovery"] + twoLeaders),
         MutantSpec(.answerBeforeSync, "", .crashedLog, ["log-durability"]),
         MutantSpec(.directorySyncLeftOut, "", .crashedLog, ["log-durability", "log-recovery"]),
         MutantSpec(.imageNamedBeforeSync, "", .crashedLog, ["log-durability", "log-recovery"]),

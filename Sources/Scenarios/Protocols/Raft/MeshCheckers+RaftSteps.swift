@@ -18,6 +18,7 @@ extension MeshCheckers {
             }
         }
         raft.checkOrder(node, context)
+        if isStarting { raft.leadership.noteStart(context) }
         if let peer = acknowledgingPeer {
             acknowledgingPeer = nil
             let diskTerm = simulation.stable(of: peer).raft.term

@@ -8,8 +8,8 @@ extension Run {
     /// Nothing is required of faulty or unreachable members, or of a group without an electable node.
     func checkRaftRecovered() -> CheckResult {
         let evidence = Evidence(event: simulation.eventCount, time: simulation.now, node: NodeID(0), "the run ends")
-        func broken(_ text: String) -> CheckResult {
-            .broken(Violation(RaftProperties.settles, text, evidence: [evidence]))
+        func broken(_ text: String, line: UInt = #line) -> CheckResult {
+            .broken(Violation(RaftProperties.settles, text, evidence: [evidence], line: line))
         }
         let healthy = healthyNodes ?? upNodes
         if healthy.count < upNodes.count, !healthy.contains(where: { canBeElected($0, by: healthy) }) { return .holds }

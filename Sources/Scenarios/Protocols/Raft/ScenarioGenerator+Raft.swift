@@ -20,6 +20,7 @@ extension ScenarioGenerator {
     }
 
     mutating func generateRaft(_ kind: RaftKind) {
+        if kind == .fixedMembers, chooser.chance(12, "steady conditions") { return generateRaftStability() }
         chooseNodeCount([3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 5, 4, 2, 7])
         let voters = nodes
         if kind == .changingMembers {
@@ -156,8 +157,11 @@ extension ScenarioGenerator {
         let clients = chooser.one(of: [1, 4, 4, 16, 64] as [Int64], "clients count")
         let rate = chooser.one(of: isHarsh ? [20, 50, 100, 300] : [20, 50, 100], "rate")
         var text = "workload kv\n  clients \(clients)  rate \(rate)/s"
-        text += "  keys \(chooser.one(of: ["1", "2", "10", "50 zipf"], "keys"))\n"
-        text += "  mix " + chooser.one(of: Self.mixes, "mix") + "\n"
+        // Many concurrent writes to one key would exhaust the search for a linearization.
+        let keys = clients > 16 ? ["10", "20", "50", "50"] : ["1", "2", "10", "50 zipf"]
+        text += "  keys \(chooser.one(of: keys, "keys"))\n"
+        let mix = chooser.one(of: Self.mixes, "mix")
+        text += "  mix \(mix)\n"
         // In 64-byte chunks, a large snapshot would take longer than the time allowed for recovery.
         if !hasTinyChunks && chooser.chance(20, "values") {
             text += "  values \(chooser.one(of: [32, 256, 1_024] as [Int64], "value size"))B\n"
@@ -173,7 +177,8 @@ extension ScenarioGenerator {
         // Clients observe the recovery, unless their load may exceed the group's capacity.
         text += "  until \(isHarsh ? faultEnd : faultEnd + timeouts.high * 3 + 1_000)ms\n"
         workloads.append(text)
-        expect.append("always linearizable")
+        // Writes alone are linearizable in any order.
+        if mix != "put 100%" { expect.append("always linearizable") }
         expect.append("always exactly-once")
     }
 

@@ -152,6 +152,51 @@ extension ScenarioTemplate {
               at end: leader is n1
             """),
         ScenarioTemplate(
+            "saturatedLinks", .raft, weight: 0,
+            """
+            scenario "Writes fill the links"
+            duration 8s
+            cluster
+              nodes 3
+              run raft
+            network
+              bandwidth 256KiB/s
+            workload kv
+              clients 100  rate 1000/s  values 1KiB  on leader  from 2s until 6s
+              mix put 100%
+            expect
+              always raft-stability
+            """),
+        ScenarioTemplate(
+            "quiescentLearners", .raft, weight: 0,
+            """
+            scenario "A learner restarts in a quiescent group"
+            duration 10s
+            cluster
+              nodes 4
+              run raft
+              raft learner n4  quiesce-after 4
+            workload propose rate 10/s from 1s until 2s
+            timeline
+              at 5s  restart n4
+            expect
+              within 2s after restart: caught up
+            """),
+        ScenarioTemplate(
+            "crashingFavourites", .raft, weight: 0,
+            """
+            scenario "The preferred voter is in a crash loop"
+            duration 45s
+            cluster
+              nodes 3
+              run raft
+              raft priority n1 10
+            timeline
+              every 1500ms from 4s  crash n1 for 700ms
+            expect
+              always raft-stability
+            """),
+        ScenarioTemplate(
             "absentVoters", .membership,
             """
             scenario "Nodes that cannot be reached are to vote, and are removed again"

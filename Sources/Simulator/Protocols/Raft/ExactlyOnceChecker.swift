@@ -108,9 +108,9 @@ public struct ExactlyOnceChecker: Sendable {
         }
     }
 
-    private mutating func addViolation(_ text: String, _ evidence: [Evidence]) {
+    private mutating func addViolation(_ text: String, _ evidence: [Evidence], line: UInt = #line) {
         guard violations.count < 20 else { return }
-        violations.append(Violation(ExactlyOnceProperties.exactlyOnce, text, evidence: evidence))
+        violations.append(Violation(ExactlyOnceProperties.exactlyOnce, text, evidence: evidence, line: line))
     }
 }
 

@@ -20,6 +20,7 @@ public struct RaftChecker: Sendable {
     public private(set) var youngestCommit: Instant?
     /// The number of elections won.
     public private(set) var electionCount = 0
+    package var leadership: LeadershipHistory = LeadershipHistory()
 
     var nodes: [NodeState]
     /// The state of each salvaged node from before the salvage, kept until the node runs.
@@ -201,6 +202,9 @@ extension RaftChecker {
         case .becameLeader(let term): checkElection(term, raft, context)
         case .becameFollower, .becamePreCandidate, .becameCandidate:
             nodes[nodeIndex(context.node)].leadsTerm = nil
+            leadership.noteStepDown(isVoter: raft.configuration.duties(of: context.node).contains(.voter), context)
+        case .transferStarted: leadership.noteTransferStarted(context)
+        case .transferred(let target, _): leadership.noteTransferred(to: target, context)
         case .apply(let entries):
             for entry in entries { checkApply(entry, raft, context, isDurable: isDurable) }
         case .configurationChanged(let configuration, let index):
@@ -214,8 +218,8 @@ extension RaftChecker {
             }
             nodes[nodeIndex].applied = index
             if nodes[nodeIndex].configurationIndex > index { nodes[nodeIndex].configurationIndex = index }
-        case .leaderChanged, .proposed, .rejected, .committed, .snapshotWanted, .ignored, .transferStarted,
-            .transferred, .transferAbandoned, .quiescent, .readReady, .readRefused, .leftGroup:
+        case .leaderChanged, .proposed, .rejected, .committed, .snapshotWanted, .ignored, .transferAbandoned,
+            .quiescent, .readReady, .readRefused, .leftGroup:
             break
         case .repair(let repair): noteRepair(repair, context)
         }
@@ -223,6 +227,7 @@ extension RaftChecker {
 
     private mutating func checkElection(_ term: Raft.Term, _ raft: Raft.CheckerView, _ context: EventContext) {
         electionCount += 1
+        leadership.noteElection(term, context)
         nodes[nodeIndex(context.node)].leadsTerm = term
         if let other = leaders[term.rawValue] {
             if other.node != context.node {
