@@ -31,6 +31,7 @@ extension Run {
             let writes = activity.writes.filter {
                 $0.context.time >= period.start && $0.context.time + bounds.longestSpread <= period.end
             }
+            .filter { !isNearDriftLimit($0, bounds.settings) }
             if let violation = spreadViolation(writes, bounds.longestSpread, usual) { return .broken(violation) }
             if !writes.isEmpty { isMeasured = true }
         }
@@ -122,6 +123,13 @@ extension Run {
             periods[index].start = periods[index].start + joining + (periods[index].start == .zero ? .zero : settling)
         }
         return periods.filter { $0.start < $0.end }
+    }
+
+    /// Returns whether a write was stamped just as the clocks caught up with a watermark, when peers may reject it once.
+    private func isNearDriftLimit(_ write: GossipActivity.Write, _ settings: Gossip.Settings) -> Bool {
+        let wall = simulation.localTime(of: write.context.node) - (simulation.now - write.context.time)
+        let excess = write.version.stamp.lead(over: wall) - settings.driftLimit
+        return excess > .zero && excess < .seconds(5)
     }
 
     private func spreadViolation(

@@ -62,7 +62,7 @@ extension ScenarioGenerator {
         for node in first...nodes {
             let skew = "clock n\(node) skew \(common ?? chooser.one(of: offsets, "wrong by \(node)"))"
             if repeats {
-                timeline.append("every ~\(length(2_000, 4_000, "wrong every \(node)")) \(window)  \(skew) for ~1500ms")
+                timeline.append("every ~\(length(1_500, 2_000, "wrong every \(node)")) \(window)  \(skew) for ~1s")
             } else {
                 let start = chooser.number(0, faultEnd / 2, "wrong from \(node)")
                 timeline.append("at \(start)ms  \(skew) for \(length(500, faultEnd - start, "wrong for \(node)"))")

@@ -170,10 +170,11 @@ extension ScenarioTemplate {
             "steadyWriters", .gossip, weight: 0,
             """
             scenario "Many nodes write without any fault, and then stop"
-            duration 60s
+            duration 35s
             cluster
               nodes 5
               run gossip
+              gossip push-interval 50ms
             workload gossip
               clients 10  rate 20/s  keys 40
               mix set 100%

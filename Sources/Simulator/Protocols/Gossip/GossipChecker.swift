@@ -49,9 +49,8 @@ public struct GossipChecker: Sendable {
     private var stored = SortedMap<Bytes, ObservedVersion>()
     /// The keys whose stored write is about to get a new version, and the node that assigns it.
     private var awaitingRestamp = SortedMap<Bytes, NodeID>()
-    /// For each key, the last version that its node restamped, and the ceiling above which that node restamped all
-    /// versions.
-    private var replaced = SortedMap<Bytes, (version: Gossip.Version, ceiling: Gossip.Stamp)>()
+    /// For each node and key, the largest version that the node restamped, and the lowest ceiling above which it did.
+    private var replaced: [SortedMap<Bytes, (version: Gossip.Version, ceiling: Gossip.Stamp)>]
     private var values = SortedMap<Bytes, ObservedWrite>()
 
     private struct ObservedVersion: Sendable {
@@ -73,6 +72,7 @@ public struct GossipChecker: Sendable {
     public init(nodeCount: Int, retention: Interval = Gossip.Settings().tombstoneRetention) {
         self.newest = [SortedMap<Bytes, Gossip.Version>](repeating: SortedMap(), count: nodeCount)
         self.tombstones = [SortedMap<Bytes, ObservedVersion>](repeating: SortedMap(), count: nodeCount)
+        self.replaced = Array(repeating: SortedMap(), count: nodeCount)
         self.retention = retention
     }
 
@@ -106,7 +106,8 @@ public struct GossipChecker: Sendable {
             guard let version = newest[nodeIndex][key], ceiling < version.stamp else { continue }
             newest[nodeIndex][key] = nil
             tombstones[nodeIndex][key] = nil
-            replaced[key] = (version, ceiling)
+            let former = replaced[nodeIndex][key] ?? (version, ceiling)
+            replaced[nodeIndex][key] = (max(former.version, version), min(former.ceiling, ceiling))
             if values[key]?.version == version { values[key] = nil }
             activity?.discardWrite(to: key)
             guard let known = stored[key]?.version, known.origin == context.node, ceiling < known.stamp else {
@@ -201,10 +202,11 @@ public struct GossipChecker: Sendable {
         let durable = stable.entry(key)?.version
         // Before the report arrives, the write may have been restamped, made durable and then superseded by another
         // write.
-        if durable != nil, let former = replaced[key], version <= former.version, former.ceiling < version.stamp {
-            return
-        }
-        if durable == nil || (durable.map { $0 < version } ?? true) {
+        let index = nodeIndex(context.node)
+        if durable != nil, let former = replaced[index][key], version <= former.version, former.ceiling < version.stamp
+        {
+            guard let held = newest[index][key], version <= held else { return }
+        } else if durable.map({ $0 < version }) ?? true {
             violations.addFirst(
                 GossipProperties.durability, "\(context.node) reported a write to \(key) before it was durable",
                 [context.evidence("reports version \(version.description) of \(key)")])
@@ -238,7 +240,7 @@ public struct GossipChecker: Sendable {
         let index = nodeIndex(node)
         activity?.started(index)
         // A crash may undo a restamping, after which the write is stored under its former version again.
-        for (key, former) in zip(replaced.keys, replaced.values) where former.version.origin == node {
+        for (key, former) in zip(replaced[index].keys, replaced[index].values) {
             guard let version = versions[key], version.origin == node, former.ceiling < version.stamp,
                 let known = stored[key], known.context.node == node
             else { continue }

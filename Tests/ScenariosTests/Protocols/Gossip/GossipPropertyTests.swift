@@ -4,11 +4,16 @@ import Simulator
 import Testing
 
 /// Runs a gossip scenario that requires one property.
-private func report(_ property: String, _ body: String, nodes: Int = 3, duration: String = "80s") throws -> Report {
+private func run(
+    _ property: String, _ body: String, nodes: Int = 3, duration: String = "80s"
+) throws -> (verdict: Verdict, violation: Violation?) {
     let head = "scenario \"a test\"\nformat 2\nduration \(duration)\ncluster\n  nodes \(nodes)\n  run gossip\n"
-    var run = Run(try Scenario.parse(Array("\(head)\(body)\nexpect\n  always \(property)\n".utf8)), seed: 1)
+    let scenario = try Scenario.parse(Array("\(head)\(body)\nexpect\n  always \(property)\n".utf8))
+    var run = Run(scenario, seed: 1)
     _ = run.advance()
-    return run.report
+    var sweep = Sweep(scenario)
+    sweep.add(run.report)
+    return (sweep.verdict(isComplete: true), run.report.violation)
 }
 
 private let writers = "workload gossip\n  clients 6  rate 10/s  until 3s\n"
@@ -21,24 +26,31 @@ struct GossipPropertyTests {
         ["delete \"k\" on n2", "set \"k\" = \"2\" expires 1s on n2"])
     func resurrection(restart: String, removal: String) throws {
         let timeline = "timeline\n  at 1s set \"k\" = \"1\" on n1\n  at 5s isolate n3 for 115s\n  at 6s \(removal)\n"
-        let broken = try report("gossip-safety", "  gossip retention 90s\n" + timeline + restart, duration: "130s")
+        let broken = try run("gossip-safety", "  gossip retention 90s\n" + timeline + restart, duration: "130s")
         #expect(broken.violation?.property == GossipProperties.noResurrection)
         #expect(broken.violation?.text.contains("gossip retention") == true)
-        #expect(try report("gossip-safety", timeline + restart, duration: "130s").verdict == .held)
+        #expect(try run("gossip-safety", timeline + restart, duration: "130s").verdict == .held)
     }
 
     @Test("A deletion whose tombstone was compacted is not a lost write")
     func compactedDeletion() throws {
         let body = "  gossip retention 70s\ntimeline\n  at 1s set \"k\" = \"1\" on n1\n  at 2s delete \"k\" on n2"
-        #expect(try report("gossip-no-lost-write", body).verdict == .held)
+        #expect(try run("gossip-no-lost-write", body).verdict == .held)
     }
 
     @Test(
-        "No property holds if nothing is written, every write is refused, or no message arrives",
+        "No property holds if nothing is written or no node takes a write",
         arguments: ["gossip-safety", "gossip-convergence", "gossip-no-lost-write", "gossip-stability"],
-        ["", writers + "  mix set 100%  values 30KiB", "network\n  loss 100%\n" + writers])
+        ["", writers + "timeline\n  at 0s crash all for 4s"])
     func nothingHappens(property: String, body: String) throws {
-        #expect(try report(property, body).verdict != .held)
+        #expect(try run(property, body).verdict == .unknown)
+    }
+
+    @Test(
+        "No property that compares nodes holds if no message arrives",
+        arguments: ["gossip-convergence", "gossip-no-lost-write", "gossip-stability"])
+    func nothingArrives(property: String) throws {
+        #expect(try run(property, "network\n  loss 100%\n" + writers).verdict == .unknown)
     }
 
     @Test(
@@ -46,7 +58,7 @@ struct GossipPropertyTests {
         arguments: ["gossip-convergence", "gossip-no-lost-write"])
     func unseenWrites(property: String) throws {
         let body = "timeline\n  at 1s isolate n3\n  at 2s set \"k\" = \"1\" on n3\n  at 3s crash n3\n  at 4s heal"
-        #expect(try report(property, body).verdict == .unknown)
+        #expect(try run(property, body).verdict == .unknown)
     }
 
     @Test(
@@ -57,13 +69,13 @@ struct GossipPropertyTests {
             "timeline\n  at 1s set \"a\" = \"1\" on n1\n  at 2s set \"a\" = \"2\" on n2",
         ])
     func stable(body: String) throws {
-        #expect(try report("gossip-stability", body, nodes: 5).verdict == .held)
+        #expect(try run("gossip-stability", body, nodes: 5, duration: "130s").verdict == .held)
     }
 
     @Test(
         "Stability is unknown without a long fault-free period or with clocks that disagree",
         arguments: ["every 10s crash n1 for 1s", "at 1s clock n1 jump +2h", "at 1s isolate n1"])
     func unsteady(fault: String) throws {
-        #expect(try report("gossip-stability", writers + "timeline\n  \(fault)").verdict == .unknown)
+        #expect(try run("gossip-stability", writers + "timeline\n  \(fault)").verdict == .unknown)
     }
 }
