@@ -18,7 +18,7 @@ extension Scenario {
                 continue
             }
             cluster.settings[index] = value
-            if !cluster.validationErrors.isEmpty { cluster.settings[index] = previous }
+            if !cluster.validationErrors.isEmpty || !exceededLimits.isEmpty { cluster.settings[index] = previous }
         }
     }
 
