@@ -45,7 +45,7 @@ extension Run {
         if property == GossipProperties.convergence {
             return untestedComparisonReason(for: property) ?? unseenWritesReason(for: property)
         }
-        if property == GossipProperties.noLostWrite { return unseenWritesReason(for: property) }
+        if let reason = unseenWritesReason(for: property) { return reason }
         if property == GossipProperties.oneValue { return noDeliveryReason }
         guard property == GossipProperties.noResurrection else { return nil }
         let deletes = scenario.workloads.contains { $0.kind == .gossip && $0.mix.contains { $0.operation == .delete } }
