@@ -125,7 +125,7 @@ extension Run {
         return periods.filter { $0.start < $0.end }
     }
 
-    /// Returns whether a write was stamped just as the clocks caught up with a watermark, when peers may reject it once.
+    /// Returns whether a write was stamped just as the clocks caught up with a watermark, when peers may delay it.
     private func isNearDriftLimit(_ write: GossipActivity.Write, _ settings: Gossip.Settings) -> Bool {
         let wall = simulation.localTime(of: write.context.node) - (simulation.now - write.context.time)
         let excess = write.version.stamp.lead(over: wall) - settings.driftLimit

@@ -54,7 +54,7 @@ extension ScenarioGenerator {
     private mutating func generateWrongClocks() {
         guard chooser.chance(50, "wrong clock") else { return }
         let offsets = [
-            "+7200203417us", "+7200203417us", "+18000407311us", "+90203417us", "+50203417us", "-7200101713us",
+            "+7200203417us", "+7200203417us", "+18000203417us", "+90203417us", "+50203417us", "-7200203417us",
         ]
         let common = chooser.chance(50, "one time server") ? chooser.one(of: offsets, "wrong by") : nil
         let first = chooser.chance(75, "all clocks") ? 1 : nodes

@@ -157,11 +157,13 @@ extension ScenarioTemplate {
               run gossip
               gossip interval 500ms
             timeline
-              at 5s   clock n1 skew +2h for 10s
+              at 5s   clock n1 jump +2h
               at 8s   set "a" = "1" on n1
-              at 10s  clock n2 skew +2h for 10s
+              at 10s  clock n2 jump +2h
               at 11s  set "a" = "2" on n2
+              at 15s  clock n1 jump -2h
               at 18s  set "b" = "3" on n2
+              at 20s  clock n2 jump -2h
             expect
               always gossip-convergence
               always gossip-no-lost-write
