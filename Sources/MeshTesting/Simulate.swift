@@ -66,7 +66,10 @@ private func recordUnknown(_ sweep: Sweep, first: Report?, _ location: SourceLoc
     var lines = ["the verdict is unknown"]
     if let first {
         lines = ["seed \(first.seed) has the verdict unknown (\(sweep.unknownCount) of \(sweep.runCount) runs)"]
-        lines += first.unknownReasons
+        // The gaps explain the lines that a run did not test.
+        if first.outcomes.allSatisfy({ $0.untested == nil }) || first.verdict == .unknown {
+            lines += first.unknownReasons
+        }
     }
     lines += sweep.gapReasons(isComplete: false)
     Issue.record("\(lines.joined(separator: "\n"))", sourceLocation: location)

@@ -118,7 +118,8 @@ extension CommandLineTool {
         if ExternalCallLog.report() { return .notDeterministic }
         if status == .success, Interruption.hasOccurred {
             Terminal.error("interrupted")
-            return .interrupted
+            // Ctrl-C is a regular way to end a campaign, whose finished runs then decide the status.
+            return subcommand.name == FuzzSubcommand.definition.name ? .success : .interrupted
         }
         return status == .failure && ContractViolation.hasOccurred ? .contractViolation : status
     }

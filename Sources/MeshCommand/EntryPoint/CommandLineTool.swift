@@ -57,7 +57,8 @@ struct CommandLineTool: Sendable {
         guard let name = subject.vocabulary.custom?.name.description else { return false }
         return source.split { $0 == 10 || $0 == 13 }.contains { line in
             let words = String(decoding: line, as: UTF8.self).split { $0.isWhitespace || $0 == "," }
-            return words.first == "run" && words.dropFirst().contains { $0 == name }
+            guard ["run", "cluster", "nodes"].contains(words.first ?? "") else { return false }
+            return words.prefix { !$0.hasPrefix("#") }.drop { $0 != "run" }.contains { $0 == name }
         }
     }
 

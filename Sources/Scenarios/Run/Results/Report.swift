@@ -96,7 +96,8 @@ extension Report {
         var reasons: [String] = []
         for outcome in outcomes where outcome.untested == nil || verdict == .held {
             if case .failure = outcome.expectation.claim { continue }
-            if case .unknown(let reason) = outcome.result { reasons.append("\(outcome.expectation): \(reason)") }
+            guard case .unknown(let reason) = outcome.result else { continue }
+            reasons.append("\(outcome.expectation): \(reason)\(outcome.untested.map { ": \($0.advice)" } ?? "")")
         }
         guard reasons.isEmpty else { return reasons }
         if let abortReason { return [abortReason] }

@@ -147,9 +147,9 @@ public struct Sweep: Sendable {
 
     /// The verdict over all runs.
     ///
-    /// It is unknown if a run is, if nothing was checked, or if no run tested an expectation or had an expected failure.
-    /// After as many runs as the scenario has seeds, it is also unknown if a timeline line never had an effect or a
-    /// `sometimes` was never met.
+    /// It is unknown if a run is, if nothing was checked, or if no run tested an expectation or had an expected
+    /// failure. After as many runs as the scenario has seeds, it is also unknown if a timeline line never had an effect
+    /// or a `sometimes` was never met.
     ///
     /// - Parameter isComplete: Whether the runs are those of the scenario's own seeds; a `sometimes` or `failure` that
     ///   none of them met is then broken.

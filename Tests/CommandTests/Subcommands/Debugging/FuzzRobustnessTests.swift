@@ -109,7 +109,7 @@ struct FuzzRobustnessTests {
             process.waitUntilExit()
             // A machine under load may take its time; without the stop it would be hours.
             #expect(ContinuousClock.now - asked < .seconds(60))
-            #expect(process.terminationReason == .exit && process.terminationStatus == 0, "\(told)")
+            #expect(process.terminationReason == .exit && process.terminationStatus == 130, "\(told)")
             #expect(told.contains("stopped early: no run was"))
             let junit = try String(contentsOf: folder.appendingPathComponent("out.xml"), encoding: .utf8)
             #expect(junit.contains("errors=\"1\"") && !junit.contains("no promise breaks"))
@@ -193,7 +193,7 @@ struct FuzzRobustnessTests {
     @Test("A campaign that stops when coverage is stable stops at the same run after a pause")
     func stableAfterPause() throws {
         try Self.inFolder { folder in
-            let text = Self.failing("sometimes leader elected").replacing("1s", with: "1ms").replacing("3", with: "1")
+            let text = Self.failing("crashes == 0").replacing("1s", with: "1ms").replacing("3", with: "1")
             try Self.write(text, to: "tiny.mesh", in: folder)
             let arguments = ["fuzz", "tiny.mesh", "--until-stable", "--explore", "once", "--json", "--out"]
             let whole = try MeshCommand.run(arguments + ["whole"], folder: folder)

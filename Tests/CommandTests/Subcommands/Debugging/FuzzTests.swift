@@ -188,11 +188,13 @@ struct FuzzCommandTests {
             let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
             process.waitUntilExit()
             #expect(process.terminationReason == .exit)
-            #expect(process.terminationStatus == 0)
+            // On a busy machine, a debug build may not have finished a run yet.
+            let hasPassed = !text.contains("no run was made")
+            #expect(process.terminationStatus == (hasPassed ? 0 : 130), "\(text)")
             #expect(text.contains("stopped early"))
             #expect(text.contains("campaign digest"))
             let junit = try String(contentsOfFile: folder + "/j.xml", encoding: .utf8)
-            #expect(junit.contains("stopped early"))
+            #expect(junit.contains("stopped early") && junit.contains("no promise breaks") == hasPassed)
         }
     }
 

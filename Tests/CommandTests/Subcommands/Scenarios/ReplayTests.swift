@@ -191,12 +191,17 @@ struct ReplayTests {
         }
     }
 
-    @Test("A run that is cut short is checked only as far as it went")
+    @Test("A run that is cut short is checked only as far as it went, so its end is unknown")
     func until() throws {
         try MeshCommand.withFile(brokenScenario) { path in
             let result = try MeshCommand.run("replay", path, "--until", "1500ms")
+            #expect(result.status == 3)
+            #expect(result.output.contains("1.5s simulated") && result.output.contains("cut short at 1.5s"))
+            #expect(try MeshCommand.run("replay", path, "--until", "1h").status == 1)
+        }
+        try MeshCommand.withFile(goodScenario) { path in
+            let result = try MeshCommand.run("replay", path, "--until", "1500ms")
             #expect(result.status == 0)
-            #expect(result.output.contains("1.5s simulated"))
         }
     }
 }

@@ -71,13 +71,16 @@ struct CampaignOutcome {
         return (record.untested ?? []) + record.plan.sources.map { UntestedFile($0, record.properties) }
     }
 
+    /// Whether planned runs are missing; an interruption ends a campaign as a time limit does, so it leaves none.
+    var lacksRuns: Bool { !isComplete && !wasStopped }
+
     /// The verdict of the campaign, from which the summary, the JSON, the JUnit report and the status are derived.
     ///
     /// Unknown runs do not prevent a pass, because a search among many seeds cannot decide each of them.
     var verdict: Verdict {
         var basis = VerdictBasis(
             hasFailure: record.campaign.broken + record.regressions.broken > 0 || !missedMarks.isEmpty,
-            hasPass: neverDecided.isEmpty, lacksResult: !isComplete)
+            hasPass: neverDecided.isEmpty, lacksResult: lacksRuns)
         // Another shard may exercise a line, so the merge checks them.
         let sources = isShard ? [] : record.plan.sources
         for file in untested where sources.contains(file.file) {
@@ -90,7 +93,7 @@ struct CampaignOutcome {
     var headline: String {
         if verdict == .broken { return "failures found" }
         if isEmptyShard { return "this shard has no runs" }
-        if verdict == .held || (neverDecided.isEmpty && !isComplete) { return "nothing failed" }
+        if verdict == .held || (neverDecided.isEmpty && lacksRuns) { return "nothing failed" }
         if neverDecided.isEmpty { return "some lines were never tested" }
         if record.campaign.runs == 0 { return "no run was made" }
         if neverDecided == record.plan.sources { return "no run was decided" }

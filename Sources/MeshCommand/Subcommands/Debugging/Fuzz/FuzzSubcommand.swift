@@ -60,18 +60,18 @@ enum FuzzSubcommand {
             files, each seed runs every file. A campaign first replays the regression corpus in
             scenarios/regressions.
             One run in twenty is repeated to check determinism. The same seeds give the same failures and digest for
-            any --jobs. Ctrl-C ends the campaign early with the usual report.
+            any --jobs. Ctrl-C ends the campaign early with the usual report, and the verdict of the finished runs.
             "mesh fuzz merge" combines the records of several shards. It counts each run once and lists missing
             runs.
             """,
         exitStatuses: [
-            .success: "no failure was found, and a run of each file held; also for an empty shard",
+            .success: "no failure was found, and a run of each file held; also after Ctrl-C, or for an empty shard",
             .failure: "a run failed, or a coverage mark of --marks was not reached",
             .usage: "invalid arguments or files, or reading or writing failed",
             .unknown: "no failure was found, but a file was never decided or a line never tested, or runs are missing",
             .notDeterministic: "a run was not deterministic",
             .contractViolation: "an external program violated the contract",
-            .interrupted: "interrupted by Ctrl-C before a failure was found",
+            .interrupted: "interrupted by Ctrl-C while the verdict was still unknown",
         ],
         examples: [
             ("mesh fuzz --time 60s --out failures", "all kinds of scenarios for a minute, on every core"),

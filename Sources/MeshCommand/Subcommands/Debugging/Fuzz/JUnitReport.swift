@@ -77,7 +77,7 @@ enum JUnitReport {
             return errors + [error("mesh fuzz", "every run is made", "runs are missing", outcome.record.missing)]
         }
         guard errors.isEmpty else { return errors }
-        guard outcome.isComplete else { return [error("mesh fuzz", "every run is made", "stopped early", reasons)] }
+        if outcome.lacksRuns { return [error("mesh fuzz", "every run is made", "stopped early", reasons)] }
         let lines = outcome.untested.flatMap { file in
             file.lines.map { "\($0.place(in: file.file)) \($0.what): \($0.text): \($0.reason)" }
         }
