@@ -66,8 +66,9 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     @usableFromInline var codeFaults: [CodeFault] = []
     @usableFromInline var stepNotes: [Probe.Note] = []
 
-    /// Checks encodings and recovery. Observers are told of a violation by the loss, the sync or the change of status
-    /// that follows it.
+    /// Checks encodings and recovery.
+    ///
+    /// Observers find a violation at the loss, the sync or the change of status that follows it.
     @usableFromInline package var integrity: IntegrityChecker = IntegrityChecker()
 
     @usableFromInline var currentTime = Instant.zero

@@ -1,4 +1,5 @@
 import MeshCore
+import MeshTesting
 import Scenarios
 import Simulator
 import Testing
@@ -98,6 +99,17 @@ struct CustomCheckerTests {
         #expect(try report(Mistyped.self, .serving, expecting: name).summary.contains(signature))
         #expect(try report(HalfMistyped.self, .serving, clients + crash, expecting: name).summary.contains(signature))
         #expect(try report(OfOutputs.self, .serving, expecting: name).summary == "held")
+    }
+
+    @Test("A test with a mistyped checker fails, and its issue names the signature")
+    func simulated() throws {
+        let text =
+            "scenario \"t\"\nformat 2\ncluster\n  nodes 2\n  run echo \"serving\"\n\(clients)expect\n  always safe"
+        try withKnownIssue {
+            try simulate(EchoSubject<Mistyped>.self, text, seeds: 1...2)
+        } matching: { issue in
+            issue.description.contains("didOutput(_ output: Machine.Output")
+        }
     }
 
     @Test("A mistyped check of the end leaves the eventual properties untested")

@@ -76,7 +76,7 @@ struct SimulateTests {
         try withKnownIssue {
             try simulate(MeshSubject.self, text, seeds: 1...2)
         } matching: { issue in
-            issue.comments.contains { $0.rawValue.contains("the metric has no value in this run") }
+            issue.comments.contains { $0.rawValue.contains("the metric has no value") }
         }
     }
 

@@ -98,7 +98,7 @@ struct SubjectTests {
         #expect(
             errorMessage("cluster\n  nodes 3\n  run relay, raft\n")
                 == "relay runs alone: it cannot be combined with the built-in protocols")
-        #expect(errorMessage(cluster + "expect\n  at end: converged\n")?.contains("needs gossip") == true)
+        #expect(errorMessage(cluster + "expect\n  at end: n1 knows \"k\"\n")?.contains("cannot run with relay") == true)
         #expect(
             errorMessage("cluster\n  nodes 3\n  run raft\nexpect\n  always relay-no-echo\n")?.contains("relay") == true)
     }
