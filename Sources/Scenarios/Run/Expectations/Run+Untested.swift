@@ -97,6 +97,7 @@ extension BasicRun {
     }
 
     private var customConvergenceReason: UntestedReason? {
+        if let reason = Tested.Dialect.obstacle(to: .converged, in: self) { return reason }
         if Tested.PropertyChecker.eventualProperties.isEmpty,
             upNodes.allSatisfy({ Tested.facts(of: simulation[$0]).isEmpty })
         {
