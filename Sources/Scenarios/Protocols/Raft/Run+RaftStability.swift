@@ -5,8 +5,9 @@ import Simulator
 extension Run {
     /// Checks the fault-free periods, and the transfers to a preferred voter during the whole run.
     func checkRaftStability() -> StabilityResult {
-        guard let settings = scenario.cluster.configuration.raft else {
-            return .untested(UntestedReason("no node runs Raft", "write \"run raft\""))
+        // Only the nodes have the priorities, because the scenario states them by target.
+        guard let settings = upNodes.first.flatMap({ simulation[$0].raft?.settings }) else {
+            return .untested(UntestedReason("no node runs Raft at the end", "leave one running"))
         }
         if let violation = transferViolation(settings) { return .broken(violation) }
         if let reason = unsuitableSettings(settings) ?? unsuitableEnvironment(settings) { return .untested(reason) }

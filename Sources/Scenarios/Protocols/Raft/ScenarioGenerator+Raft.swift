@@ -158,7 +158,7 @@ extension ScenarioGenerator {
         let rate = chooser.one(of: isHarsh ? [20, 50, 100, 300] : [20, 50, 100], "rate")
         var text = "workload kv\n  clients \(clients)  rate \(rate)/s"
         // Many concurrent writes to one key would exhaust the search for a linearization.
-        let keys = clients > 16 ? ["10", "20", "50", "50"] : ["1", "2", "10", "50 zipf"]
+        let keys = clients < 16 ? ["1", "2", "10", "50 zipf"] : ["\(clients / 4)", "\(clients / 2)", "50", "100 zipf"]
         text += "  keys \(chooser.one(of: keys, "keys"))\n"
         let mix = chooser.one(of: Self.mixes, "mix")
         text += "  mix \(mix)\n"
