@@ -48,7 +48,7 @@ extension ScenarioGenerator {
         }
         if chooser.chance(40, "graft") { cluster.append("plumtree graft \(length(100, 1_000, "graft after"))") }
         if chooser.chance(40, "active") { cluster.append("hyparview active \(chooser.number(2, 6, "neighbours"))") }
-        recoveryTime = 65_000
+        recoveryTime = 70_000
     }
 }
 

@@ -66,11 +66,11 @@ extension ScenarioTemplate {
             cluster
               nodes 5
               run plumtree
-              plumtree graft-retry 2s
+              plumtree graft-retry 2s  compare 1s
             network
               latency 5ms..20ms
             workload broadcast
-              rate 20/s  values 64B
+              rate 60/s  values 64B
               on n1
               from 2s until 6s
             workload broadcast
