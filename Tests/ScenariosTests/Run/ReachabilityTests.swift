@@ -63,7 +63,8 @@ struct ReachabilityTests {
         func results(_ seconds: Int) throws -> [CheckResult] {
             [
                 try outcome(
-                    "always gossip-convergence", run: "gossip", nodes: nodes, seconds: seconds, lines, MeshSubject.self),
+                    "always gossip-convergence", run: "gossip", nodes: nodes, seconds: seconds, lines,
+                    MeshSubject.self),
                 try outcome(
                     "always journal-convergence", run: "journal", nodes: nodes, seconds: seconds, lines,
                     SimulatedChannelNode.self),

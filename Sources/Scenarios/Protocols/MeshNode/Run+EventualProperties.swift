@@ -12,7 +12,9 @@ extension Run {
         let needed = scenario.cluster.configuration.recoveryTime(for: property, nodeCount: simulation.nodeCount)
         var faultFreeTime = faultFreeTime
         if property == RaftProperties.settles {
-            if healthyNodes == nil { faultFreeTime = .zero }
+            // The `network` section may cut off half of the nodes and still leave a majority of the voters.
+            let hasFault = !faults.isClear || simulation.nodes.contains { simulation.status(of: $0) == .paused }
+            if hasFault, healthyNodes == nil { faultFreeTime = .zero }
             return faultFreeTime >= needed ? checkRaftRecovered() : lackOfTime(property, needed, faultFreeTime)
         }
         if GossipProperties.all.contains(property) {

@@ -89,7 +89,8 @@ extension BasicRun {
         let duration = (start - Instant.zero + needed + .seconds(1)).roundedUp(to: .seconds(1))
         return UntestedReason(
             "\(isDeath ? "a death" : "a suspicion") can take \(Amount.text(needed)), and the run ended "
-                + "\(Amount.text(simulation.now - start)) after \(firstAction == nil ? "its start" : "the first action")",
+                + "\(Amount.text(simulation.now - start)) after "
+                + (firstAction == nil ? "its start" : "the first action"),
             "write \"duration \(duration)\"")
     }
 }

@@ -38,7 +38,7 @@ struct ShrinkCommandTests {
         try MeshCommand.withFile(Self.noisy) { path in
             let result = try MeshCommand.run("shrink", path, "--budget", "3")
             #expect(result.status == 0)
-            #expect(result.error.contains("3 runs (out of budget)"))
+            #expect(result.error.contains("(3 runs, out of budget)"))
         }
     }
 
