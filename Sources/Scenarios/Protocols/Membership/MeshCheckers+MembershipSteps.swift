@@ -43,7 +43,8 @@ extension MeshCheckers {
         if let swim = simulation[context.node].swim, let incarnation = swim.incarnation(of: subject),
             Belief(swim.status(of: subject)) == belief
         {
-            membership.retention = swim.settings.deadRetention
+            // A tombstone expires at the end of a period, and the first of its periods has already begun.
+            membership.retention = swim.settings.deadRetention - swim.settings.period
             membership.recordIncarnation(belief, about: subject, incarnation, context)
         }
         switch belief {

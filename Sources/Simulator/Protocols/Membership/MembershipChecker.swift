@@ -133,8 +133,8 @@ public struct MembershipChecker: Sendable {
             guard !deaths.isEmpty else { return }
             let death = deaths[pairIndex]
             guard death.time > 0, death.incarnation >= incarnation.rawValue else { return }
-            // A fast clock expires the record sooner, so allow a margin of 25%.
-            guard now - death.time < Self.time(retention.nanoseconds / 4 * 3) else { return }
+            // A fast clock expires the record sooner, so allow a margin of 25%, and one unit for rounding.
+            guard now - death.time + 1 < Self.time(retention.nanoseconds / 4 * 3) else { return }
             violations.addFirst(
                 MembershipProperties.noResurrection,
                 "\(context.node) holds \(subject) for alive at \(incarnation), having held it for gone at "

@@ -32,6 +32,16 @@ struct MembershipPropertiesTests {
         }
     }
 
+    @Test("The rounding of times does not extend a short retention")
+    func shortRetention() {
+        var checker = MembershipChecker(nodeCount: 3)
+        checker.retention = .milliseconds(1_800)
+        checker.recordIncarnation(.dead, about: NodeID(2), .zero, context(1))
+        let later = EventContext(event: 2, time: .zero + .milliseconds(1_900), node: NodeID(1))
+        checker.recordIncarnation(.alive, about: NodeID(2), .zero, later)
+        #expect(checker.violations.isEmpty)
+    }
+
     @Test("A restart of the member, or of the node that declared it dead, resets the death record")
     func restarts() {
         for restarted in [1, 2] as [UInt64] {
