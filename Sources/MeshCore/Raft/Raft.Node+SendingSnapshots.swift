@@ -6,6 +6,7 @@ extension Raft.Node {
         endSending(to: peer)
         peers[position].becomeSnapshot()
         let (state, checksum) = snapshotToSend(to: position)
+        peers[position].isCatchingUp = true
         senders.append(
             Raft.SnapshotSender(
                 peer: peer, index: log.snapshotIndex, indexTerm: log.snapshotTerm,

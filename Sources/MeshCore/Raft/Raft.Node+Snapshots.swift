@@ -43,13 +43,14 @@ extension Raft.Node {
         persist(.compact(upTo: end), &outbox)
     }
 
-    /// The last entry that no peer will need once its snapshot in transit has arrived.
+    /// The last entry that no peer needs after the snapshot that it is receiving or has just installed.
     ///
     /// Without the entries after its snapshot, the peer would need the next snapshot, and then another, for as long as
-    /// clients keep writing. Entries are not retained if they exceed the in-flight byte limit.
+    /// clients keep writing. Entries are not retained if they exceed the in-flight byte limit, or, once the snapshot has
+    /// arrived, the size of a new snapshot.
     ///
-    /// - Complexity: O(snapshots in transit × batches of the log).
-    private func compactionLimit(upTo last: Raft.LogIndex) -> Raft.LogIndex {
+    /// - Complexity: O(peers that were sent a snapshot × batches of the log).
+    private mutating func compactionLimit(upTo last: Raft.LogIndex) -> Raft.LogIndex {
         #if MUTANTS
         if Mutant.snapshotsChased.isEnabled { return last }
         #endif
@@ -57,6 +58,13 @@ extension Raft.Node {
         for sender in senders where sender.index < end && sender.index >= log.baseIndex {
             guard log.byteCount(from: sender.index.next, upTo: last) <= settings.maxInflightBytes else { continue }
             end = sender.index
+        }
+        for position in peers.indices where role == .leader && peers[position].isCatchingUp {
+            let match = peers[position].match
+            if match >= last { peers[position].isCatchingUp = false }
+            guard peers[position].state != .snapshot, match < end, match >= log.baseIndex else { continue }
+            let limit = min(settings.maxInflightBytes, snapshotState.count)
+            if log.byteCount(from: match.next, upTo: last) <= limit { end = match }
         }
         return end
     }

@@ -60,6 +60,8 @@ extension Raft {
         var isWitness: Bool = false
         /// Whether failure detection believes it dead, and it has not answered since.
         var isDown: Bool = false
+        /// Whether the peer was sent a snapshot, and has lagged behind every compaction of the log since.
+        var isCatchingUp: Bool = false
         /// Whether the peer may have lost what it acknowledged, and has not confirmed its repair.
         var isAmnesiac: Bool = false
         /// The peer's latest incarnation as an amnesiac; 0 if it never was one.
