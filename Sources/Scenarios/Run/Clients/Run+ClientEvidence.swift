@@ -26,7 +26,8 @@ extension BasicRun {
         return UntestedReason(
             reason,
             hasAnswers || tally.refusals > 0
-                ? "let the clients ask a node that accepts writes" : "let an output answer them: Subject.answer(in:)")
+                ? "let the clients ask a node that accepts writes"
+                : "let the nodes answer them; in Swift, with Subject.answer(in:)")
     }
 
     /// Why the history would be linearizable even for a store that keeps nothing; `nil` if it would not.

@@ -87,7 +87,9 @@ extension Report {
     /// The verdict as every front end shows it: a run that checked nothing is unknown.
     package var checkedVerdict: Verdict {
         guard verdict == .held else { return verdict }
-        return hasCheckedInvariant || outcomes.contains { $0.isChecked(seed: seed) } ? .held : .unknown
+        if outcomes.contains(where: { $0.isChecked(seed: seed) }) { return .held }
+        // Invariants suffice only if the scenario asks for nothing else that the run failed to test.
+        return hasCheckedInvariant && !outcomes.contains { $0.untested != nil } ? .held : .unknown
     }
 
     /// Why ``checkedVerdict`` is unknown; empty if it is not.
