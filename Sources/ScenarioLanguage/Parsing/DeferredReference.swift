@@ -24,6 +24,9 @@ struct DeferredReference {
         /// Clients that must exist and wait for responses.
         case clients(Scenario.Clients)
 
+        /// An error in a well-formed line; if it were thrown, the search for synonyms would replace its message.
+        case mistake(String)
+
         /// The groups of a partition, none of which may be a subset of another.
         case partition([[NamedTarget]])
     }

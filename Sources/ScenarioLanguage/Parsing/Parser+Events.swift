@@ -3,13 +3,20 @@ import MeshCore
 extension Parser {
     /// Parses the event operand of `when`, `never`, `sometimes` or `after`.
     package mutating func event() throws(Scenario.ParseError) -> Scenario.Event {
+        let start = current
+        let event = try uncheckedEvent()
+        checkRandomTargets(of: event, at: start)
+        return event
+    }
+
+    private mutating func uncheckedEvent() throws(Scenario.ParseError) -> Scenario.Event {
         offerCompletions { Parser.eventPhrases.map { [$0.first, $0.second] } + [["leader", "is"]] + $0.metricPhrases }
         if current?.kind == .string {
             throw error(
                 "expected an event such as \"leader elected\"; a coverage mark in code needs no line here, because "
                     + "\"mesh fuzz\" reports those that no run reaches")
         }
-        if isMetricAhead || (isAhead("leader") && isAhead("is", by: 1)) { return .becameTrue(try condition()) }
+        if isMetricAhead || (isAhead("leader") && isAhead("is", by: 1)) { return .becameTrue(try uncheckedCondition()) }
         for phrase in Parser.eventPhrases {
             guard let event = try accept(phrase) else { continue }
             guard event == .snapshotTaken || event == .snapshotInstalled, accept("on") else { return event }
@@ -17,7 +24,7 @@ extension Parser {
         }
         if let event = try acceptVerb() { return event }
         if let condition = try acceptCondition() { return .becameTrue(try restricted(condition)) }
-        if isAhead("all"), isAhead("know", by: 1) { return .becameTrue(try condition()) }
+        if isAhead("all"), isAhead("know", by: 1) { return .becameTrue(try uncheckedCondition()) }
         return try nodeEvent()
     }
 
@@ -111,6 +118,13 @@ extension Parser {
 extension Parser {
     /// Parses a condition, which is a predicate on the state of the cluster.
     package mutating func condition() throws(Scenario.ParseError) -> Scenario.Condition {
+        let start = current
+        let condition = try uncheckedCondition()
+        checkRandomTargets(of: .becameTrue(condition), at: start)
+        return condition
+    }
+
+    private mutating func uncheckedCondition() throws(Scenario.ParseError) -> Scenario.Condition {
         try enterNesting()
         defer { depth -= 1 }
         offerCompletions { [["leader", "is"]] + $0.metricPhrases }

@@ -70,6 +70,7 @@ extension Parser {
             report(reference, "this is after the end of the run, which lasts \(duration.highest)", nil)
         case .partition(let parts): checkPartition(parts)
         case .clients(let clients): checkClients(clients, reference)
+        case .mistake(let text): report(reference, text, nil)
         case .setting: break
         }
     }

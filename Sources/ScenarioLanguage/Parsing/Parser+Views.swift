@@ -27,6 +27,35 @@ extension Parser {
         return .among(condition, try target(.event))
     }
 
+    /// Rejects random targets that an event or a condition can neither resolve nor count.
+    ///
+    /// Those that earlier releases accepted still parse; a run reports them as untested.
+    mutating func checkRandomTargets(of event: Scenario.Event, at token: Token?) {
+        if let token, let text = Parser.randomTargetError(in: event) { recordReference(.mistake(text), at: token) }
+    }
+
+    private static func randomTargetError(in event: Scenario.Event) -> String? {
+        let observers: Scenario.Target
+        switch event {
+        case .node(let target, _) where target.hasShare:
+            return "an event happens to one node, not to \(target): write \"any\", or a condition such as "
+                + "\"crashes >= 2\" or \"40% of nodes dead everywhere\""
+        case .reported(let inner, by: let reporters):
+            if let text = randomTargetError(in: inner) { return text }
+            // In an event, `follower` means any follower.
+            if case .random(.fixed(1), let set) = reporters { observers = set } else { observers = reporters }
+        case .becameTrue(let condition):
+            if let target = condition.uncountableTarget, target.hasShare {
+                return "\(target) cannot be counted here: name the nodes"
+            }
+            guard case .among(_, let target) = condition else { return nil }
+            observers = target
+        case _: return nil
+        }
+        return observers.isRandom
+            ? "\(observers) does not say which nodes to ask: name them, or write \"healthy\"" : nil
+    }
+
     /// Parses `considers n1 dead` if it comes next.
     mutating func acceptView() throws(Scenario.ParseError) -> (member: Scenario.Target, status: Scenario.Membership)? {
         guard let word = current, isAhead("considers") || isAhead("consider") else {

@@ -50,7 +50,7 @@ extension Scenario {
             found.append(Warning(at: expectation.location, length: 6, message))
         }
         for case .event(let event) in timeline where event.action.stopsNodes {
-            guard event.action.targets.contains(where: { $0.isRandom }) else { continue }
+            guard event.action.targets.contains(where: { $0.mayChooseStoppedNodes }) else { continue }
             found.append(
                 Warning(
                     at: event.location,
@@ -97,13 +97,13 @@ extension Scenario.Action {
 }
 
 extension Scenario.Target {
-    /// Whether some of the target's nodes are chosen at random.
-    fileprivate var isRandom: Bool {
+    /// Whether some of the target's nodes are chosen at random among nodes that may be down.
+    fileprivate var mayChooseStoppedNodes: Bool {
         switch self {
         // Followers are running by definition.
         case .random(_, of: let set), .share(_, of: let set): return set != .followers
-        case .allBut(let excluded): return excluded.isRandom
-        case .list(let parts): return parts.contains { $0.isRandom }
+        case .allBut(let excluded): return excluded.mayChooseStoppedNodes
+        case .list(let parts): return parts.contains { $0.mayChooseStoppedNodes }
         case .node, .nodes, .group, .region, .leader, .previousLeader, .followers, .minority, .majority, .all, .any,
             .rest, .crashed, .paused, .healthy:
             return false

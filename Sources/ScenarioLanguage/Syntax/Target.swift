@@ -81,3 +81,49 @@ extension Scenario.Target {
         }
     }
 }
+
+extension Scenario.Target {
+    /// Whether any of the target's nodes are chosen at random.
+    package var isRandom: Bool {
+        switch self {
+        case .random, .share, .minority, .majority: true
+        case .allBut(let excluded): excluded.isRandom
+        case .list(let parts): parts.contains { $0.isRandom }
+        case _: false
+        }
+    }
+
+    /// Whether the target is or contains a share such as `30% of nodes`.
+    package var hasShare: Bool {
+        switch self {
+        case .share: true
+        case .random(_, let inner), .allBut(let inner): inner.hasShare
+        case .list(let parts): parts.contains { $0.hasShare }
+        case _: false
+        }
+    }
+
+    /// Whether a condition can read the target as certain nodes, or as "at least so many" of certain nodes.
+    package var isCountable: Bool {
+        switch self {
+        case .random(_, let set), .share(_, let set): !set.isRandom
+        case .majority: true
+        case .list(let parts): parts.count { $0.isRandom } <= 1 && parts.allSatisfy { $0.isCountable }
+        case _: !isRandom
+        }
+    }
+}
+
+extension Scenario.Condition {
+    /// A random target of the condition that cannot be read as a number of nodes.
+    package var uncountableTarget: Scenario.Target? {
+        switch self {
+        case .knows(let target, _, _), .fact(let target, _, _, _), .membership(let target, _, _),
+            .nobodySuspects(let target), .answered(.of(let target)):
+            target.isCountable ? nil : target
+        case .leader(let target, _), .voters(let target): target.isRandom ? target : nil
+        case .among(let condition, _): condition.uncountableTarget
+        case _: nil
+        }
+    }
+}

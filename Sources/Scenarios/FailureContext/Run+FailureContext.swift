@@ -8,7 +8,7 @@ extension BasicRun {
         guard case .broken(let violation) = result else { return }
         // Several lines may have started the same fault.
         var facts: [FailureContext] = []
-        for fact in failureContext(for: expectations[index].expectation.claim, violation.property)
+        for fact in failureContext(for: expectations[index], violation.property)
         where !facts.contains(fact) { facts.append(fact) }
         expectations[index].failureContext = facts
     }
@@ -19,9 +19,11 @@ extension BasicRun {
     }
 
     /// Returns the facts that explain why a claim fails now: those about its condition first, then the active faults.
-    private func failureContext(for claim: Scenario.Claim, _ property: Property) -> [FailureContext] {
-        switch claim {
+    private func failureContext(for monitor: ExpectationMonitor, _ property: Property) -> [FailureContext] {
+        switch monitor.expectation.claim {
         case .digest: return []
+        case .within(_, _, .answered(let clients)):
+            return unansweredContext(clients, since: monitor.open.first?.armed) + activeFaultContext
         case .within(_, _, let condition): return failureContext(for: condition) + activeFaultContext
         case .atEnd(let condition):
             return failureContext(for: condition) + writesUntilTheEnd(condition) + activeFaultContext
@@ -36,13 +38,32 @@ extension BasicRun {
 
     private func failureContext(for condition: Scenario.Condition) -> [FailureContext] {
         switch condition {
-        case .answered(let clients):
-            let names = unanswered(clients, since: nil) ?? []
-            return names.first.map { [FailureContext(.lag, "the clients of \($0) get no answer")] } ?? []
+        case .answered(let clients): return unansweredContext(clients, since: nil)
         case .converged where scenario.cluster.custom != nil:
             return customDivergence.map { [FailureContext(.lag, $0)] } ?? []
         case _: return Tested.Dialect.circumstances(against: condition, in: self)
         }
+    }
+
+    /// Reports clients without an answer, and workloads whose clients all wait for a request that they do not retry.
+    private func unansweredContext(_ wanted: Scenario.Clients, since: Instant?) -> [FailureContext] {
+        guard let name = unanswered(wanted, since: since)?.first else { return [] }
+        var facts = [FailureContext(.lag, "the clients of \(name) get no answer")]
+        let down = simulation.nodes.filter { [.crashed, .paused].contains(simulation.status(of: $0)) }
+        let cause = down.first.map { "went to \($0), which is down" } ?? "was lost"
+        for (index, state) in workloads.enumerated() {
+            let number = UInt64(index + 1)
+            if case .workload(let other) = wanted, other != number { continue }
+            let range = state.firstClient..<state.firstClient + state.clientCount
+            guard unanswered(.workload(number), since: since)?.isEmpty == false,
+                range.allSatisfy({ clients.operation(of: $0)?.retries == false })
+            else { continue }
+            let text =
+                "the clients of workload \(number) do not retry, so each waits \(ClientTracker.requestTimeout) even if "
+                + "its request \(cause): add \"retry 200ms\" to the workload"
+            facts.append(FailureContext(.lag, text))
+        }
+        return facts
     }
 
     /// Reports workloads that write until the run ends although the condition requires writes to have stopped.

@@ -134,13 +134,11 @@ extension CustomDialect {
         case .oneLeader: return run.upNodes.count { Tested.leads(run.simulation[$0]) != nil } == 1
         case .noLeader: return !run.upNodes.contains { Tested.leads(run.simulation[$0]) != nil }
         case .fact(let target, let name, let relation, let value):
-            let nodes = run.nodes(target).filter { run.simulation.status(of: $0) == .running }
-            return !nodes.isEmpty
-                && nodes.allSatisfy { node in
-                    Tested.facts(of: run.simulation[node]).contains {
-                        $0.isCalled(name) && $0.value.holds(relation, value)
-                    }
+            return run.holds(forRunning: target) { node in
+                Tested.facts(of: run.simulation[node]).contains {
+                    $0.isCalled(name) && $0.value.holds(relation, value)
                 }
+            }
         case _: return false
         }
     }
@@ -189,7 +187,7 @@ extension CustomDialect {
         case .fact(let target, let name, let relation, let value):
             if let reason = obstacle(to: condition, in: run) { return [FailureContext(.lag, reason.reason)] }
             var others: [(node: NodeID, fact: String)] = []
-            for node in run.nodes(target) where run.simulation.status(of: node) == .running {
+            for node in run.runningNodes(of: target) {
                 for fact in Tested.facts(of: run.simulation[node])
                 where fact.isCalled(name) && !fact.value.holds(relation, value) {
                     others.append((node, "\(name) \(fact.value.text)"))

@@ -4,7 +4,7 @@ import Simulator
 import Testing
 
 /// Runs a scenario with one seed, and returns its verdict followed by the reasons for an unknown one.
-private func outcome<Tested: Subject>(_ body: String, of _: Tested.Type = MeshSubject.self) throws -> String {
+func verdictAndReasons<Tested: Subject>(_ body: String, of _: Tested.Type = MeshSubject.self) throws -> String {
     let scenario = try read("scenario \"t\"\nformat 2\n" + body + "\n", knowing: Tested.vocabulary)
     var run = BasicRun<Tested>(scenario, seed: 1)
     _ = run.advance()
@@ -21,7 +21,8 @@ struct ExpressivenessTests {
         "A window limits never and sometimes",
         arguments: [
             ("never n1 knows \"k\" after 4s", "held"), ("never n1 knows \"k\" from 2s", "broken"),
-            ("never n1 knows \"k\" until 500ms", "held"), ("never n1 knows \"k\" after set", "broken"),
+            ("never n1 knows \"k\" until 500ms", "unknown: none of the nodes"),
+            ("never n1 knows \"k\" after set", "broken"),
             ("never n2 crashed after delete", "broken"), ("never n2 crashed until 4s", "held"),
             ("never n1 knows \"k\" after n2 crashed", "held"), ("never delete after nobody knows \"x\"", "broken"),
             ("sometimes n1 knows \"k\" from 2s until 3s", "held"), ("sometimes n2 crashed before 4s", "broken"),
@@ -41,7 +42,7 @@ struct ExpressivenessTests {
               at 5s crash n2
             expect \(expectation)
             """
-        #expect(try outcome(body).hasPrefix(expected))
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
     }
 
     @Test(
@@ -57,7 +58,7 @@ struct ExpressivenessTests {
         ])
     func view(expectation: String, expected: String) throws {
         let body = "duration 45s\ncluster nodes 4 run heartbeat\ntimeline at 1s cut any -> n4\nexpect \(expectation)"
-        #expect(try outcome(body).hasPrefix(expected))
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
     }
 
     @Test(
@@ -71,7 +72,7 @@ struct ExpressivenessTests {
         ])
     func membership(seconds: Int, expectation: String, expected: String) throws {
         let body = "cluster nodes 3 run swim\nswim retention 10s\ntimeline at 1s crash n1\nexpect \(expectation)"
-        #expect(try outcome("duration \(seconds)s\n" + body).hasPrefix(expected))
+        #expect(try verdictAndReasons("duration \(seconds)s\n" + body).hasPrefix(expected))
     }
 
     @Test(
@@ -96,7 +97,7 @@ struct ExpressivenessTests {
             timeline at 1s isolate n3 for 2s
             expect \(expectation)
             """
-        #expect(try outcome(body).hasPrefix(expected))
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
     }
 
     @Test(
@@ -113,7 +114,7 @@ struct ExpressivenessTests {
             expect within 12s after heal: converged
             duration 18s
             """
-        #expect(try outcome(body).hasPrefix(expected))
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
     }
 
     @Test("A channel converges after a partition, but not at once", arguments: [("5s", "held"), ("1ms", "broken")])
@@ -125,32 +126,32 @@ struct ExpressivenessTests {
             timeline at 500ms isolate n3 for 2s
             expect within \(deadline) after heal: converged
             """
-        #expect(try outcome(body, of: SimulatedChannelNode.self).hasPrefix(expected))
+        #expect(try verdictAndReasons(body, of: SimulatedChannelNode.self).hasPrefix(expected))
     }
 
     @Test("A share of nodes is rounded, but not to zero", arguments: [("30%", 3), ("25%", 3), ("1%", 1), ("100%", 10)])
     func share(share: String, count: Int) throws {
         let body = "duration 2s\ncluster nodes 10 run gossip\ntimeline at 1s crash \(share) of nodes"
-        #expect(try outcome(body + "\nexpect crashes == \(count)") == "held")
+        #expect(try verdictAndReasons(body + "\nexpect crashes == \(count)") == "held")
     }
 
     @Test("A group may still be called healthy or clients")
     func names() throws {
         let body = "duration 2s\ntimeline at 1s crash healthy, clients\ncluster nodes 1 as healthy\nnodes 1 as clients"
-        #expect(try outcome(body + "\nnodes 3 run gossip\nexpect crashes == 2") == "held")
+        #expect(try verdictAndReasons(body + "\nnodes 3 run gossip\nexpect crashes == 2") == "held")
     }
 
     @Test("The default duration leaves a liveness property its fault-free period")
     func defaultDuration() throws {
         let body =
             "cluster nodes 3 run gossip\ntimeline at 5s set \"k\" = \"v\" on n1\nexpect always gossip-convergence"
-        #expect(try outcome(body) == "held")
-        #expect(try outcome("duration 10s\n" + body).hasPrefix("unknown"))
+        #expect(try verdictAndReasons(body) == "held")
+        #expect(try verdictAndReasons("duration 10s\n" + body).hasPrefix("unknown"))
     }
 
     @Test("A repeated line never fires after its window")
     func repetition() throws {
         let body = "cluster nodes 3 run gossip\ntimeline every 6s until 4s crash n1\nexpect crashes == 0"
-        #expect(try outcome(body) == "unknown")
+        #expect(try verdictAndReasons(body) == "unknown")
     }
 }

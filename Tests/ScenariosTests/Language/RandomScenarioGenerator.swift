@@ -149,10 +149,21 @@ extension RandomScenarioGenerator {
         return bounds == Scenario.Window() ? event() : .during(event(), bounds)
     }
 
+    private mutating func target(where isAllowed: (Scenario.Target) -> Bool) -> Scenario.Target {
+        while true {
+            let target = target()
+            if isAllowed(target) { return target }
+        }
+    }
+
+    private mutating func countedTarget() -> Scenario.Target { target { $0.isCountable || !$0.hasShare } }
+
     mutating func event() -> Scenario.Event {
         switch number(12) {
-        case 10: return .reported(pick([.snapshotTaken, .snapshotInstalled]), by: target())
-        case 11: return .reported(.node(target(), pick([.suspected, .dead, .refuted, .left])), by: target())
+        case 10: return .reported(pick([.snapshotTaken, .snapshotInstalled]), by: target { !$0.isRandom })
+        case 11:
+            let event = Scenario.Event.node(target { !$0.hasShare }, pick([.suspected, .dead, .refuted, .left]))
+            return .reported(event, by: target { !$0.isRandom })
         case 0: return .leaderElected
         case 1: return .leaderChanges
         case 2: return .leaderLost
@@ -162,7 +173,7 @@ extension RandomScenarioGenerator {
         case 6: return .ran(pick(Scenario.Verb.allCases), key: nil)
         case 7: return .ran(pick([.set, .delete]), key: bytes(least: 1))
         case 8:
-            let subject = isOne(in: 4) ? .any : target()
+            let subject = isOne(in: 4) ? .any : target { !$0.hasShare }
             let event = pick(Scenario.NodeEvent.allCases)
             return subject == .leader && event == .elected ? .leaderElected : .node(subject, event)
         default: return .becameTrue(condition())
@@ -173,20 +184,23 @@ extension RandomScenarioGenerator {
         switch number(depth > 2 ? 15 : 16) {
         case 0: return .oneLeader
         case 1: return .noLeader
-        case 2: return .leader(isIn: target(), isNegated: isOne(in: 2))
+        case 2: return .leader(isIn: target { !$0.hasShare }, isNegated: isOne(in: 2))
         case 3: return .progress
         case 4: return .caughtUp
         case 5: return .converged
-        case 6: return .knows(target(), key: bytes(least: 1), value: maybe { $0.bytes() })
+        case 6: return .knows(countedTarget(), key: bytes(least: 1), value: maybe { $0.bytes() })
         case 7: return .nobodyKnows(key: bytes(least: 1))
         case 8:
-            return .membership(of: target(), pick(Scenario.Membership.allCases), pick(Scenario.Quantifier.allCases))
-        case 9: return .nobodySuspects(isOne(in: 2) ? .any : target())
-        case 10: return .voters(target())
+            return .membership(
+                of: countedTarget(), pick(Scenario.Membership.allCases), pick(Scenario.Quantifier.allCases))
+        case 9: return .nobodySuspects(isOne(in: 2) ? .any : countedTarget())
+        case 10: return .voters(target { !$0.hasShare })
         case 11: return .asleep
         case 12: return .protocolConverged(pick(Scenario.ProtocolName.allCases.filter { $0 != .own }))
-        case 13: return .among(pick([.converged, .caughtUp, .membership(of: .all, .dead, .nowhere)]), target())
-        case 14: return .answered(isOne(in: 2) ? .all : .of(target()))
+        case 13:
+            return .among(
+                pick([.converged, .caughtUp, .membership(of: .all, .dead, .nowhere)]), target { !$0.isRandom })
+        case 14: return .answered(isOne(in: 2) ? .all : .of(countedTarget()))
         default: return .compares(comparison(depth: depth + 1))
         }
     }

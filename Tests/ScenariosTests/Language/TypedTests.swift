@@ -163,7 +163,7 @@ enum Typed {
             "workload kv\nexpect at end: workload 1 gets answers",
             "workload kv expect at end: clients of workload 1 get answers"
         ),
-        ("expect never heal after 50% crashed", "expect never heal after 50% of nodes crashed"),
+        ("expect never heal after 50% know \"k\"", "expect never heal after 50% of nodes know \"k\""),
         (
             "expect within 1s of nobody knows \"k\": nobody suspects n1",
             "expect within 1s after nobody knows \"k\": nobody suspects n1"

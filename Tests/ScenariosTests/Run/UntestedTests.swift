@@ -78,7 +78,8 @@ struct UntestedTests {
         arguments: [
             "always raft-safety", "always raft-settles", "never follower crashed",
             "never any refused", "within 2s after crash: one leader", "at end: caught up", "at end: one leader",
-            "elections <= 9", "always gossip-safety", "never all know \"other\"", "at end: nobody knows \"gone\"",
+            "elections <= 9", "always gossip-safety", "never all know \"gone\" from 3s",
+            "at end: nobody knows \"gone\"",
         ])
     func tested(expectation: String) throws {
         let timeline = """

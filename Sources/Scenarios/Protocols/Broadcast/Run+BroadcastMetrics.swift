@@ -10,7 +10,7 @@ extension Run {
         case "broadcasts": return Int64(messages.count)
         case "deliveries": return messages.reduce(0) { $0 + $1.deliveries }
         case "payload copies": return messages.reduce(0) { $0 + $1.copies }
-        case "overlay parts": return overlayComponentCount
+        case "overlay parts": return overlayComponentCount(among: nil)
         case "ended messages": return checkers.broadcast.endedCount
         case "direct messages": return checkers.broadcast.direct.sent
         case "confirmed messages": return checkers.broadcast.direct.confirmed
@@ -25,10 +25,14 @@ extension Run {
         }
     }
 
-    /// The number of connected components in the overlay of the running nodes.
+    /// Returns the number of connected components in the overlay of the running nodes.
     ///
+    /// Views list unreachable neighbors for a while, so only links that pass messages count.
+    ///
+    /// - Parameter observers: If given, only the components that contain one of these nodes count.
     /// - Complexity: O(n log n).
-    private var overlayComponentCount: Int64? {
+    func overlayComponentCount(among observers: [NodeID]?) -> Int64? {
+        let links = Reachability(self, "hyparview")
         let up = upNodes
         var parents = Array(0..<simulation.nodeCount)
         func root(_ index: Int) -> Int {
@@ -41,19 +45,18 @@ extension Run {
         }
         var isUp = [Bool](repeating: false, count: simulation.nodeCount)
         for node in up { isUp[nodeIndex(node)] = true }
-        var count: Int64 = 0
         for node in up {
             guard let active = simulation[node].hyparview?.active else { return nil }
-            count += 1
             for neighbour in active {
                 let other = nodeIndex(neighbour.id)
-                guard other < isUp.count, isUp[other] else { continue }
+                guard other < isUp.count, isUp[other], links.isIntact || links.areLinked(nodeIndex(node), other) else {
+                    continue
+                }
                 let (one, two) = (root(nodeIndex(node)), root(other))
                 if one != two { parents[one] = two }
             }
         }
-        for index in parents.indices where isUp[index] && parents[index] != index { count -= 1 }
-        return count
+        return Int64(BitSet((observers ?? up).map { root(nodeIndex($0)) }).members.count)
     }
 }
 

@@ -8,11 +8,14 @@ extension Run {
         return value.map { $0 == held } ?? true
     }
 
-    /// Reports a key that nothing ever writes, for which `nobody knows` holds vacuously.
-    func untestedReason(forKey key: Bytes) -> UntestedReason? {
+    /// Reports a key or a value that nothing ever writes, which no node can know.
+    func untestedReason(forKey key: Bytes, value: Bytes? = nil) -> UntestedReason? {
         guard !scenario.workloads.contains(where: { $0.kind == .gossip }) else { return nil }
         for case .event(let event) in scenario.timeline {
-            if case .set(key, _, _, _) = event.action { return nil }
+            if case .set(key, let written, _, _) = event.action, written == value ?? written { return nil }
+        }
+        if let value {
+            return UntestedReason("no line sets \"\(key)\" to \"\(value)\"", "name a value that the timeline sets")
         }
         return UntestedReason("no line sets \"\(key)\"", "name a key that the timeline sets")
     }

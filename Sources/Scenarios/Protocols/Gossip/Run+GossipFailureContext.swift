@@ -35,7 +35,7 @@ extension Run {
 
     /// Reports the target's nodes that do not have the expected value for a key.
     func missingValues(to key: Bytes, _ value: Bytes?, among target: Scenario.Target) -> [FailureContext] {
-        let nodes = nodes(target)
+        let nodes = candidates(of: target)
         let up = nodes.filter { simulation.status(of: $0) == .running }
         guard !up.isEmpty else { return [FailureContext(.lag, nodes, "none of these nodes runs: \(target)")] }
         var facts: [(node: NodeID, fact: String)] = []

@@ -20,7 +20,7 @@ extension Run {
         _ target: Scenario.Target, _ membership: Scenario.Membership, _ extent: Scenario.Quantifier,
         among observers: [NodeID]
     ) -> Bool {
-        nodes(target).allSatisfy { subject in
+        holds(for: target) { subject in
             var agreeing = 0
             var asked = 0
             for observer in observers where observer != subject {

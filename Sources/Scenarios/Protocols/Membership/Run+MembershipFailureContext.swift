@@ -9,7 +9,7 @@ extension Run {
         among observers: [NodeID]
     ) -> [FailureContext] {
         var found: [FailureContext] = []
-        for subject in nodes(target) {
+        for subject in candidates(of: target) {
             var facts: [(node: NodeID, fact: String)] = []
             for observer in observers where observer != subject {
                 let belief = belief(observer, subject, comparedWith: membership)

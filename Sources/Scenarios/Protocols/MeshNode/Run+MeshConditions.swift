@@ -20,15 +20,13 @@ extension Run {
         case .among(let condition, let target):
             return isTrueOfProtocols(condition, since: since, among: runningNodes(of: target))
         case .knows(let target, let key, let value):
-            var scope = TargetScope(statement: -2)
-            let nodes = resolve(target, &scope).filter { simulation.status(of: $0) == .running }
-            return !nodes.isEmpty && nodes.allSatisfy { knows($0, key, value) }
+            return holds(forRunning: target) { knows($0, key, value) }
         case .nobodyKnows(let key): return !(observers ?? upNodes).contains { knows($0, key, nil) }
         case .membership(let target, let membership, let extent):
             return isBelieved(target, membership, extent, among: observers ?? upNodes)
         case .nobodySuspects(let target):
             let observers = observers ?? upNodes
-            return nodes(target).allSatisfy { subject in
+            return holds(for: target) { subject in
                 observers.allSatisfy { observer in
                     let belief = checkers.membership.belief(of: observer, about: subject)
                     return observer == subject || (belief != .suspect && belief != .dead)
@@ -61,7 +59,7 @@ extension Run {
             return hasLeader && isTrueOfProtocols(.caughtUp, since: .zero, among: observers)
         case .swim, .heartbeat: return firstWrongView(among: observers ?? upNodes) == nil
         case .broadcast, .plumtree: return missedBroadcast(among: observers ?? upNodes) == nil
-        case .hyparview: return broadcastValue(of: "overlay parts", nil) == 1
+        case .hyparview: return overlayComponentCount(among: observers) == 1
         case .own: return false
         }
     }

@@ -12,7 +12,8 @@ extension Run {
         case .protocolConverged(.broadcast), .protocolConverged(.plumtree):
             guard checkers.broadcast.messages.isEmpty else { return nil }
             return UntestedReason("nothing was broadcast", "let the clients of \"workload broadcast\" send to all")
-        case .protocolConverged(.gossip), .knows: return untestedGossipReason
+        case .protocolConverged(.gossip): return untestedGossipReason
+        case .knows(_, let key, let value): return untestedGossipReason ?? untestedReason(forKey: key, value: value)
         case .protocolConverged: return noMessagesReason
         case .among(let condition, _): return untestedReasonInProtocols(for: condition)
         case .nobodyKnows(let key): return untestedGossipReason ?? untestedReason(forKey: key)

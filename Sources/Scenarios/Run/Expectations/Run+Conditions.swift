@@ -14,6 +14,8 @@ extension BasicRun {
             guard let leader = currentLeader() else { return false }
             return isMember(leader, of: target) != isNegated
         case .compares(let comparison): return compares(comparison)
+        case .answered(.of(let target)) where target.isRandom:
+            return holds(for: target) { isTrue(.answered(.of(.node($0))), since: since) }
         case .answered(let clients): return unanswered(clients, since: since)?.isEmpty ?? false
         case .converged where scenario.cluster.custom != nil: return customDivergence == nil
         case .among where !hasObserver(for: condition): return false

@@ -24,6 +24,15 @@ struct ExpectationMonitor: Sendable {
     var windowOpened: Instant?
     /// Whether any of the nodes or clients that it asks about was there at a time that counts.
     var hadObserver = false
+    /// Since when they have been there, and for how long they were before the window closed.
+    var observedSince: Instant?
+    var observedTime: Interval = .zero
+    /// The latest occurrence of its event while the window was closed.
+    var lastBeforeWindow: ScenarioEvent?
+    /// The node that the opening event concerns, if that event is also the awaited one.
+    var openingNode: NodeID?
+    /// Whether the states that last into its window have been checked.
+    var hasEnteredWindow: Bool = false
 
     struct Deadline: Sendable {
         var armed: Instant
@@ -94,27 +103,41 @@ extension BasicRun {
     /// Applies an event to the expectations that refer to it.
     mutating func expect(_ scenarioEvent: ScenarioEvent) {
         for index in 0..<expectations.count {
-            defer {
-                if let start = expectations[index].expectation.claim.window?.after, matches(start, scenarioEvent) {
-                    openWindow(index, at: scenarioEvent.time)
-                }
-            }
-            guard isInWindow(index, at: scenarioEvent.time) else { continue }
+            if scenarioEvent.changesRunningNodes { noteObservers(index) }
             switch expectations[index].expectation.claim {
-            case .never(let event) where matches(event, scenarioEvent): failNever(index, scenarioEvent)
-            case .sometimes(let event) where matches(event, scenarioEvent): expectations[index].occurrences += 1
+            case .never(let event), .sometimes(let event): expect(scenarioEvent, as: event, index)
             case .within(_, let event?, _) where matches(event, scenarioEvent): arm(index)
-            case .never, .sometimes, .within, .always, .atEnd, .compares, .failure, .digest: break
+            case .within, .always, .atEnd, .compares, .failure, .digest: break
             }
         }
     }
 
-    private mutating func failNever(_ index: Int, _ scenarioEvent: ScenarioEvent) {
+    private mutating func expect(_ scenarioEvent: ScenarioEvent, as event: Scenario.Event, _ index: Int) {
+        let isMatch = matches(event, scenarioEvent)
+        if expectations[index].windowOpened == nil, case .during(_, let window) = event, let start = window.after {
+            guard matches(start, scenarioEvent) else {
+                if isMatch { expectations[index].lastBeforeWindow = scenarioEvent }
+                return
+            }
+            // An event does not happen after itself.
+            if isMatch, case .node(let node, _) = scenarioEvent.kind { expectations[index].openingNode = node }
+            openWindow(index, at: scenarioEvent.time)
+        } else if isMatch, isInWindow(index, at: scenarioEvent.time) {
+            noteOccurrence(index, scenarioEvent)
+        }
+    }
+
+    /// Counts an occurrence of the event of `sometimes`, or fails a `never`.
+    mutating func noteOccurrence(_ index: Int, _ scenarioEvent: ScenarioEvent) {
+        guard case .never = expectations[index].expectation.claim else {
+            expectations[index].occurrences += 1
+            return
+        }
         guard expectations[index].result == nil else { return }
         let context = EventContext(event: simulation.eventCount, time: scenarioEvent.time, node: scenarioEvent.node)
         decide(
             index, brokenBy: "what must never happen happened at \(scenarioEvent.time)",
-            [context.evidence("it happens here")])
+            [context.evidence(scenarioEvent.evidenceText)])
     }
 
     mutating func evaluateConditions() {
@@ -142,26 +165,29 @@ extension BasicRun {
         case .within(let length, let event, let condition):
             if !expectations[index].open.isEmpty { updateDeadlines(index, length.value, condition) }
             if case .becameTrue(let start)? = event, rises(index, start) { arm(index) }
-        case .never(let event):
-            if begins(event, index) {
-                failNever(index, ScenarioEvent(time: simulation.now, node: NodeID(0), kind: .allClear))
-            }
-        case .sometimes(let event): if begins(event, index) { expectations[index].occurrences += 1 }
+        case .never(let event), .sometimes(let event):
+            // If all nodes are asked, the events of starting and stopping tell enough.
+            if case .node = event.withoutWindow {} else { noteObservers(index) }
+            if let occurrence = stateOccurrence(of: event, index) { noteOccurrence(index, occurrence) }
         case .always, .atEnd, .compares, .failure, .digest: break
         }
     }
 
-    /// Returns whether the event of `never` or `sometimes` is a condition that has just become true in its window.
-    private mutating func begins(_ event: Scenario.Event, _ index: Int) -> Bool {
+    /// Returns the occurrence, if any, of a condition that has just become true in the window of `never` or `sometimes`,
+    /// or of a state that lasts into it.
+    private mutating func stateOccurrence(of event: Scenario.Event, _ index: Int) -> ScenarioEvent? {
         if case .during(_, let window) = event, expectations[index].windowOpened == nil,
             case .becameTrue(let start)? = window.after, isTrue(start)
         {
             openWindow(index, at: simulation.now)
         }
-        guard isInWindow(index, at: simulation.now) else { return false }
-        if !expectations[index].hadObserver { expectations[index].hadObserver = hasObserver(for: event.withoutWindow) }
-        guard case .becameTrue(let condition) = event.withoutWindow else { return false }
-        return rises(index, condition)
+        guard isInWindow(index, at: simulation.now) else { return nil }
+        if case .becameTrue(let condition) = event.withoutWindow {
+            return rises(index, condition) ? ScenarioEvent(time: simulation.now, node: NodeID(0), kind: .allClear) : nil
+        }
+        guard case .during(let inner, _) = event, !expectations[index].hasEnteredWindow else { return nil }
+        expectations[index].hasEnteredWindow = true
+        return lastingState(inner, except: expectations[index].openingNode)
     }
 
     private mutating func rises(_ index: Int, _ condition: Scenario.Condition) -> Bool {

@@ -5,7 +5,7 @@ import Simulator
 extension BasicRun {
     /// Returns the running nodes of a target.
     func runningNodes(of target: Scenario.Target) -> [NodeID] {
-        nodes(target).filter { simulation.status(of: $0) == .running }
+        candidates(of: target).filter { simulation.status(of: $0) == .running }
     }
 
     /// Returns whether a node is running that could report the event.
@@ -13,6 +13,11 @@ extension BasicRun {
         switch event {
         case .reported(.node(let member, _), by: let observers): hasObserver(of: member, among: observers)
         case .reported(_, by: let observers): !runningNodes(of: observers).isEmpty
+        case .node(let member, _): hasObserver(of: member, among: .all)
+        // Before the first write there is nothing to know.
+        case .becameTrue(.knows(let target, _, _)):
+            recorder.metrics.writes > 0 && holds(forRunning: target) { _ in true }
+        case .becameTrue(.fact(let target, _, _, _)): holds(forRunning: target) { _ in true }
         case .becameTrue(let condition): hasObserver(for: condition)
         case _: true
         }
@@ -23,6 +28,8 @@ extension BasicRun {
         switch condition {
         case .among(.membership(let member, _, _), let observers), .among(.nobodySuspects(let member), let observers):
             hasObserver(of: member, among: observers)
+        case .among(.converged, let observers), .among(.protocolConverged, let observers):
+            runningNodes(of: observers).count > 1
         case .among(_, let observers): !runningNodes(of: observers).isEmpty
         case .answered(let clients): unanswered(clients, since: since) != nil
         case _: true
@@ -32,7 +39,20 @@ extension BasicRun {
     /// A node has no view of itself.
     private func hasObserver(of member: Scenario.Target, among observers: Scenario.Target) -> Bool {
         let running = runningNodes(of: observers)
-        return running.count > 1 || running.count == 1 && nodes(member) != running
+        return running.count > 1 || running.count == 1 && candidates(of: member) != running
+    }
+
+    /// Adds the time since the last call to the time for which a `never` had an observer.
+    mutating func noteObservers(_ index: Int) {
+        guard case .never(let windowed) = expectations[index].expectation.claim, windowed.withoutWindow.needsObserver
+        else { return }
+        let window = expectations[index].expectation.claim.window
+        let stop = min(window?.until.map { .zero + $0.value } ?? simulation.now, simulation.now)
+        if let since = expectations[index].observedSince, since < stop {
+            expectations[index].observedTime = expectations[index].observedTime + (stop - since)
+            if let start = windowStart(of: expectations[index]), start < stop { expectations[index].hadObserver = true }
+        }
+        expectations[index].observedSince = hasObserver(for: windowed.withoutWindow) ? simulation.now : nil
     }
 }
 
@@ -68,19 +88,21 @@ extension BasicRun {
 
     /// Returns the names of the workloads or nodes whose clients got no response to a request made since a time.
     ///
-    /// - Parameter since: By default, one request timeout before the clients last worked.
+    /// - Parameter since: By default, the last fault or change, but one to five seconds before the clients last worked.
     /// - Returns: `nil` if no such client worked in that time.
     func unanswered(_ wanted: Scenario.Clients, since: Instant?) -> [String]? {
         var asked: [(name: String, answered: Instant?, since: Instant)] = []
         let metrics = recorder.metrics
         for (index, state) in workloads.enumerated() where state.workload.expectsAnswers && state.begunCount > 0 {
             let stop = min(state.workload.until.map { .zero + $0.value } ?? end, simulation.now)
-            let start =
-                since ?? .zero + max(stop - Instant.zero - max(ClientTracker.requestTimeout, state.interval * 2), .zero)
+            let recent = min(max(stop - lastDisturbance, .seconds(1)), ClientTracker.requestTimeout)
+            let start = since ?? .zero + max(stop - Instant.zero - max(recent, state.interval * 2), .zero)
+            let isCutOff = since == nil && stop == simulation.now && upNodes.isEmpty
             guard stop > start, index < metrics.answeredByWorkload.count else { continue }
             switch wanted {
             case .workload(let number) where number != UInt64(index + 1): break
-            case .all, .workload: asked.append(("workload \(index + 1)", metrics.answeredByWorkload[index], start))
+            case .all, .workload:
+                asked.append(("workload \(index + 1)", isCutOff ? nil : metrics.answeredByWorkload[index], start))
             case .of(let target):
                 let contacted = state.workload.target.map { layout.fixed($0) } ?? layout.nodes
                 for node in runningNodes(of: target) where contacted.contains(node) {
@@ -90,5 +112,16 @@ extension BasicRun {
         }
         guard !asked.isEmpty else { return nil }
         return asked.filter { entry in entry.answered.map { $0 < entry.since } ?? true }.map { $0.name }
+    }
+}
+
+extension Scenario.Event {
+    /// Whether the event can happen only while certain nodes or clients run.
+    var needsObserver: Bool {
+        switch self {
+        case .node(_, let event): event == .suspected || event == .dead || event == .refuted || event == .left
+        case .reported, .becameTrue(.among), .becameTrue(.answered), .becameTrue(.knows), .becameTrue(.fact): true
+        case _: false
+        }
     }
 }

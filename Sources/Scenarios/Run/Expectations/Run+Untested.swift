@@ -19,6 +19,7 @@ extension BasicRun {
     /// Marks an expectation as untested, with the result unknown, if it could not have failed.
     mutating func noteIfUntested(_ index: Int) {
         guard !recorder.isViolated, unknownReason == nil else { return }
+        noteObservers(index)
         let monitor = expectations[index]
         if case .compares(let comparison) = monitor.expectation.claim, value(of: comparison.metric) == nil {
             let missing = missingValueReason(comparison.metric)
@@ -39,12 +40,20 @@ extension BasicRun {
 
     /// Returns why an expectation was not tested, or `nil` if it was.
     private func untestedReason(for monitor: ExpectationMonitor) -> UntestedReason? {
+        if let target = monitor.expectation.claim.uncountableTarget {
+            return UntestedReason("\"\(target)\" is a random choice of nodes", "name the nodes")
+        }
         switch monitor.expectation.claim {
         case .always(let name): return untestedReason(forProperties: Tested.Dialect.promises(named: name))
         case .never(let event):
             if let reason = emptyWindowReason(of: monitor) ?? untestedReason(for: event) { return reason }
-            let asksSome = event.withoutWindow.asksSomeNodes
-            return asksSome && !monitor.hadObserver ? noObserverReason : nil
+            guard event.withoutWindow.needsObserver else { return nil }
+            if !monitor.hadObserver, case .becameTrue(.knows) = event.withoutWindow {
+                return UntestedReason(
+                    "none of the nodes that it asks was running between the first write and the end of its window",
+                    "write earlier, or name other nodes")
+            }
+            return monitor.hadObserver ? briefObservationReason(of: monitor, event.withoutWindow) : noObserverReason
         case .within(let length, let event, let condition):
             if monitor.occurrences == 0, let event {
                 return UntestedReason("\"\(event)\" did not happen", "add a line that causes it, or name another event")
@@ -52,17 +61,40 @@ extension BasicRun {
             if monitor.decided == 0, stopsAt == nil {
                 return UntestedReason("the run ended before \(length.value) were over", "write a longer \"duration\"")
             }
-            if monitor.decided > 0, !monitor.hadObserver { return noObserverReason }
+            if monitor.decided > 0, !monitor.hadObserver { return noObserverReason(for: condition) }
             return untestedReason(for: condition, mustHold: true)
         case .atEnd(let condition):
-            guard hasObserver(for: condition) else { return noObserverReason }
+            guard hasObserver(for: condition) else { return noObserverReason(for: condition) }
             if upNodes.isEmpty, condition.concernsRunningNodes {
                 return UntestedReason("no node was up at the end", "restart one before, or write \"no leader\"")
             }
+            let comparesGossip =
+                condition == .protocolConverged(.gossip) || condition == .converged && scenario.cluster.protocols.gossip
+            if comparesGossip, simulation.nodeCount > 1, upNodes.count == 1 { return noComparisonReason }
             return untestedReason(for: condition, mustHold: true)
         case .compares(let comparison): return untestedReason(for: .compares(comparison), mustHold: true)
         case .sometimes, .failure, .digest: return nil
         }
+    }
+
+    /// Reports observers that were down so long that their failure detectors could not have come to the forbidden view.
+    private func briefObservationReason(of monitor: ExpectationMonitor, _ event: Scenario.Event) -> UntestedReason? {
+        let isDeath: Bool
+        switch event {
+        case .reported(let inner, _): return briefObservationReason(of: monitor, inner)
+        case .node(_, .dead), .becameTrue(.among(.membership(_, .dead, _), _)): isDeath = true
+        case .node(_, .suspected), .becameTrue(.among(.membership(_, .suspected, _), _)): isDeath = false
+        case _: return nil
+        }
+        let elapsed = simulation.now - Instant.zero
+        let available = min(monitor.expectation.claim.window?.until?.value ?? elapsed, elapsed)
+        guard let needed = detectionDelay(isDeath: isDeath), monitor.observedTime < min(needed, available) else {
+            return nil
+        }
+        return UntestedReason(
+            "the nodes that it asks ran for only \(Amount.text(monitor.observedTime)), and "
+                + "\(isDeath ? "a death" : "a suspicion") can take \(Amount.text(needed))",
+            "name others, or let them run longer")
     }
 
     private func emptyWindowReason(of monitor: ExpectationMonitor) -> UntestedReason? {
@@ -181,6 +213,17 @@ extension BasicRun {
             "none of the nodes or clients that it asks was running", "name others, or let them run at that time")
     }
 
+    private func noObserverReason(for condition: Scenario.Condition) -> UntestedReason {
+        switch condition {
+        case .among(.converged, _), .among(.protocolConverged, _): noComparisonReason
+        case _: noObserverReason
+        }
+    }
+
+    private var noComparisonReason: UntestedReason {
+        UntestedReason("fewer than two nodes were there to compare", "name more nodes, or let them run at that time")
+    }
+
     var noMessagesReason: UntestedReason? {
         guard simulation.network.statistics.sent == 0 else { return nil }
         return UntestedReason("no node sent anything", "let at least two nodes run")
@@ -197,12 +240,15 @@ extension Scenario.Condition {
     }
 }
 
-extension Scenario.Event {
-    /// Whether the event concerns only some observers or clients, of which there may be none.
-    fileprivate var asksSomeNodes: Bool {
+extension Scenario.Claim {
+    /// A target that stands for an arbitrary choice of nodes, so that the result would depend on that choice.
+    fileprivate var uncountableTarget: Scenario.Target? {
         switch self {
-        case .reported, .becameTrue(.among), .becameTrue(.answered): true
-        case _: false
+        case .atEnd(let condition), .within(_, _, let condition): return condition.uncountableTarget
+        case .never(let event), .sometimes(let event):
+            guard case .becameTrue(let condition) = event.withoutWindow else { return nil }
+            return condition.uncountableTarget
+        case .always, .compares, .failure, .digest: return nil
         }
     }
 }

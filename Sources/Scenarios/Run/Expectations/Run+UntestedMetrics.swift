@@ -68,22 +68,26 @@ extension BasicRun {
         return UntestedReason("no protocol of this cluster has \"\(name)\"", "name another metric")
     }
 
-    /// Reports a run that ended before the failure detector could declare any death, or raise any suspicion.
-    func tooShortReason(isDeath: Bool) -> UntestedReason? {
-        guard (isDeath ? recorder.metrics.deaths : recorder.metrics.suspicions) == 0 else { return nil }
+    /// Returns how long the failure detector can take to declare a death, or to raise a suspicion.
+    func detectionDelay(isDeath: Bool) -> Interval? {
         let configuration = scenario.cluster.configuration
-        let needed: Interval
         if let swim = configuration.swim {
             // The suspicion of a node that is still down may be waiting for confirmations.
             let isAnyDown = simulation.nodes.contains { simulation.status(of: $0) == .crashed }
             let timeout = swim.suspicionTimeout(liveCount: simulation.nodeCount, confirmations: isAnyDown ? 0 : .max)
-            needed = swim.period * 2 + (isDeath ? timeout : .zero)
+            return swim.period * 2 + (isDeath ? timeout : .zero)
         } else if let heartbeat = configuration.heartbeat {
             let timeout = isDeath ? heartbeat.deadTimeout : heartbeat.suspectTimeout
-            needed = heartbeat.phi == nil ? timeout : heartbeat.interval * 2
-        } else {
-            return nil
+            return heartbeat.phi == nil ? timeout : heartbeat.interval * 2
         }
+        return nil
+    }
+
+    /// Reports a run that ended before the failure detector could declare any death, or raise any suspicion.
+    func tooShortReason(isDeath: Bool) -> UntestedReason? {
+        guard (isDeath ? recorder.metrics.deaths : recorder.metrics.suspicions) == 0,
+            let needed = detectionDelay(isDeath: isDeath)
+        else { return nil }
         let start = firstAction ?? .zero
         guard simulation.now - start < needed else { return nil }
         let duration = (start - Instant.zero + needed + .seconds(1)).roundedUp(to: .seconds(1))

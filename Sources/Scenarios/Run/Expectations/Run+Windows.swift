@@ -11,11 +11,50 @@ extension BasicRun {
         return elapsed >= window.from?.value ?? .zero && elapsed <= window.until?.value ?? elapsed
     }
 
+    /// Returns when the window of an expectation begins, or `nil` if it still waits for its event.
+    func windowStart(of monitor: ExpectationMonitor) -> Instant? {
+        guard let window = monitor.expectation.claim.window else { return .zero }
+        if window.after != nil, monitor.windowOpened == nil { return nil }
+        return max(monitor.windowOpened ?? .zero, .zero + (window.from?.value ?? .zero))
+    }
+
     /// Records an occurrence of the event that opens a window.
     mutating func openWindow(_ index: Int, at time: Instant) {
         guard expectations[index].windowOpened == nil else { return }
         expectations[index].windowOpened = time
         recorder.isDirty = true
+        // The effects of an action are reported before the action itself.
+        if let earlier = expectations[index].lastBeforeWindow, earlier.time == time, isInWindow(index, at: time) {
+            noteOccurrence(index, earlier)
+        }
+    }
+
+    /// Returns an event for a node that is already in the state that an event names, such as `n1 dead`.
+    ///
+    /// - Parameter excluded: The node whose change to this state opened the window.
+    func lastingState(_ event: Scenario.Event, except excluded: NodeID?) -> ScenarioEvent? {
+        var (event, observers) = (event, Scenario.Target.all)
+        if case .reported(let inner, by: let reporters) = event { (event, observers) = (inner, reporters) }
+        guard case .node(let target, let state) = event else { return nil }
+        let members = candidates(of: target).filter { $0 != excluded }
+        let membership: Scenario.Membership
+        switch state {
+        case .crashed, .paused:
+            let node = members.first { simulation.status(of: $0) == (state == .crashed ? .crashed : .paused) }
+            return node.map { ScenarioEvent(time: simulation.now, node: $0, kind: .node($0, state)) }
+        case .suspected: membership = .suspected
+        case .dead: membership = .dead
+        case .left: membership = .left
+        case .restarted, .started, .resumed, .elected, .refuted, .stopped, .refused: return nil
+        }
+        for member in members {
+            let condition = Scenario.Condition.membership(of: .node(member), membership, .somewhere)
+            guard isTrue(.among(condition, observers)),
+                let observer = runningNodes(of: observers).first(where: { isTrue(.among(condition, .node($0))) })
+            else { continue }
+            return ScenarioEvent(time: simulation.now, node: observer, kind: .node(member, state))
+        }
+        return nil
     }
 
     /// Schedules the evaluations that no event would cause: at the start of each window, and periodic ones.

@@ -45,8 +45,7 @@ extension BasicRun {
             return choose(Int(clamping: count.value), of: resolveWithoutNaming(set, &scope), &scope)
         case .share(let share, let set):
             let candidates = resolveWithoutNaming(set, &scope)
-            let count = (Int64(candidates.count) * share.value.millionths + 500_000) / 1_000_000
-            return choose(max(Int(count), share.value.millionths > 0 ? 1 : 0), of: candidates, &scope)
+            return choose(Self.size(of: share.value, among: candidates.count), of: candidates, &scope)
         case .healthy: return unaffectedNodes
         case .minority: return minority(all, &scope)
         case .majority:
@@ -68,6 +67,48 @@ extension BasicRun {
             }
             return members.sorted()
         }
+    }
+
+    private static func size(of share: Ratio, among count: Int) -> Int {
+        max(Int((Int64(count) * share.millionths + 500_000) / 1_000_000), share.millionths > 0 ? 1 : 0)
+    }
+
+    /// Returns the nodes of a target or, if it is random, all that it may choose.
+    func candidates(of target: Scenario.Target) -> [NodeID] {
+        var scope = TargetScope(statement: -2)
+        guard target.isRandom else { return resolveWithoutNaming(target, &scope) }
+        switch target {
+        case .random(_, let set), .share(_, let set): return candidates(of: set)
+        case .list(let parts):
+            let members = nodeIndices(parts.flatMap { candidates(of: $0) })
+            return simulation.nodes.filter { members.contains(nodeIndex($0)) }
+        case _: return candidates(of: .all)
+        }
+    }
+
+    /// Returns whether the nodes of a condition's target pass a test; of a random target, at least so many nodes.
+    ///
+    /// - Parameter named: The nodes that the enclosing list names, which do not count a second time.
+    func holds(for target: Scenario.Target, besides named: [NodeID] = [], _ test: (NodeID) -> Bool) -> Bool {
+        guard target.isRandom, target.isCountable else { return nodes(target).allSatisfy(test) }
+        let pool = candidates(of: target)
+        let needed: Int
+        switch target {
+        case .list(let parts):
+            let named = named + parts.filter { !$0.isRandom }.flatMap { candidates(of: $0) }
+            return parts.allSatisfy { holds(for: $0, besides: named, test) }
+        case .random(let count, _): needed = Int(clamping: count.value)
+        case .share(let share, _): needed = Self.size(of: share.value, among: pool.count)
+        case _: needed = pool.count / 2 + 1
+        }
+        return pool.count { !named.contains($0) && test($0) } >= needed
+    }
+
+    /// Like ``holds(for:besides:_:)``, for the state of running nodes: there must be one, and only they are counted.
+    func holds(forRunning target: Scenario.Target, _ test: (NodeID) -> Bool) -> Bool {
+        if target.isRandom { return holds(for: target) { simulation.status(of: $0) == .running && test($0) } }
+        let running = runningNodes(of: target)
+        return !running.isEmpty && running.allSatisfy(test)
     }
 
     func nodeIndex(_ node: NodeID) -> Int { simulation.nodeTable.index(of: node) }

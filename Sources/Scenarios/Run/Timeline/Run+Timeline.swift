@@ -21,6 +21,7 @@ extension BasicRun {
         for index in 0..<scenario.timeline.count { schedule(index) }
         prepareWorkloads()
         processEvents()
+        for index in 0..<expectations.count { noteObservers(index) }
     }
 
     private mutating func addStaticRules() {

@@ -24,6 +24,35 @@ struct ScenarioEvent: Sendable {
             return event == .crashed || event == .paused || event == .stopped || event == .refused
         }
     }
+
+    /// Whether a node starts or stops running, other than at the start of the run.
+    var changesRunningNodes: Bool {
+        guard case .node(_, let event) = kind else { return false }
+        return kind.isNodeLoss || event == .restarted || event == .resumed || event == .started && time > .zero
+    }
+
+    /// What the event's node does, as evidence that follows its name.
+    var evidenceText: String {
+        switch kind {
+        case .elected: "becomes leader"
+        case .leaderLost: "stops leading"
+        case .snapshotTaken: "takes a snapshot"
+        case .snapshotInstalled: "installs a snapshot"
+        case .node(let member, .suspected): "suspects \(member)"
+        case .node(let member, .dead): "considers \(member) dead"
+        case .node(let member, .refuted): "considers \(member) alive again"
+        case .node(let member, .left): "knows that \(member) has left"
+        case .node(_, .crashed): "is down"
+        case .node(_, .paused): "is paused"
+        case .node(_, .restarted): "restarts"
+        case .node(_, .started): "starts"
+        case .node(_, .resumed): "resumes"
+        case .node(_, .elected): "becomes leader"
+        case .node(_, .stopped): "stops because of its disk"
+        case .node(_, .refused): "cannot start from its disk"
+        case .ran, .allClear: "it happens here"
+        }
+    }
 }
 
 /// The leader and the paused nodes just before an event, so that a crashed leader still matches `leader`.

@@ -1,0 +1,133 @@
+import MeshCore
+import Scenarios
+import Simulator
+import Testing
+
+@Suite("Conditions and windows hold neither by chance nor vacuously")
+struct VacuousConditionTests {
+    private let split: String = """
+        duration 4s
+        cluster nodes 5 run gossip
+        timeline
+          at 100ms partition {n1, n2} | rest
+          at 1s set "two" = "v" on n1
+          at 1s set "three" = "v" on n3
+        expect
+        """
+
+    @Test(
+        "A random target in a condition is a least number of nodes",
+        arguments: [
+            ("at end: 40% of nodes know \"two\"", "held"), ("never 40% of nodes know \"two\"", "broken"),
+            ("never 60% of nodes know \"two\"", "held"), ("at end: majority know \"three\"", "held"),
+            ("at end: majority know \"two\"", "broken"), ("at end: random 2 know \"two\"", "held"),
+            ("at end: random 2 of n2..n5 know \"two\"", "broken"), ("at end: {n1, random 1} know \"two\"", "held"),
+            ("at end: {n1, random 2} know \"two\"", "broken"),
+            ("never minority know \"other\"", "unknown: \"minority\" is a random choice"),
+            ("never n1 knows \"typo\"", "unknown: no line sets"),
+            ("never n1 knows \"two\" = \"typo\"", "unknown: no line sets"), ("never n1 knows \"three\"", "held"),
+            ("at end: converged among n3", "unknown: fewer than two"), ("at end: converged among n3, n4", "held"),
+            ("within 1s after set: gossip converged among n3", "unknown: fewer than two"),
+        ])
+    func counting(expectation: String, expected: String) throws {
+        #expect(try verdictAndReasons(split + " " + expectation).hasPrefix(expected))
+    }
+
+    @Test(
+        "A share that cannot be counted is refused",
+        arguments: [
+            ("at end: converged among 20% of nodes", "which nodes to ask"),
+            ("at end: converged among majority", "which nodes to ask"),
+            ("never n1 dead among random 2", "which nodes to ask"), ("never 50% of nodes crashed", "one node"),
+            ("at end: leader is 40% of nodes", "cannot be counted"),
+            ("at end: all but 40% of nodes know \"k\"", "cannot be counted"),
+        ])
+    func refusal(expectation: String, hint: String) {
+        let text = "scenario \"t\"\nformat 2\ncluster nodes 5 run raft, swim, gossip\nexpect \(expectation)\n"
+        let failure = #expect(throws: Scenario.ParseFailure.self) { try Scenario.parse(Array(text.utf8)) }
+        #expect(failure?.errors.first?.message.contains(hint) == true)
+    }
+
+    @Test(
+        "An overlay is connected only by links that pass messages",
+        arguments: [
+            ("partition {n1, n2} | rest", "within 5s after partition: hyparview converged", "broken"),
+            ("partition {n1, n2} | rest for 100ms", "within 5s after partition: hyparview converged", "held"),
+            ("partition {n1, n2} | rest", "at end: hyparview converged among n3..n5", "held"),
+            ("loss 100%", "within 5s after degrade: hyparview converged", "broken"),
+        ])
+    func overlay(fault: String, expectation: String, expected: String) throws {
+        let body = "duration 8s\ncluster nodes 5 run hyparview\ntimeline at 2s \(fault)\nexpect \(expectation)"
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
+    }
+
+    @Test(
+        "Observers must run long enough, and a state that lasts into a window counts",
+        arguments: [
+            ("at 0s crash n2", "never n1 dead among n2", "unknown: none of the nodes"),
+            ("at 1s pause n2", "never n1 dead among n2", "unknown: the nodes that it asks ran for only 1 s"),
+            ("at 0s crash n2, n3", "never n1 dead", "unknown: none of the nodes"),
+            ("at 1s pause n2 for 100ms", "never n3 dead among n2", "held"),
+            ("at 1s crash n2", "never n2 knows \"k\"", "unknown: none of the nodes"),
+            ("at 1s isolate n2", "never n2 knows \"k\"", "held"),
+            ("at 1s isolate n1", "never n1 dead from 18s until 19s", "broken"),
+            ("at 1s isolate n1", "never n1 dead among n2 from 18s", "broken"),
+            ("at 1s isolate n1", "never n2 dead among n3 from 18s until 19s", "held"),
+            ("at 1s crash n2", "sometimes n2 crashed from 5s", "held"),
+            ("at 1s crash n2 for 1s", "never n2 crashed from 5s", "held"),
+            ("at 3s crash n2, n3", "never n2 crashed after n3 crashed", "broken"),
+            ("at 3s crash n2, n3", "never n3 crashed after n2 crashed", "broken"),
+            ("at 3s crash n2", "never any crashed after n2 crashed", "held"),
+        ])
+    func observers(fault: String, expectation: String, expected: String) throws {
+        let body = """
+            duration 20s
+            cluster nodes 3 run swim, gossip
+            timeline
+              \(fault)
+              at 2s set "k" = "v" on n1
+            expect \(expectation)
+            """
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
+    }
+
+    @Test(
+        "Answers at the end must follow the last fault, and a window includes what its event causes",
+        arguments: [
+            ("at 2s crash n1, n2", "at end: clients get answers", "broken"),
+            ("at 3900ms crash all", "at end: clients get answers", "broken"),
+            ("at 2s crash leader", "at end: clients get answers", "held"),
+            ("at 2s crash leader", "at end: clients of majority get answers", "held"),
+            ("at 2s crash leader", "never leader lost after crash", "broken"),
+            ("at 2s crash follower", "never leader lost after crash", "held"),
+        ])
+    func raft(fault: String, expectation: String, expected: String) throws {
+        let body = "duration 4s\ncluster nodes 3 run raft\nworkload kv rate 20/s retry 200ms\ntimeline \(fault)"
+        #expect(try verdictAndReasons(body + "\nexpect \(expectation)").hasPrefix(expected))
+    }
+
+    @Test("A report names the forbidden event, and clients that do not retry")
+    func report() throws {
+        let text = """
+            scenario "t"
+            format 2
+            duration 6s
+            cluster nodes 5 run raft
+            workload kv clients 3 rate 20/s keys 2
+            timeline at 3s crash leader
+            expect
+              within 2s after crash: clients get answers
+              never leader lost after crash
+
+            """
+        var run = Run(try Scenario.parse(Array(text.utf8)), seed: 1)
+        _ = run.advance()
+        let outcomes = run.report.outcomes
+        #expect("\(outcomes[0])".contains("do not retry"))
+        guard case .broken(let violation) = outcomes[1].result else {
+            Issue.record("it held")
+            return
+        }
+        #expect(violation.evidence.map(\.text) == ["stops leading"])
+    }
+}
