@@ -46,8 +46,8 @@ extension Raft.Node {
     /// The last entry that no peer needs after the snapshot that it is receiving or has just installed.
     ///
     /// Without the entries after its snapshot, the peer would need the next snapshot, and then another, for as long as
-    /// clients keep writing. Entries are not retained if they exceed the in-flight byte limit, or, once the snapshot has
-    /// arrived, the size of a new snapshot.
+    /// clients keep writing. Entries are not retained if they exceed the in-flight byte limit, or, once the snapshot
+    /// has arrived, the size of a new snapshot.
     ///
     /// - Complexity: O(peers that were sent a snapshot × batches of the log).
     private mutating func compactionLimit(upTo last: Raft.LogIndex) -> Raft.LogIndex {

@@ -178,7 +178,9 @@ struct Reachability {
             return
         }
         let matching = Tested.Dialect.kinds(of: filter)
-        kinds = (0...UInt8.max).map { MessageKind($0) }.filter { matching.contains($0) }
+        var kinds: [MessageKind?] = []
+        for index in 0...UInt8.max where matching.contains(MessageKind(index)) { kinds.append(MessageKind(index)) }
+        self.kinds = kinds
     }
 
     /// Whether every link passes messages.

@@ -47,7 +47,7 @@ public struct Violation: Equatable, Sendable {
     public var evidence: [Evidence]
     package var site: Site
 
-    /// The check that found a violation. Shrinking keeps the property and the site, while the text may change.
+    /// The check that found a violation, which shrinking preserves along with the property.
     package struct Site: Equatable, Sendable {
         var file: Bytes
         var line: UInt

@@ -57,7 +57,7 @@ extension ScenarioGenerator {
 extension ScenarioGenerator {
     /// Generates sustained load from one, a few or all nodes, which continues after any faults have ended.
     ///
-    /// The settings that decide whether `broadcast-stability` can be checked are stated, so that they are not randomized.
+    /// The settings on which `broadcast-stability` depends are stated, so that they are not randomized.
     private mutating func generateSteadyBroadcast() {
         let isTree = chooser.chance(80, "steady tree")
         chooseNodeCount(isTree ? [4, 5, 8, 8, 12, 12, 20] : [3, 5, 8])

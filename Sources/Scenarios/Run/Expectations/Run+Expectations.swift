@@ -173,7 +173,7 @@ extension BasicRun {
         }
     }
 
-    /// Returns the occurrence, if any, of a condition that has just become true in the window of `never` or `sometimes`,
+    /// Returns any occurrence of a condition that has just become true in the window of `never` or `sometimes`,
     /// or of a state that lasts into it.
     private mutating func stateOccurrence(of event: Scenario.Event, _ index: Int) -> ScenarioEvent? {
         if case .during(_, let window) = event, expectations[index].windowOpened == nil,

@@ -1,10 +1,10 @@
 import MeshCore
 
-/// A period of a run in which no fault started or ended and the timeline did nothing. Workloads may be running.
+/// A period of a run in which no fault started or ended and the timeline did nothing; clients may be active.
 struct SteadyPeriod: Sendable {
     var start: Instant
     var end: Instant
-    /// Whether no fault was active and no node was down or paused. The sections `network` and `disk` still applied.
+    /// Whether no fault was active and no node was down or paused; `network` and `disk` still applied.
     var isFaultFree: Bool
 
     var length: Interval { end - start }
