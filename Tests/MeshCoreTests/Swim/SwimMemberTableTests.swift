@@ -20,7 +20,13 @@ struct SwimMemberTableTests {
             let node = NodeID(rng.pick(ids))
             let claim = Swim.Claim(
                 rng.pick([.alive, .alive, .suspect, .dead, .left]), .init(UInt32(rng.number(below: 4))))
-            harness.receive(.gossip, from: 2, Swim.Update(node, claim.status, claim.incarnation))
+            let update = Swim.Update(node, claim.status, claim.incarnation)
+            harness.clearEffects()
+            harness.receive(.gossip, from: 2, update)
+            // A returning member may have to answer a challenge first.
+            if let ping = harness.pings.last(where: { $0.target == node }) {
+                harness.receive(.ack(sequence: ping.sequence, target: node, requester: nil), from: 2, update)
+            }
             if let old = model[node] {
                 if claim.overrides(old) { model[node] = claim }
             } else if claim.status.isLive {

@@ -290,7 +290,7 @@ struct RunTests {
         let report = try run(
             raft + "duration 8s\nexpect\n  elections == 1\n  at end: no leader\n", until: seconds(2))
         #expect(report.end == seconds(2))
-        #expect(report.outcomes[0].result == .holds)
+        #expect(report.outcomes[0].result == .unknown("the run was cut short at 2s"))
         guard case .unknown = report.outcomes[1].result else {
             Issue.record("what was cut off was judged")
             return
