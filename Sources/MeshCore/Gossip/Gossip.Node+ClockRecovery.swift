@@ -230,9 +230,11 @@ extension Gossip.Node {
 
     /// Returns whether an entry is a write of this node with a stamp that it has discarded since.
     ///
-    /// A peer that the poll missed may hold one. The current entry is that write or a later one.
-    func isDiscarded(_ entry: Gossip.Entry, for current: Gossip.Entry) -> Bool {
+    /// A peer that the poll missed may hold one. The current entry is that write or a later one. A stamp that is not
+    /// in the future belongs to an ordinary write, which this node may have lost with the end of its log.
+    func isDiscarded(_ entry: Gossip.Entry, for current: Gossip.Entry, at now: Instant) -> Bool {
         entry.version.origin == id && entry.version.stamp <= discardedCeiling && current.version < entry.version
+            && isFuture(entry.version.stamp, at: now)
             && (current.value != entry.value || current.expires != entry.expires)
     }
 

@@ -130,7 +130,7 @@ extension Gossip.Node {
             rejectedWrites.insert(entry, at: time < clock.last ? clock.last : time)
             return .ignored(.tooFarAhead(key: entry.key, version: entry.version, from: peer))
         }
-        if let current, rejectedWrites.isOutdated(entry, by: current) || isDiscarded(entry, for: current) {
+        if let current, rejectedWrites.isOutdated(entry, by: current) || isDiscarded(entry, for: current, at: now) {
             rewrite(current, above: entry.version.stamp, at: now, into: &outbox)
             return .known
         }

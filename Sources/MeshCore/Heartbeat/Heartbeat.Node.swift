@@ -243,8 +243,8 @@ extension Heartbeat.Node {
     /// Returns whether a heartbeat shows that a dead or departed peer is running again.
     ///
     /// One that is three intervals old may have been held back since before the peer stopped. It may also only look old
-    /// because the clocks differ. Messages that were held back arrive together, so a late heartbeat counts if it
-    /// follows another at about the usual distance.
+    /// because the clocks or the intervals differ. Messages that were held back arrive together, so a late heartbeat
+    /// counts if it follows another at a distance that would keep the peer alive.
     private mutating func provesReturn(_ incarnation: UInt64, _ count: UInt64, _ index: Int, at now: Instant) -> Bool {
         #if MUTANTS
         if Mutant.lateHeartbeatTrusted.isEnabled { return true }
@@ -252,7 +252,8 @@ extension Heartbeat.Node {
         let expected = intervals(since: incarnation, at: now)
         if expected <= count || expected - count < 2 { return true }
         let reading = clock.reading(at: now)
-        if let since = peers.values[index].lateSince, reading - since <= settings.interval * 4 {
+        let window = max(settings.interval * 4, settings.deadTimeout)
+        if let since = peers.values[index].lateSince, reading - since <= window {
             return reading - since >= settings.interval / 2
         }
         peers[at: index].lateSince = reading

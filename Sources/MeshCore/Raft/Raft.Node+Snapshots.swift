@@ -63,7 +63,8 @@ extension Raft.Node {
             let match = peers[position].match
             if match >= last { peers[position].isCatchingUp = false }
             guard peers[position].state != .snapshot, match < end, match >= log.baseIndex else { continue }
-            let limit = min(settings.maxInflightBytes, snapshotState.count)
+            // Each entry counts as at least a byte, so that empty commands are limited too.
+            let limit = min(settings.maxInflightBytes, snapshotState.count) - last.distance(from: match)
             if log.byteCount(from: match.next, upTo: last) <= limit { end = match }
         }
         return end
