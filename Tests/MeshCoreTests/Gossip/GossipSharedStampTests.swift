@@ -166,6 +166,21 @@ struct GossipSharedStampTests {
         #expect(cluster.isEverywhere("lease", "held"))
     }
 
+    @Test("A node that has restamped earlier takes back an ordinary write that its log has lost")
+    func lostWriteAfterRestamp() {
+        func entry(_ value: Bytes, _ milliseconds: UInt64) -> Gossip.Entry {
+            let version = Gossip.Version(stamp: .init(milliseconds: milliseconds), origin: NodeID(1))
+            return Gossip.Entry(key: "a", value: value, version: version)
+        }
+        var stable = Gossip.Stable()
+        stable.apply(.ceiling(.init(milliseconds: 7_200_000)))
+        stable.apply(.ceiling(.init(milliseconds: 10)))
+        stable.apply(.put(entry("old", 1_000)))
+        var harness = GossipHarness(1, peers: [2], stable: stable, now: .zero + .seconds(10))
+        harness.receive(.push([entry("acknowledged", 2_000)]), from: 2)
+        #expect(harness.node.value(of: "a") == "acknowledged")
+    }
+
     @Test("Restamping resumes after a crash that kept only its first record, also from a compacted log")
     func interruptedRestamp() {
         let future = Gossip.Version(stamp: .init(milliseconds: 7_200_000), origin: NodeID(1))

@@ -159,6 +159,18 @@ struct HeartbeatTests {
         #expect(harness.machine.connectedPeers == [NodeID(2), NodeID(3)])
     }
 
+    @Test("A dead peer with a longer interval than this node's recovers with its second heartbeat")
+    func slowerPeer() {
+        var harness = started([2])
+        heartbeat(&harness, 2, 1)
+        harness.advance(.seconds(100))
+        heartbeat(&harness, 2, 5)
+        #expect(harness.machine.status(of: NodeID(2)) == .dead)
+        harness.advance(.seconds(25))
+        heartbeat(&harness, 2, 6)
+        #expect(harness.machine.connectedPeers == [NodeID(2)])
+    }
+
     @Test("The sequence number includes the intervals that were missed in a pause")
     func countAfterPause() {
         var harness = started([2])
