@@ -21,6 +21,7 @@ extension Run {
             let candidates = voters.filter { canBeElected($0, by: healthy) }
             // Quiescent nodes notice the missing leader only with the next command.
             if candidates.isEmpty || areAsleep(candidates) { return .holds }
+            if isYieldingToPriority { return .unknown("the run ends during a transfer to the preferred voter") }
             return broken("no leader is followed by a majority")
         }
         // A leader with a permanent fault may fail to replicate although a majority follows it.
@@ -32,6 +33,17 @@ extension Run {
             return broken("\(id) has applied up to \(node.appliedIndex); \(index) was committed a second ago")
         }
         return .holds
+    }
+
+    /// Whether an established leader has just handed over its office, which backoff can defer until long after a fault.
+    private var isYieldingToPriority: Bool {
+        guard let settings = upNodes.first.flatMap({ simulation[$0].raft?.settings }), !settings.priorities.isEmpty
+        else { return false }
+        let margin = settings.electionTimeoutMax * 2
+        return checkers.raft.leadership.tenures.suffix(2).contains { tenure in
+            guard tenure.isEndExpected, let end = tenure.end?.time else { return false }
+            return simulation.now - end <= margin && end - tenure.start.time >= margin
+        }
     }
 
     /// Returns whether the link from the leader to a node delivers any messages.

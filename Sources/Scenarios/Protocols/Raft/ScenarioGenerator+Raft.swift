@@ -66,6 +66,10 @@ extension ScenarioGenerator {
         expect.append("always raft-settles")
         guard kind != .changingMembers else { return }
         timeline.append("at \(last)ms  propose \"still at work\" on all")
+        // A deferred transfer to the preferred voter may reject that proposal.
+        if hasPriorities {
+            workloads.append("workload propose rate 10/s from \(last)ms until \(last + timeouts.high + 1_500)ms\n")
+        }
         expect.append("within \(timeouts.high * 2 + 2_000)ms after propose: progress")
     }
 

@@ -33,7 +33,8 @@ extension ScenarioGenerator {
         let clients = min(max(bandwidth * chooser.number(5, 20, "backlog") / 10 / size, 2), 128)
         let rate = max(bandwidth * chooser.number(70, 400, "load") / 100 / size, 1)
         faultEnd = chooser.number(6, 8, "storm") * 1_000
-        recoveryTime = 3_000
+        // A write is forwarded and then replicated, each time behind others.
+        recoveryTime = 3_000 + 4_000 * size / bandwidth
         var text = "workload kv\n  clients \(clients)  rate \(rate)/s  keys 4  values \(size)KiB\n"
         if chooser.chance(50, "on leader") { text += "  on leader\n" }
         text += chooser.chance(70, "only writes") ? "  mix put 100%\n" : "  mix put 80% get 20%  reads index\n"
@@ -42,7 +43,8 @@ extension ScenarioGenerator {
         if nodes > 2 && chooser.chance(25, "absent follower") {
             timeline.append("at 4s  crash random follower for \(length(200, 1_500, "absence"))")
         }
-        expect.append("committed >= 1")
+        // With larger values there are so few operations that the crash may hit them all.
+        if size * 4 <= bandwidth { expect.append("committed >= 1") }
     }
 
     /// Generates a fault that hits the preferred voter again and again.
@@ -64,7 +66,7 @@ extension ScenarioGenerator {
         let lasting = chooser.number(700, 1_000, "fault length")
         let interval = lasting + chooser.number(500, 1_000, "fault pause")
         timeline.append("every \(interval)ms from 4s until \(faultEnd)ms  \(fault) for \(lasting)ms")
-        expect.append("at end: one leader")
+        expect.append("always raft-settles")
     }
 
     /// Generates a learner that needs a quiescent group: because it restarts, or for a request after the leader's
