@@ -43,19 +43,19 @@ public protocol Checker: Observer {
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype DidOutputResult = MissingCallback
-    /// Determines ``DidOutputResult``; do not implement it separately.
+    /// Determines `DidOutputResult`; do not implement it separately.
     @_disfavoredOverload
     mutating func didOutput(_ output: Machine.Output, _ context: EventContext) -> DidOutputResult
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype ViolationResult = MissingCallback
-    /// Determines ``ViolationResult``; do not implement it separately.
+    /// Determines `ViolationResult`; do not implement it separately.
     @_disfavoredOverload
     func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> ViolationResult
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype WillStepResult = MissingCallback
-    /// Determines ``WillStepResult``; do not implement it separately.
+    /// Determines `WillStepResult`; do not implement it separately.
     @_disfavoredOverload
     mutating func willStep(
         _ input: borrowing Input<Machine>, at node: NodeID, in simulation: borrowing Simulation<Machine>
@@ -63,7 +63,7 @@ public protocol Checker: Observer {
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype DidStepResult = MissingCallback
-    /// Determines ``DidStepResult``; do not implement it separately.
+    /// Determines `DidStepResult`; do not implement it separately.
     @_disfavoredOverload
     mutating func didStep(
         _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
@@ -71,7 +71,7 @@ public protocol Checker: Observer {
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype WillReleaseResult = MissingCallback
-    /// Determines ``WillReleaseResult``; do not implement it separately.
+    /// Determines `WillReleaseResult`; do not implement it separately.
     @_disfavoredOverload
     mutating func willRelease(
         _ effect: borrowing Effect<Machine>, at node: NodeID, in simulation: borrowing Simulation<Machine>
@@ -79,13 +79,13 @@ public protocol Checker: Observer {
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype DidPersistResult = MissingCallback
-    /// Determines ``DidPersistResult``; do not implement it separately.
+    /// Determines `DidPersistResult`; do not implement it separately.
     @_disfavoredOverload
     mutating func didPersist(at node: NodeID, in simulation: borrowing Simulation<Machine>) -> DidPersistResult
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype DidChangeResult = MissingCallback
-    /// Determines ``DidChangeResult``; do not implement it separately.
+    /// Determines `DidChangeResult`; do not implement it separately.
     @_disfavoredOverload
     mutating func didChange(
         _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Machine>
@@ -93,7 +93,7 @@ public protocol Checker: Observer {
 
     /// Inferred; ``MissingCallback`` if the checker lacks the method.
     associatedtype DidLoseResult = MissingCallback
-    /// Determines ``DidLoseResult``; do not implement it separately.
+    /// Determines `DidLoseResult`; do not implement it separately.
     @_disfavoredOverload
     mutating func didLose(
         _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Machine>
