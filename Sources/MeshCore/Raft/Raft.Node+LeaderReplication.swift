@@ -139,7 +139,7 @@ extension Raft.Node {
         #if MUTANTS
         if Mutant.probeRepeatsEntries.isEnabled && peers[position].state == .probe {
             peers[position].becomeProbe(next: peers[position].next)
-            peers[position].window = settings.maxInflightBytes
+            (peers[position].window, peers[position].link.messageBytes) = (settings.maxInflightBytes, Int.max / 2)
         }
         #endif
         switch peers[position].state {
