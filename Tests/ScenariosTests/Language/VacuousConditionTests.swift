@@ -34,6 +34,57 @@ struct VacuousConditionTests {
     }
 
     @Test(
+        "Progress in a window needs a proposal that was made in it",
+        arguments: [
+            ("never progress from 3s", "held"), ("never progress from 1500ms", "broken"),
+            ("never progress after n2 crashed", "held"),
+        ])
+    func progressInWindow(expectation: String, expected: String) throws {
+        let scenario = """
+            duration 4s
+            cluster nodes 3 run raft
+            workload kv clients 2 rate 20/s
+            timeline
+              at 500ms crash n1 for 100ms
+              at 2s crash n2, n3
+            expect
+            """
+        #expect(try verdictAndReasons(scenario + " " + expectation).hasPrefix(expected))
+    }
+
+    @Test(
+        "A single running node has nothing to converge with",
+        arguments: ["gossip", "broadcast", "plumtree"], ["at end:", "within 1s after crash:"])
+    func loneNode(name: String, claim: String) throws {
+        let workload = name == "gossip" ? "gossip" : "broadcast"
+        let scenario = """
+            duration 4s
+            cluster nodes 3 run \(name)
+            workload \(workload) rate 5/s from 1500ms until 2s
+            timeline at 1s crash n2, n3
+            expect \(claim) converged
+            """
+        #expect(try verdictAndReasons(scenario).hasPrefix("unknown: fewer than two"))
+    }
+
+    @Test(
+        "Gossip that is slow because its interval is no longer than a round trip is not broken",
+        arguments: [(16, "unknown: "), (30, "held")])
+    func shortGossipInterval(seconds: Int, expected: String) throws {
+        let scenario = """
+            duration \(seconds)s
+            cluster nodes 12 run gossip
+              gossip interval 50ms push off
+            network latency constant 50ms
+            workload gossip from 12s until 14500ms
+            expect always gossip-convergence
+            """
+        let verdict = try verdictAndReasons(scenario)
+        #expect(verdict.hasPrefix(expected))
+        #expect(verdict.contains("round trip") == (expected != "held"))
+    }
+
+    @Test(
         "A share that cannot be counted is refused",
         arguments: [
             ("at end: converged among 20% of nodes", "which nodes to ask"),

@@ -42,6 +42,14 @@ extension Run {
                 "write little, at least \(settling) after the last fault and \(bounds.longestSpread) before the end"))
     }
 
+    /// Returns whether a round trip between these nodes can take a whole anti-entropy interval.
+    ///
+    /// A session is then often closed before its first reply, so convergence takes about ten times as many rounds.
+    func isGossipIntervalTooShort(among nodes: [NodeID]) -> Bool {
+        guard let settings = scenario.cluster.configuration.gossip else { return false }
+        return gossipBounds(settings, among: nodes).hop * 2 >= settings.interval
+    }
+
     /// Derives the bounds from the worst link and the disks.
     private func gossipBounds(_ settings: Gossip.Settings, among nodes: [NodeID]) -> GossipBounds {
         var bounds = GossipBounds(settings: settings, nodeCount: Int64(clamping: nodes.count), hop: .zero)

@@ -28,6 +28,13 @@ extension Run {
             isPartitionTolerant: isPartitionTolerant
         ) { group in
             guard let violation = eventualViolation(of: property, in: group) else { return .holds }
+            if GossipProperties.all.contains(property), faultFreeTime < needed * 8,
+                isGossipIntervalTooShort(among: group.nodes)
+            {
+                return .unknown(
+                    "\(violation.text), but \"gossip interval\" is no longer than a round trip: "
+                        + "raise it, or leave \(needed * 8) without faults and writes")
+            }
             guard MembershipProperties.all.contains(property), let accuser = deafOutsider(of: group) else {
                 return .broken(violation)
             }

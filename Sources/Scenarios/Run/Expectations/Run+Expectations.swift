@@ -183,15 +183,18 @@ extension BasicRun {
         }
         guard isInWindow(index, at: simulation.now) else { return nil }
         if case .becameTrue(let condition) = event.withoutWindow {
-            return rises(index, condition) ? ScenarioEvent(time: simulation.now, node: NodeID(0), kind: .allClear) : nil
+            let countsFromWindow = condition == .progress && event != event.withoutWindow
+            let since = countsFromWindow ? windowStart(of: expectations[index]) : nil
+            guard rises(index, condition, since: since) else { return nil }
+            return ScenarioEvent(time: simulation.now, node: NodeID(0), kind: .allClear)
         }
         guard case .during(let inner, _) = event, !expectations[index].hasEnteredWindow else { return nil }
         expectations[index].hasEnteredWindow = true
         return lastingState(inner, except: expectations[index].openingNode)
     }
 
-    private mutating func rises(_ index: Int, _ condition: Scenario.Condition) -> Bool {
-        let holds = isTrue(condition)
+    private mutating func rises(_ index: Int, _ condition: Scenario.Condition, since: Instant? = nil) -> Bool {
+        let holds = isTrue(condition, since: since)
         let rises = holds && !expectations[index].wasTrue
         expectations[index].wasTrue = holds
         return rises

@@ -62,16 +62,13 @@ extension BasicRun {
                 return UntestedReason("the run ended before \(length.value) were over", "write a longer \"duration\"")
             }
             if monitor.decided > 0, !monitor.hadObserver { return noObserverReason(for: condition) }
-            return untestedReason(for: condition, mustHold: true)
+            return loneNodeReason(for: condition) ?? untestedReason(for: condition, mustHold: true)
         case .atEnd(let condition):
             guard hasObserver(for: condition) else { return noObserverReason(for: condition) }
             if upNodes.isEmpty, condition.concernsRunningNodes {
                 return UntestedReason("no node was up at the end", "restart one before, or write \"no leader\"")
             }
-            let comparesGossip =
-                condition == .protocolConverged(.gossip) || condition == .converged && scenario.cluster.protocols.gossip
-            if comparesGossip, simulation.nodeCount > 1, upNodes.count == 1 { return noComparisonReason }
-            return untestedReason(for: condition, mustHold: true)
+            return loneNodeReason(for: condition) ?? untestedReason(for: condition, mustHold: true)
         case .compares(let comparison): return untestedReason(for: .compares(comparison), mustHold: true)
         case .sometimes, .failure, .digest: return nil
         }
@@ -218,6 +215,15 @@ extension BasicRun {
         case .among(.converged, _), .among(.protocolConverged, _): noComparisonReason
         case _: noObserverReason
         }
+    }
+
+    /// Reports a convergence of gossip or broadcast in a run that ends with a single running node.
+    private func loneNodeReason(for condition: Scenario.Condition) -> UntestedReason? {
+        guard simulation.nodeCount > 1, upNodes.count == 1 else { return nil }
+        for name in [.gossip, .broadcast, .plumtree] as [Scenario.ProtocolName] where scenario.cluster.protocols[name] {
+            if condition == .converged || condition == .protocolConverged(name) { return noComparisonReason }
+        }
+        return nil
     }
 
     private var noComparisonReason: UntestedReason {

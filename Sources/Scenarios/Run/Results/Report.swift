@@ -251,7 +251,7 @@ extension BasicRun {
             outcomes.append(
                 Outcome(
                     expectation: monitor.expectation, result: result, occurrences: monitor.occurrences,
-                    note: result == .holds ? note(on: monitor.expectation) : nil, failure: monitor.failure,
+                    note: result == .holds ? note(on: monitor) : nil, failure: monitor.failure,
                     untested: monitor.untested,
                     failureContext: monitor.failureContext))
             if case .failure = monitor.expectation.claim { continue }
@@ -303,8 +303,12 @@ extension BasicRun {
         }
     }
 
-    /// The note for a property that the run tested only in part, or for a digest from another build.
-    private func note(on expectation: Scenario.Expectation) -> String? {
+    /// The note for an expectation that the run tested only in part, or for a digest from another build.
+    private func note(on monitor: ExpectationMonitor) -> String? {
+        let expectation = monitor.expectation
+        if let unmet = monitor.open.first(where: { !$0.hasHeldThroughout }) {
+            return "the run ended before the deadline that began at \(unmet.armed), which was not met yet"
+        }
         if case .always(let name) = expectation.claim { return coverageNote(for: name) }
         guard case .digest(seed, _) = expectation.claim, expectation.digestVersion != Self.digestVersion else {
             return nil
