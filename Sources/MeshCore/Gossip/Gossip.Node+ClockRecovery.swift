@@ -196,6 +196,7 @@ extension Gossip.Node {
         pendingRestamps.sort { left, right in right.stamp < left.stamp }
         clockCheck?.pendingRestamps = pendingRestamps
         if let first = pendingRestamps.first { discardedCeiling = max(discardedCeiling, first.stamp) }
+        hasRestamped = true
         clock.reset(above: latest)
         persist(.ceiling(latest), into: &outbox)
         restampWrites(at: now, into: &outbox)
@@ -230,11 +231,11 @@ extension Gossip.Node {
 
     /// Returns whether an entry is a write of this node with a stamp that it has discarded since.
     ///
-    /// A peer that the poll missed may hold one. The current entry is that write or a later one. A stamp that is not
-    /// in the future belongs to an ordinary write, which this node may have lost with the end of its log.
+    /// A peer that the poll missed may hold one. The current entry is that write or a later one. After a restart, a
+    /// stamp that is not in the future may belong to an ordinary write that was lost with the end of the log.
     func isDiscarded(_ entry: Gossip.Entry, for current: Gossip.Entry, at now: Instant) -> Bool {
         entry.version.origin == id && entry.version.stamp <= discardedCeiling && current.version < entry.version
-            && isFuture(entry.version.stamp, at: now)
+            && (hasRestamped || isFuture(entry.version.stamp, at: now))
             && (current.value != entry.value || current.expires != entry.expires)
     }
 

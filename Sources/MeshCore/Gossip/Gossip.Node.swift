@@ -35,6 +35,8 @@ extension Gossip {
         var lastTrustedStamp = Stamp.zero
         /// The largest stamp that this node has replaced by restamping.
         var discardedCeiling: Stamp = .zero
+        /// Whether this node has restamped writes since it started.
+        var hasRestamped: Bool = false
         /// The wall-clock time of the start or of the last backward jump, before which the clock may have been ahead.
         var lastCorrection: Stamp = .zero
         var predecessors: Predecessors = Predecessors()
