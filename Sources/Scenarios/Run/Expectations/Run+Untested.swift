@@ -231,6 +231,8 @@ extension BasicRun {
     }
 
     var noMessagesReason: UntestedReason? {
+        // The messages of recorded nodes do not pass through the simulated network.
+        if recorded != nil, simulation.nodeCount > 1 { return nil }
         guard simulation.network.statistics.sent == 0 else { return nil }
         return UntestedReason("no node sent anything", "let at least two nodes run")
     }
