@@ -24,11 +24,11 @@ enum TextPrinter {
                 + "\(Units.wall(wall)) (\(Units.ratio(sweep.simulated, wall))), "
                 + "digest \(single?.digest ?? sweep.digest)")
         guard let single, single.verdict == .held else { return }
-        for outcome in single.outcomes { TextPrinter.outcome(outcome) }
+        for outcome in single.outcomes { TextPrinter.outcome(outcome, hasLines: true) }
         metrics(single.metrics)
     }
 
-    private static func outcome(_ outcome: Outcome) {
+    private static func outcome(_ outcome: Outcome, hasLines: Bool) {
         let text = outcome.expectation.description
         switch outcome.result {
         case .holds:
@@ -45,7 +45,7 @@ enum TextPrinter {
             Terminal.print("        \(Terminal.red("x")) \(text): \(violation.text)")
             circumstances(outcome.failureContext, indent: "          ")
         case .unknown(let reason):
-            let remark = outcome.untested == nil ? reason : "not tested"
+            let remark = outcome.untested == nil ? reason : hasLines ? "not tested" : "not tested, because \(reason)"
             Terminal.print("        \(Terminal.yellow("?")) \(text): \(remark)")
         }
     }
@@ -85,13 +85,15 @@ enum TextPrinter {
     }
 
     /// Prints every expectation of a run, the evidence against it, and the metrics.
-    static func verdicts(_ report: Report) {
+    ///
+    /// - Parameter hasLines: Whether the run has a scenario file that advice can refer to, which a recording lacks.
+    static func verdicts(_ report: Report, hasLines: Bool = true) {
         for outcome in report.outcomes {
-            TextPrinter.outcome(outcome)
+            TextPrinter.outcome(outcome, hasLines: hasLines)
             if case .broken(let violation) = outcome.result { evidence(violation) }
         }
         idle(report.ineffectiveLines)
-        untested(report.outcomes.compactMap { $0.untested })
+        if hasLines { untested(report.outcomes.compactMap { $0.untested }) }
         metrics(report.metrics)
     }
 

@@ -176,7 +176,7 @@ extension TextPrinter {
         if report.verdict == .broken, run.shortNames.isNeeded {
             for member in recorded.members { Terminal.print(Terminal.faint("        \(member.sentence)")) }
         }
-        verdicts(report)
+        verdicts(report, hasLines: false)
     }
 
     /// Prints the events that led to a broken property, and the command that reproduces it.

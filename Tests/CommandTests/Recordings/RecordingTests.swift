@@ -29,8 +29,12 @@ struct RecordingTests {
             let all = try MeshCommand.run(["replay"] + files)
             #expect(all.status == 0, "\(all.output)\(all.error)")
             #expect(all.output.contains("equal to the recording") && all.output.contains("always raft-safety"))
-            let one = try MeshCommand.run(["replay", files[0]])
-            #expect(one.status == 0 && one.output.contains("only per-node properties are checked"))
+            // At least one of them was never the leader.
+            for file in files {
+                let one = try MeshCommand.run(["replay", file])
+                #expect(one.status == 0 && one.output.contains("only per-node properties are checked"), "\(one.output)")
+                #expect(one.output.contains("+ always raft-durability") && !one.output.contains("line 0"))
+            }
 
             let walk = try MeshCommand.run(["debug"] + files, input: "until leader elected\nnodes\nback 3\nstep 2\n")
             #expect(walk.status == 0 && walk.output.contains("leader"), "\(walk.output)\(walk.error)")

@@ -25,7 +25,11 @@ extension Run {
             return UntestedReason("no majority was up at the end", "heal the cluster some seconds before the end")
         }
         let advice = "let a majority run and reach each other, or write a longer \"duration\""
-        guard recorder.metrics.elections > 0 else { return UntestedReason("no node was elected", advice) }
+        // The recording of a follower has commits, but not the election that preceded them.
+        let hasFollowed = checkers.raft.committedIndex > .zero && property != RaftProperties.leaderAppendOnly
+        guard recorder.metrics.elections > 0 || hasFollowed else {
+            return UntestedReason("no node was elected", advice)
+        }
         if property == RaftProperties.oneChange {
             guard recorder.metrics.membershipChanges + recorder.metrics.refusedChanges == 0 else { return nil }
             return UntestedReason("the Raft group did not change", "change it, such as \"at 2s remove n3\"")
