@@ -34,6 +34,14 @@ struct VacuousConditionTests {
     }
 
     @Test(
+        "A gossip workload excuses only the keys that it uses",
+        arguments: [("k2", "broken"), ("k3", "unknown: no line sets"), ("k02", "unknown: no line"), ("kye", "unknown")])
+    func workloadKeys(key: String, expected: String) throws {
+        let scenario = "duration 4s\ncluster nodes 3 run gossip\nworkload gossip clients 2 rate 20/s keys 3\n"
+        #expect(try verdictAndReasons(scenario + "expect never n1 knows \"\(key)\"").hasPrefix(expected))
+    }
+
+    @Test(
         "Progress in a window needs a proposal that was made in it",
         arguments: [
             ("never progress from 3s", "held"), ("never progress from 1500ms", "broken"),

@@ -10,14 +10,14 @@ extension Run {
 
     /// Reports a key or a value that nothing ever writes, which no node can know.
     func untestedReason(forKey key: Bytes, value: Bytes? = nil) -> UntestedReason? {
-        guard !scenario.workloads.contains(where: { $0.kind == .gossip }) else { return nil }
+        guard !workloads.contains(where: { $0.workload.kind == .gossip && $0.uses(key) }) else { return nil }
         for case .event(let event) in scenario.timeline {
             if case .set(key, let written, _, _) = event.action, written == value ?? written { return nil }
         }
         if let value {
             return UntestedReason("no line sets \"\(key)\" to \"\(value)\"", "name a value that the timeline sets")
         }
-        return UntestedReason("no line sets \"\(key)\"", "name a key that the timeline sets")
+        return UntestedReason("no line sets \"\(key)\"", "name a key of the timeline or of a workload (k0, k1, ...)")
     }
 
     var untestedGossipReason: UntestedReason? {

@@ -19,6 +19,12 @@ struct WorkloadState: Sendable {
     var clientRange: Range<Int> { firstClient..<firstClient + clientCount }
     /// Whether the clients wait for responses.
     var awaitsAnswers: Bool { workload.kind == .kv || workload.kind == .propose }
+
+    /// Returns whether the clients may choose a key.
+    func uses(_ key: Bytes) -> Bool {
+        guard let number = Int(String(decoding: key.storage.dropFirst(), as: UTF8.self)) else { return false }
+        return (0..<keyCount).contains(number) && key == Bytes("k\(number)")
+    }
 }
 
 extension Scenario.Workload {
