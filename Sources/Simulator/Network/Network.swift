@@ -101,6 +101,11 @@ public struct Network: Sendable {
     /// transmission.
     public var trackedLinkCapacity: Int { lastArrival.capacity + transmissionEnd.capacity }
 
+    /// Returns whether a bandwidth-limited link has bytes left to transmit.
+    package func isTransmitting(from: Int, to: Int, at now: Instant) -> Bool {
+        transmissionEnd.time(from: from, to: to) > now.nanoseconds
+    }
+
     /// Uses another generator for all later messages.
     mutating func reseed(_ random: Random) {
         self.random = random

@@ -30,9 +30,20 @@ extension Run {
         let members = simulation[leader].raft?.configuration.members ?? []
         for id in healthy where members.contains(where: { $0.id == id }) && isReachable(id, from: leader) {
             guard let node = simulation[id].raft, node.appliedIndex < index else { continue }
+            if isDrainingBacklog(from: leader, to: id, applied: node.appliedIndex) {
+                return .unknown("the run ends while the link to \(id) still carries a backlog of entries")
+            }
             return broken("\(id) has applied up to \(node.appliedIndex); \(index) was committed a second ago")
         }
         return .holds
+    }
+
+    /// Returns whether a follower lags only because the leader commits as fast as their link can transmit.
+    private func isDrainingBacklog(from leader: NodeID, to id: NodeID, applied: Raft.LogIndex) -> Bool {
+        let (raft, now) = (checkers.raft, simulation.now)
+        return simulation.network.isTransmitting(from: nodeIndex(leader), to: nodeIndex(id), at: now)
+            && raft.committedIndex > raft.committed(before: now - .seconds(5))
+            && applied > raft.committed(before: now - .seconds(30))
     }
 
     /// Whether an established leader has just handed over its office, which backoff can defer until long after a fault.

@@ -118,6 +118,32 @@ struct SettlesTests {
         #expect(report.outcomes.last?.untested?.reason == "no majority was up at the end")
     }
 
+    @Test("A follower that lags while a slow link works off a backlog is not blamed")
+    func backlog() throws {
+        let report = try run(
+            """
+            duration 120s
+            cluster
+              nodes 3  run raft
+              raft election-timeout 500ms..1s  snapshot-after 30
+            network latency 10ms..30ms  bandwidth 20KiB/s
+            disk fsync 1ms..5ms  torn-writes on
+            workload kv
+              clients 24  rate 500/s  keys 8  values 4KiB
+              mix put 40% get 40% cas 20%
+              until 25s
+              retry 400ms  sessions on  reads index
+            timeline
+              chaos crashes losing unsynced every ~3s lasting ~1s until 20s
+            expect always raft-settles
+            """, seed: 2)
+        guard case .unknown(let reason)? = report.outcomes.first?.result else {
+            Issue.record("\(report.outcomes.map { $0.result })")
+            return
+        }
+        #expect(reason.contains("still carries a backlog"))
+    }
+
     @Test("While faults concern a majority, or every link, nothing is checked", arguments: ["isolate n1", "loss 2%"])
     func noHealthyMajority(fault: String) throws {
         let both = fault == "isolate n1" ? "isolate n1\n  at 4s  isolate n2" : fault
