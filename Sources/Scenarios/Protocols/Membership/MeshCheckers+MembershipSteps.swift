@@ -6,21 +6,26 @@ extension MeshCheckers {
     mutating func handle(
         _ output: Swim.Output, _ context: EventContext, _ simulation: borrowing View, _ recorder: inout RunRecorder
     ) {
-        if rumors != nil, let node = simulation[context.node].swim {
-            if case .suspect(let subject) = output { rumors?.suspected(subject, context) }
-            if case .dead(let subject) = output { rumors?.declaredDead(subject, by: node, context) }
-            if case .alive(let subject) = output, node.hasExpiredTombstone(of: subject),
-                simulation.hasNode(subject), membership.belief(of: context.node, about: subject) != .suspect
-            {
-                rumors?.readmitted(subject, by: context.node)
-            }
-        }
+        if rumors != nil { checkRumors(output, context, simulation) }
         if case .left(context.node) = output {
             // The node may have rejoined since an earlier departure.
             revivals.returned(context.node, isRestart: false)
             revivals.wentAway(context.node, at: context.time)
         }
         recordBelief(output.beliefChange, context, simulation, &recorder)
+    }
+
+    // Not inlined, because the copy of the node would be made for every output.
+    @inline(never)
+    private mutating func checkRumors(_ output: Swim.Output, _ context: EventContext, _ simulation: borrowing View) {
+        guard let node = simulation[context.node].swim else { return }
+        if case .suspect(let subject) = output { rumors?.suspected(subject, context) }
+        if case .dead(let subject) = output { rumors?.declaredDead(subject, by: node, context) }
+        if case .alive(let subject) = output, node.hasExpiredTombstone(of: subject),
+            simulation.hasNode(subject), membership.belief(of: context.node, about: subject) != .suspect
+        {
+            rumors?.readmitted(subject, by: context.node)
+        }
     }
 
     /// Records a change in a node's belief about another node, if there is one.
@@ -38,7 +43,11 @@ extension MeshCheckers {
             recorder.states.isDue = true
         }
         if views[index].isUp { detectorActivity?.noteChange(to: belief, about: subject, context) }
-        checkRevival(belief, about: subject, context, simulation)
+        if belief == .dead || belief == .left {
+            revivals.reportedGone(subject, by: context.node)
+        } else if belief == .alive, revivals.hasReportedGone(subject, by: context.node) {
+            checkRevival(of: subject, context, simulation)
+        }
         // A belief may change several times within a step; only the last one counts.
         if let swim = simulation[context.node].swim, let incarnation = swim.incarnation(of: subject),
             Belief(swim.status(of: subject)) == belief
@@ -88,11 +97,8 @@ extension MeshCheckers {
         }
     }
 
-    private mutating func checkRevival(
-        _ belief: Belief, about subject: NodeID, _ context: EventContext, _ simulation: borrowing View
-    ) {
-        if belief == .dead || belief == .left { return revivals.reportedGone(subject, by: context.node) }
-        guard belief == .alive else { return }
+    @inline(never)
+    private mutating func checkRevival(of subject: NodeID, _ context: EventContext, _ simulation: borrowing View) {
         // A node that has left can rejoin without a restart.
         let isBack = simulation.status(of: subject) == .running && !simulation[subject].hasLeftMembership
         revivals.reportedAlive(subject, isExcused: isBack || mayRevive(subject, context, simulation), context)

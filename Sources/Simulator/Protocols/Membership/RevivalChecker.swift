@@ -52,6 +52,11 @@ package struct RevivalChecker: Sendable {
         if goneSince[nodeTable.index(of: subject)] != nil { _ = deaths.insert(pair(observer, subject)) }
     }
 
+    /// Returns whether a member has been gone ever since a node reported it dead or departed.
+    package func hasReportedGone(_ subject: NodeID, by observer: NodeID) -> Bool {
+        deaths.contains(pair(observer, subject))
+    }
+
     /// Records that a node receives a heartbeat.
     package mutating func receivesHeartbeat(_ observer: NodeID, from subject: NodeID, at time: Instant) {
         guard !deaths.isEmpty, (0..<goneSince.count).contains(nodeTable.index(of: subject)) else { return }
