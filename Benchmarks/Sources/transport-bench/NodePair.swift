@@ -28,6 +28,11 @@ struct BackgroundJob {
     }
 
     func wait() { done.wait() }
+
+    /// Calls `body` repeatedly until the job has finished.
+    func wait(repeating body: () -> Void) {
+        while done.wait(timeout: .now()) == .timedOut { body() }
+    }
 }
 
 /// Two nodes on the loopback interface that trust each other.

@@ -56,8 +56,8 @@ func stream(_ size: Int, count: Int) throws {
         if number % 64 == 0 || number == count { sender.wait(until: .zero, into: &events) }
         while sender.waitingBytes(for: peer) > 8 << 20 { sender.wait(until: now() + .milliseconds(1), into: &events) }
     }
-    while sender.waitingBytes(for: peer) > 0 { sender.wait(until: now() + .milliseconds(1), into: &events) }
-    other.wait()
+    // Bytes that are encrypted but not yet written do not count as waiting, so the sender runs until all have arrived.
+    other.wait { sender.wait(until: now() + .milliseconds(1), into: &events) }
     let perSecond = rate(count, since: start)
     let volume = Int(perSecond * Double(size) / 1e6)
     show("messages of \(size) B", "\(Int(perSecond))/s, \(volume) MB/s, \(cost(count, since: startCost))")
