@@ -8,6 +8,7 @@ package struct NodeInspection: Sendable {
     package let uptime: Interval
     /// The number of running timers.
     package let timerCount: Int
+    package let problems: [Mesh.Problem]
     /// Counters since the start.
     package let counters: LoopCounters
     package let transport: TransportCounters

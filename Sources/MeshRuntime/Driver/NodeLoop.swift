@@ -8,7 +8,7 @@ where Log.Stable == MeshNode.Stable {
     private var driver: NodeDriver<MeshNode, Log>
     private var transport: TransportType
     private let mailbox: RequestQueue
-    private let events: EventHub
+    private let events: EventHub<Mesh.Event>
     private var handler: RequestHandler
     private let logging: Mesh.Logging?
     private var restart: NodeRestart
@@ -24,7 +24,7 @@ where Log.Stable == MeshNode.Stable {
 
     init(
         _ driver: consuming NodeDriver<MeshNode, Log>, _ transport: consuming TransportType, _ mailbox: RequestQueue,
-        _ handler: RequestHandler, _ events: EventHub, _ logging: Mesh.Logging?, _ restart: NodeRestart,
+        _ handler: RequestHandler, _ events: EventHub<Mesh.Event>, _ logging: Mesh.Logging?, _ restart: NodeRestart,
         _ channels: ChannelHost
     ) {
         // From here on, requests are queued for the first iteration.
@@ -124,6 +124,11 @@ where Log.Stable == MeshNode.Stable {
             switch event {
             case .received(let message, from: let peer):
                 counters.received += 1
+                if let text = objection(to: message, from: peer) {
+                    handler.problems.report(
+                        .messageIgnored, subject: "\(peer)", "ignored a membership change from \(peer): \(text)")
+                    continue
+                }
                 handler.noteMessage(from: peer, at: now.elapsed)
                 if handler.awaitsGossipSync, case .gossip(.digest(hash: let hash, ask: _)) = message,
                     hash == driver.machine.gossip?.stateHash
@@ -166,6 +171,10 @@ where Log.Stable == MeshNode.Stable {
     private mutating func takeRequests(at now: ClockReading) {
         for request in requests {
             if request.isOperation { counters.operations += 1 }
+            if let text = objection(to: request) {
+                request.refuse(.configuration(text))
+                continue
+            }
             if case .trust(let change, let reply) = request {
                 if case .revoke(let key) = change, isOtherMember(key.id) {
                     handler.revoke(key, at: now.elapsed, reply)
@@ -190,8 +199,29 @@ where Log.Stable == MeshNode.Stable {
     private func inspection(at now: ClockReading) -> NodeInspection {
         NodeInspection(
             node: driver.machine, linked: linked, uptime: now.elapsed - startTime, timerCount: driver.timerCount,
-            counters: counters, transport: transport.counters, duplicateCommands: handler.duplicateCommands,
+            problems: handler.problems.current, counters: counters, transport: transport.counters,
+            duplicateCommands: handler.duplicateCommands,
             metrics: metrics)
+    }
+
+    /// Why this node may not make the change of trust that a request implies; `nil` if it may.
+    private func objection(to request: Request) -> String? {
+        switch request {
+        case .trust(let change, _): transport.objection(to: change, by: driver.machine.id)
+        case .remove(let node, _): transport.objection(to: .shutOut(node), by: driver.machine.id)
+        case _: nil
+        }
+    }
+
+    /// Why a peer may not make the membership change that it forwards; `nil` if it may.
+    private func objection(to message: MeshNode.Message, from peer: NodeID) -> String? {
+        guard case .raft(.forward(let forward)) = message, case .change(let changes, _)? = forward.change else {
+            return nil
+        }
+        for change in changes where change.node != peer {
+            if let text = transport.objection(to: .shutOut(change.node), by: peer) { return text }
+        }
+        return nil
     }
 
     /// Whether `id` is a member of the Raft group other than this node.

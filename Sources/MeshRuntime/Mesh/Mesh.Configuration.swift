@@ -25,6 +25,8 @@ extension Mesh {
         public var maxEvents = 1_024
         /// Diagnostic logging; off by default.
         public var logging: Logging?
+        /// The node's problems; each ``Mesh`` puts its own registry into its copy of the configuration.
+        var problems: ProblemRegistry = ProblemRegistry()
 
         /// Creates the default configuration, with Raft, failure detection, the gossip state and messaging.
         ///

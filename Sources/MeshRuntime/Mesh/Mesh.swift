@@ -31,7 +31,8 @@ public final class Mesh: Sendable {
 
     private let state = Mutex(State())
     private let mailbox: RequestQueue
-    private let events: EventHub
+    private let events: EventHub<Event>
+    let noticeHub: EventHub<Notice>
     let channels: ChannelHost
     private let drive: @Sendable (Mesh, @escaping @Sendable (MeshError?) -> Void) -> MeshError?
 
@@ -42,6 +43,14 @@ public final class Mesh: Sendable {
         _ configuration: Configuration,
         transport makeTransport: @escaping @Sendable () throws(MeshError) -> TransportType
     ) {
+        var configuration = configuration
+        self.noticeHub = EventHub(limit: configuration.maxEvents)
+        configuration.problems = ProblemRegistry(notices: noticeHub)
+        if let write = configuration.logging?.write {
+            configuration.problems.log { [id = configuration.node.id] in
+                write(Logging.Line(time: SystemClock.now.wall, node: id, part: .transport, level: .info, text: $0))
+            }
+        }
         self.configuration = configuration
         self.channels = ChannelHost(configuration)
         self.mailbox = RequestQueue(limit: configuration.maxOperations)
@@ -67,6 +76,9 @@ public final class Mesh: Sendable {
     }
 
     public var id: NodeID { configuration.node.id }
+
+    /// The node's current problems, to which an application can add its own.
+    public var problems: ProblemRegistry { configuration.problems }
 
     /// Starts the node: recovers its disk, opens its sockets, and joins the mesh.
     ///
@@ -152,7 +164,10 @@ public final class Mesh: Sendable {
             defer { state.waiters = [] }
             return state.waiters
         }
-        events.end(.stopped(error))
+        if let error { problems.report(.nodeFailed, severity: .error, isLogged: false, "\(error)") }
+        events.publish(.stopped(error))
+        events.end()
+        noticeHub.end()
         for waiter in waiters { waiter.resume(returning: error) }
     }
 
@@ -198,6 +213,7 @@ extension Mesh {
         _ started: @Sendable (MeshError?) -> Void
     ) -> MeshError? where Log.Stable == MeshNode.Stable {
         driver.observer = restart.recorder
+        transport.report(to: problems)
         var loop = NodeLoop(
             driver, transport, mailbox, RequestHandler(configuration, events), events, configuration.logging, restart,
             channels)

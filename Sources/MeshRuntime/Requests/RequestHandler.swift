@@ -6,7 +6,8 @@ struct RequestHandler {
     private static let retryCheckInterval = Interval.milliseconds(50)
 
     private let operationTimeout: Interval
-    private let events: EventHub
+    private let events: EventHub<Mesh.Event>
+    let problems: ProblemRegistry
     private let enabled: (raft: Bool, gossip: Bool, broadcast: Bool)
     private var proposals = ProposalTracker()
     private var customCommands = CustomCommandTracker()
@@ -35,10 +36,11 @@ struct RequestHandler {
     /// The command that published the node's current metadata.
     private var describeCommand: MeshNode.Command?
 
-    init(_ configuration: Mesh.Configuration, _ events: EventHub) {
+    init(_ configuration: Mesh.Configuration, _ events: EventHub<Mesh.Event>) {
         self.id = configuration.node.id
         self.operationTimeout = configuration.operationTimeout
         self.events = events
+        self.problems = configuration.problems
         let node = configuration.node
         self.keepsStore = node.keepsStore
         self.enabled = (node.raft != nil, node.gossip != nil, node.broadcast != nil)

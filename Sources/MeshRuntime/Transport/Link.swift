@@ -29,6 +29,8 @@ final class Link {
     var instance: UInt64 = 0
     /// The highest version of frames and messages that both sides support.
     var wireVersion: UInt64 = 1
+    /// The trust flags in the peer's hello.
+    var trustFlags: UInt64 = 0
     /// The times at which bytes were last received, and at which a write last made progress.
     var lastReceived: Instant
     var lastWriteProgress: Instant

@@ -17,6 +17,7 @@ public struct TCPTransport: ~Copyable, Transport {
     /// The listener's address, including the port that the system chose.
     public let address: Address?
 
+    var problems: ProblemRegistry = ProblemRegistry()
     let identity: Identity
     let limits: Limits
     let context: TLSContext
@@ -64,6 +65,8 @@ public struct TCPTransport: ~Copyable, Transport {
     /// The connections that have not completed their handshake, oldest first.
     var handshakes: [Link] = []
     var peers: [NodeID: Peer] = [:]
+    /// The links that the application has suspended.
+    var suspension: LinkSuspension = LinkSuspension()
     var linkCount = 0
     /// The number of messages on all links, which serves as the clock for LRU eviction.
     var useCount: UInt64 = 0
@@ -92,6 +95,8 @@ public struct TCPTransport: ~Copyable, Transport {
         var resolvedAt = Instant.zero
         /// The last reported reason for a missing link.
         var refusal: Refusal?
+        /// Why the last link or connection attempt ended.
+        var lastFailure: String?
         var successor: Successor?
         var rate = PeerRateLimiter()
         /// The messages that wait for an on-demand link.
@@ -174,6 +179,14 @@ public struct TCPTransport: ~Copyable, Transport {
         localDiscovery?.stop()
         if listener >= 0 { _ = close(listener) }
         if datagramSocket >= 0 { _ = close(datagramSocket) }
+    }
+
+    /// Raises the transport's problems in a node's registry, including those that it already has.
+    public mutating func report(to registry: ProblemRegistry) {
+        for problem in problems.current {
+            registry.raise(problem.kind, subject: problem.subject, severity: problem.severity, problem.text)
+        }
+        problems = registry
     }
 
     /// The number of bytes queued for a peer; 0 if it has no link.

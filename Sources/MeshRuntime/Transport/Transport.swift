@@ -30,11 +30,17 @@ public protocol Transport: ~Copyable, SendableMetatype {
     /// - Returns: Whether that was possible; `false` for a transport that trusts all known nodes.
     mutating func apply(_ change: TrustChange) -> Bool
 
+    /// Why `node`, which is this node or a peer, may not make this change; `nil` if it may.
+    func objection(to change: TrustChange, by node: NodeID) -> String?
+
     /// Whether links are made on demand, so that a missing one does not mean that a node is gone.
     var isSparse: Bool { get }
 
     /// Removes and returns the nodes whose keys were revoked since the last call; the first call returns all of them.
     mutating func takeRevoked() -> [NodeID]
+
+    /// Receives the registry in which to raise the transport's problems, before the first wait.
+    mutating func report(to problems: ProblemRegistry)
 
     /// Sends queued data, and waits for an event until `deadline` at the latest.
     ///
@@ -56,7 +62,13 @@ extension Transport where Self: ~Copyable {
     /// Returns `false`, for transports without trusted keys.
     public mutating func apply(_ change: TrustChange) -> Bool { false }
 
+    /// Returns `nil`, for transports without trusted keys.
+    public func objection(to change: TrustChange, by node: NodeID) -> String? { nil }
+
     public var isSparse: Bool { false }
+
+    /// Does nothing, for transports that raise no problems.
+    public mutating func report(to problems: ProblemRegistry) {}
 
     /// Returns nothing, for transports without trusted keys.
     public mutating func takeRevoked() -> [NodeID] { [] }

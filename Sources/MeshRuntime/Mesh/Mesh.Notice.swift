@@ -1,0 +1,97 @@
+public import MeshCore
+
+extension Mesh {
+    /// A notification from a node, with the details that its kind has.
+    ///
+    /// Unlike ``Event``, this type is extensible: later versions add kinds and properties, so ignore unknown kinds.
+    public struct Notice: Sendable {
+        /// What a notice reports.
+        public struct Kind: Hashable, Sendable, CustomStringConvertible {
+            /// The name in JSON, such as `message-confirmed`.
+            public let name: String
+
+            init(_ name: String) { self.name = name }
+
+            public var description: String { name }
+        }
+
+        public let kind: Kind
+        /// The wall-clock time at this node.
+        public let time: Instant
+        /// The other node that the notice concerns.
+        public let peer: NodeID?
+        /// Further detail for people, such as why a link was closed.
+        public let text: String?
+        /// The problem that was raised, reported or cleared.
+        public let problem: Problem?
+        /// The message that arrived.
+        public let message: Message?
+        /// The id of the message that arrived, was confirmed or is undeliverable.
+        public let messageID: Broadcast.MessageID?
+
+        init(
+            _ kind: Kind, peer: NodeID? = nil, text: String? = nil, problem: Problem? = nil, message: Message? = nil,
+            messageID: Broadcast.MessageID? = nil
+        ) {
+            self.kind = kind
+            self.time = SystemClock.now.wall
+            self.peer = peer
+            self.text = text
+            self.problem = problem
+            self.message = message
+            self.messageID = messageID ?? message?.id
+        }
+    }
+
+    /// A broadcast or a direct message that has arrived.
+    public struct Message: Hashable, Sendable {
+        /// The id that the sender received when it sent the message.
+        public let id: Broadcast.MessageID
+        public let payload: Bytes
+        /// Whether the message was sent to this node alone.
+        public let isDirect: Bool
+        /// The sender, followed by the nodes that relayed the message.
+        public let path: [NodeID]
+        /// The number of further hops that the message was allowed when it arrived.
+        public let timeToLive: Int
+
+        public var sender: NodeID { id.origin }
+        /// The number of links that the message has crossed; 1 if nobody relayed it.
+        public var hops: Int { path.count }
+
+        init(_ envelope: Broadcast.Envelope, isToAll: Bool) {
+            id = envelope.id
+            payload = envelope.payload
+            isDirect = !isToAll
+            path = envelope.path
+            timeToLive = Int(envelope.timeToLive) - 1
+        }
+    }
+}
+
+extension Mesh.Notice.Kind {
+    /// A problem was raised or has changed, or an error was reported.
+    public static let problem: Self = Self("problem")
+    /// A problem is over.
+    public static let problemCleared: Self = Self("problem-cleared")
+    /// A broadcast or a direct message arrived.
+    public static let message: Self = Self("message")
+    /// The peer acknowledged a direct message.
+    public static let messageConfirmed: Self = Self("message-confirmed")
+    /// The peer did not acknowledge a direct message, which may nevertheless have arrived.
+    public static let messageUndeliverable: Self = Self("message-undeliverable")
+    /// A synchronization has ended, on request or after a new link: the peer has the same gossip state.
+    public static let synced: Self = Self("synced")
+    /// The node was paused.
+    public static let paused: Self = Self("paused")
+    /// The node was resumed.
+    public static let resumed: Self = Self("resumed")
+    /// The peer's heartbeats arrive, for the first time or again.
+    public static let heartbeatAlive: Self = Self("heartbeat-alive")
+    /// No heartbeat of the peer arrived within the suspect timeout.
+    public static let heartbeatSuspect: Self = Self("heartbeat-suspect")
+    /// No heartbeat of the peer arrived within the dead timeout.
+    public static let heartbeatDead: Self = Self("heartbeat-dead")
+    /// The peer announced that its heartbeats end.
+    public static let heartbeatStopped: Self = Self("heartbeat-stopped")
+}

@@ -1,0 +1,95 @@
+import MeshCore
+import Synchronization
+
+/// The current problems of a node, which any thread can raise and clear.
+///
+/// It feeds the log, ``Mesh/errors``, the node's status, `/health` and the metrics. A kind and a subject together
+/// identify a problem.
+public final class ProblemRegistry: Sendable {
+    /// The minimum time between two published reports with the same kind and subject.
+    private static let reportInterval: Interval = .seconds(10)
+    /// The maximum number of kinds and subjects that are published within that time.
+    private static let reportLimit: Int = 256
+
+    private struct Key: Hashable {
+        let kind: Mesh.Problem.Kind
+        let subject: String
+    }
+
+    private struct State {
+        var current: [Key: Mesh.Problem] = [:]
+        var lastReports: [Key: Instant] = [:]
+        var counts: [Mesh.Problem.Kind: UInt64] = [:]
+        var log: (@Sendable (String) -> Void)?
+    }
+
+    private let state: Mutex<State> = Mutex(State())
+    private let notices: EventHub<Mesh.Notice>?
+
+    init(notices: EventHub<Mesh.Notice>? = nil) { self.notices = notices }
+
+    /// The problems that are raised and not yet cleared, oldest first.
+    public var current: [Mesh.Problem] {
+        state.withLock { Array($0.current.values) }.sorted { ($0.since, $0.text) < ($1.since, $1.text) }
+    }
+
+    /// How many problems of each kind were raised or reported.
+    var counts: [Mesh.Problem.Kind: UInt64] { state.withLock { $0.counts } }
+
+    /// Records a problem that lasts until it is cleared; has no effect if it is already raised with this text.
+    public func raise(
+        _ kind: Mesh.Problem.Kind, subject: String = "", severity: Mesh.Problem.Severity = .error, _ text: String
+    ) {
+        let key = Key(kind: kind, subject: subject)
+        let raised: Mesh.Problem? = state.withLock { state in
+            let old = state.current[key]
+            guard old?.text != text || old?.severity != severity else { return nil }
+            if old == nil { state.counts[kind, default: 0] += 1 }
+            let since = old?.since ?? SystemClock.now.wall
+            state.current[key] = Mesh.Problem(
+                kind: kind, subject: subject, severity: severity, text: text, since: since)
+            return state.current[key]
+        }
+        if let raised { publish(.problem, raised, line: "\(raised)") }
+    }
+
+    /// Records that a problem is over; has no effect if it is not raised.
+    public func clear(_ kind: Mesh.Problem.Kind, subject: String = "") {
+        let key = Key(kind: kind, subject: subject)
+        guard let problem = state.withLock({ $0.current.removeValue(forKey: key) }) else { return }
+        let name = subject.isEmpty ? kind.name : "\(kind) (\(Mesh.Problem.escaped(subject)))"
+        publish(.problemCleared, problem, line: "resolved: \(name)")
+    }
+
+    /// Reports an error that leaves no lasting state; repeats within 10 s are only counted.
+    public func report(_ kind: Mesh.Problem.Kind, subject: String = "", _ text: String) {
+        report(kind, subject: subject, isLogged: true, text)
+    }
+
+    /// - Parameter isLogged: `false` for an error that is routine, or that is logged elsewhere.
+    func report(
+        _ kind: Mesh.Problem.Kind, subject: String = "", severity: Mesh.Problem.Severity = .warning, isLogged: Bool,
+        _ text: @autoclosure () -> String
+    ) {
+        let (key, now) = (Key(kind: kind, subject: subject), SystemClock.now)
+        let isDue = state.withLock { state in
+            state.counts[kind, default: 0] += 1
+            if let last = state.lastReports[key], now.elapsed - last < Self.reportInterval { return false }
+            state.lastReports = state.lastReports.filter { now.elapsed - $0.value < Self.reportInterval }
+            guard state.lastReports.count < Self.reportLimit else { return false }
+            state.lastReports[key] = now.elapsed
+            return true
+        }
+        guard isDue else { return }
+        let problem = Mesh.Problem(kind: kind, subject: subject, severity: severity, text: text(), since: now.wall)
+        publish(.problem, problem, line: isLogged ? "\(problem)" : nil)
+    }
+
+    /// Sends the log lines to `write` instead of the node's ``Mesh/Logging``.
+    package func log(to write: @escaping @Sendable (String) -> Void) { state.withLock { $0.log = write } }
+
+    private func publish(_ kind: Mesh.Notice.Kind, _ problem: Mesh.Problem, line: String?) {
+        if let line, let log = state.withLock({ $0.log }) { log(line) }
+        notices?.publish(Mesh.Notice(kind, problem: problem))
+    }
+}
