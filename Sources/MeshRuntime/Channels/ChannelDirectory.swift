@@ -2,24 +2,62 @@ import Glibc
 import MeshCore
 import MeshHTTP
 
-/// Maps channel names to directories by percent-encoding the names.
+/// Maps channel names to directories by percent-encoding the names, and creates and removes such directories.
 enum ChannelDirectory {
     /// Returns the directory of a channel.
-    static func path(of name: Bytes, in folder: String) -> String {
+    static func path(of name: Bytes, in folder: String) -> String { "\(folder)/\(fileName(of: name))" }
+
+    private static func fileName(of name: Bytes) -> String {
         let encoded = PercentEncoding.encoded(name.slice)
         // Escape a leading dot, so that no name is `.`, `..` or hidden.
-        return "\(folder)/\(encoded.hasPrefix(".") ? "%2e" + encoded.dropFirst() : encoded)"
+        return encoded.hasPrefix(".") ? "%2e" + encoded.dropFirst() : encoded
     }
 
-    /// Returns the names of all channels in a directory, in ascending order.
-    static func names(in folder: String) -> [Bytes] {
-        guard let directory = try? FileDirectory.reading(folder), let names = try? directory.names() else { return [] }
-        return names.map { Bytes(PercentEncoding.decoded(Array($0.utf8)[...])) }.sorted()
+    /// Returns the names of all channels in a directory, in ascending order; none if it is unreadable.
+    static func names(in folder: String) -> [Bytes] { (try? names(in: folder, suffix: "")) ?? [] }
+
+    /// Returns the channel names of a directory's entries that end with a suffix, in ascending order.
+    static func names(in folder: String, suffix: String) throws(FileError) -> [Bytes] {
+        try entries(of: folder).compactMap { entry in
+            let name = Bytes(PercentEncoding.decoded(Array(entry.utf8).dropLast(suffix.utf8.count)))
+            return ChannelHost.isValid(name) && fileName(of: name) + suffix == entry ? name : nil
+        }.sorted()
+    }
+
+    /// Returns the names in a directory; none if it does not exist.
+    static func entries(of folder: String) throws(FileError) -> [String] {
+        let directory: FileDirectory
+        do { directory = try FileDirectory.reading(folder) } catch {
+            guard case .missing = error else { throw error }
+            return []
+        }
+        do { return try directory.names() } catch { throw .storage(folder: folder, error) }
     }
 
     /// Creates the parent directory of the channel directories.
     static func make(_ folder: String) throws(FileError) {
-        guard unsafe mkdir(folder, 0o755) != 0 else { return try FileDirectory.syncName(of: folder) }
+        guard unsafe mkdir(folder, 0o700) != 0 else { return try FileDirectory.syncName(of: folder) }
         if errno != EEXIST { throw FileError(errno, at: folder) }
+    }
+
+    static func exists(_ path: String) throws(FileError) -> Bool {
+        if unsafe access(path, F_OK) == 0 { return true }
+        guard errno == ENOENT else { throw FileError(errno, at: path) }
+        return false
+    }
+
+    /// Renames a directory durably.
+    static func move(_ path: String, to target: String) throws(FileError) {
+        guard unsafe rename(path, target) == 0 else { throw FileError(errno, at: path) }
+        try FileDirectory.syncName(of: target)
+        try FileDirectory.syncName(of: path)
+    }
+
+    /// Removes a file, or a directory with its contents, without following symbolic links.
+    static func remove(_ path: String) throws(FileError) {
+        if unsafe unlink(path) == 0 || errno == ENOENT { return }
+        guard errno == EISDIR else { throw FileError(errno, at: path) }
+        for entry in try entries(of: path) { try remove("\(path)/\(entry)") }
+        guard unsafe rmdir(path) == 0 else { throw FileError(errno, at: path) }
     }
 }

@@ -1,48 +1,27 @@
 import MeshCore
 
-/// A ``ChannelDriver`` with its storage type erased; a class, because the storage is noncopyable.
-protocol AnyChannelDriver: AnyObject {
-    var machine: Channel.Node { get }
-    /// The next time at which ``settle(at:into:)`` must be called, or `nil` if there is none.
-    var nextDeadline: Instant? { get }
-
-    /// Passes an input to the state machine.
-    func take(_ input: Input<Channel.Node>, at now: ClockReading)
-
-    /// Edits streams atomically.
-    func append(_ appendRequest: ChannelAppendRequest, at now: ClockReading)
-
-    /// Persists all pending records, and collects the messages that may then be sent.
-    ///
-    /// - Returns: The streams that have changed.
-    func settle(at now: ClockReading, into envelopes: inout [ChannelEnvelope]) throws(FileError) -> Set<Bytes>
-
-    /// Fails the pending appends, and closes the storage.
-    func close(_ error: MeshError) throws(FileError)
-}
-
 /// Drives the state machine of one channel, and signs and verifies on its behalf.
-final class ChannelDriver<Log: FileRecordStore & ~Copyable>: AnyChannelDriver where Log.Stable == Channel.Stable {
-    private var driver: NodeDriver<Channel.Node, Log>
+final class ChannelDriver {
+    private var driver: NodeDriver<Channel.Node, ChannelStorage>
     private let name: Bytes
     private let signer: ChannelSigner
-    private var pendingAppends: [UInt64: ChannelAppendRequest] = [:]
+    private var pendingAppends: [UInt64: ChannelHost.AppendRequest] = [:]
     private var lastAppendID: UInt64 = 0
     private var changed: Set<Bytes> = []
     /// A cache of verified signatures, because a node that is catching up may receive the same batch several times.
     private var verified: Set<Channel.SignatureClaim> = []
 
-    init(_ name: Bytes, _ machine: Channel.Node, _ log: consuming Log, _ signer: ChannelSigner, at now: ClockReading) {
+    /// Starts a machine that was restored from the storage.
+    init(_ name: Bytes, _ machine: Channel.Node, _ log: ChannelStorage, _ signer: ChannelSigner, at now: ClockReading) {
         self.name = name
         self.signer = signer
-        var machine = machine
-        if let stable = log.stable { machine.restore(stable) }
         driver = NodeDriver(machine, recordStore: log)
         driver.take(.restarted, at: now)
     }
 
     var machine: Channel.Node { driver.machine }
 
+    /// The next time at which ``settle(at:into:)`` must be called, or `nil` if there is none.
     var nextDeadline: Instant? {
         guard let appendRequest = pendingAppends.values.map(\.deadline).min() else { return driver.nextDeadline }
         return driver.nextDeadline.map { min($0, appendRequest) } ?? appendRequest
@@ -50,14 +29,21 @@ final class ChannelDriver<Log: FileRecordStore & ~Copyable>: AnyChannelDriver wh
 
     func take(_ input: Input<Channel.Node>, at now: ClockReading) { driver.take(input, at: now) }
 
-    func append(_ appendRequest: ChannelAppendRequest, at now: ClockReading) {
+    /// Edits streams atomically.
+    func append(_ appendRequest: ChannelHost.AppendRequest, at now: ClockReading) {
         let editRequests = appendRequest.editRequests(driver.machine)
         guard !editRequests.isEmpty else { return appendRequest.reply(.success(0)) }
         lastAppendID += 1
         pendingAppends[lastAppendID] = appendRequest
         driver.take(.command(.append(id: lastAppendID, editRequests, others: appendRequest.others)), at: now)
+        appendRequest.didSubmit?(driver.machine, lastAppendID)
     }
 
+    /// Persists all pending records, and collects the messages that may then be sent.
+    ///
+    /// After an error, the records and effects stay queued for the next call.
+    ///
+    /// - Returns: The streams that have changed.
     func settle(at now: ClockReading, into envelopes: inout [ChannelEnvelope]) throws(FileError) -> Set<Bytes> {
         repeat {
             drainEffects(at: now, into: &envelopes)
@@ -73,9 +59,8 @@ final class ChannelDriver<Log: FileRecordStore & ~Copyable>: AnyChannelDriver wh
         return changed
     }
 
-    func close(_ error: MeshError) throws(FileError) {
+    func failAppends(_ error: MeshError) {
         for id in Array(pendingAppends.keys) { finish(id, .failure(error)) }
-        try driver.close()
     }
 
     private func drainEffects(at now: ClockReading, into envelopes: inout [ChannelEnvelope]) {

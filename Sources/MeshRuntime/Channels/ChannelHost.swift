@@ -14,38 +14,17 @@ final class ChannelHost: Sendable {
     /// The maximum size of the queued envelopes, 16 MiB; further ones are dropped, and anti-entropy recovers them.
     private static let queueLimit = 16 << 20
 
-    /// A request to the channel thread.
-    enum Request: Sendable {
-        case append(Bytes, ChannelAppendRequest)
-        /// Reads a channel between two steps of its state machine.
-        case inspect(Bytes, @Sendable (Result<Channel.Node, MeshError>) -> Void)
-        case list(Reply<[Bytes]>)
-        case command(Bytes, Channel.Command)
-        case setPaused(Bytes, Bool, Reply<Void>)
-        case health(Reply<[SharedChannel.Health]>)
-        /// Waits until every channel has been in sync with some peer, and replies with the number of channels.
-        case awaitSync(since: ClockReading, Reply<Int>)
-
-        func fail(_ error: MeshError) {
-            switch self {
-            case .append(_, let appendRequest): appendRequest.reply(.failure(error))
-            case .inspect(_, let body): body(.failure(error))
-            case .list(let reply): reply(.failure(error))
-            case .awaitSync(since: _, let reply): reply(.failure(error))
-            case .setPaused(_, _, let reply): reply(.failure(error))
-            case .health(let reply): reply(.failure(error))
-            case .command: break
-            }
-        }
-    }
+    static func isValid(_ name: Bytes) -> Bool { !name.isEmpty && name.count <= nameLimit }
 
     /// The input that has accumulated since the last iteration of the loop.
     struct LoopInbox: Sendable {
         var requests: [Request] = []
         var envelopes: [ChannelEnvelope] = []
         var byteCount = 0
-        /// The connected peers, if they have changed.
-        var linked: [NodeID]?
+        /// The connected peers, if they have changed, and the time of the latest new link.
+        var linked: (peers: [NodeID], time: Instant)?
+        /// Whether all channels are paused, if that has changed.
+        var isPaused: Bool?
         /// All nodes whose keys were revoked, if the list has grown.
         var revoked: [NodeID]?
     }
@@ -53,13 +32,17 @@ final class ChannelHost: Sendable {
     /// The total resource usage of the node's channels.
     struct Usage: Sendable {
         var channelCount = 0
+        /// The number of channels that have failed or are recovering.
+        var failedCount: Int = 0
         var entryCount = 0
         var byteCount = 0
     }
 
     private struct LoopSharedState {
         var input = LoopInbox()
-        var linked: [NodeID] = []
+        /// The connected peers, and the time of the latest new link or else of the node's start.
+        var linked: (peers: [NodeID], time: Instant) = ([], .zero)
+        var isPaused: Bool = false
         var revoked: [NodeID] = []
         /// Sends envelopes; `nil` while the node is not running.
         var send: (@Sendable ([ChannelEnvelope]) -> Void)?
@@ -74,6 +57,8 @@ final class ChannelHost: Sendable {
     private let state = Mutex(LoopSharedState())
     private let threadFinished = DispatchSemaphore(value: 0)
     let watchers = ChannelWatchers()
+    /// Shares the frames of channel envelopes.
+    let backups: BackupExchange = BackupExchange()
 
     init(_ configuration: Mesh.Configuration) { self.configuration = configuration }
 
@@ -102,12 +87,24 @@ final class ChannelHost: Sendable {
         if isRunning { wakeup.signal() } else { request.fail(.notRunning) }
     }
 
+    /// Stops or resumes the syncing of all channels, independently of each channel's own pause.
+    func setAllPaused(_ isPaused: Bool) {
+        state.withLock { state in
+            state.isPaused = isPaused
+            state.input.isPaused = isPaused
+        }
+        wakeup.signal()
+    }
+
     // MARK: - Called by the node's event loop
 
     /// Starts accepting requests, and resumes the channels that are stored on disk.
     func open(_ send: @escaping @Sendable ([ChannelEnvelope]) -> Void) {
-        let hasChannels = folder.map { !ChannelDirectory.names(in: $0).isEmpty } ?? false
+        watchers.reopen()
+        // The thread also reports a folder that cannot be listed.
+        let hasChannels = configuration.folder.map { (try? ChannelStorage.names(in: $0)) != [] } ?? false
         state.withLock { state in
+            state.linked.time = SystemClock.now.elapsed
             state.send = send
             if hasChannels { startThread(&state) }
         }
@@ -115,8 +112,9 @@ final class ChannelHost: Sendable {
 
     func update(linked: [NodeID]) {
         state.withLock { state in
-            state.linked = linked
-            state.input.linked = linked
+            if linked.count > state.linked.peers.count { state.linked.time = SystemClock.now.elapsed }
+            state.linked.peers = linked
+            state.input.linked = state.linked
         }
         wakeup.signal()
     }
@@ -130,9 +128,11 @@ final class ChannelHost: Sendable {
         wakeup.signal()
     }
 
-    /// Queues envelopes from peers, or drops them if the node has no channels.
+    /// Queues envelopes from peers, or drops them if the node has no channels and need not answer.
     func receive(_ arrived: [(content: [UInt8], from: NodeID)]) {
+        let arrived = arrived.filter { !backups.receive($0.content, from: $0.from) }
         let isWanted = state.withLock { state in
+            if state.send != nil, arrived.contains(where: { ChannelProbe.isProbe($0.content) }) { startThread(&state) }
             guard state.hasThread else { return false }
             for (content, peer) in arrived where state.input.byteCount < Self.queueLimit {
                 state.input.byteCount += content.count
@@ -155,6 +155,7 @@ final class ChannelHost: Sendable {
             wakeup.signal()
             threadFinished.wait()
         }
+        state.withLock { $0 = LoopSharedState(identity: $0.identity) }
         watchers.finishAll()
     }
 
@@ -164,6 +165,7 @@ final class ChannelHost: Sendable {
         guard !state.hasThread else { return }
         state.hasThread = true
         (state.input.linked, state.input.revoked) = (state.linked, state.revoked)
+        state.input.isPaused = state.isPaused
         DispatchQueue(label: "mesh.channels", qos: .userInitiated).async { [self] in
             var loop = ChannelLoop(self)
             loop.run()

@@ -1,53 +1,145 @@
 import MeshCore
 
 /// The event loop that runs all channels of a node on the channel thread.
+///
+/// An iteration visits only the channels that have input or a due timer, so idle channels do not slow down busy ones.
 struct ChannelLoop: ~Copyable {
-    private let host: ChannelHost
-    private var channels: [Bytes: any AnyChannelDriver] = [:]
-    private var linked: [NodeID] = []
-    private var revoked: [NodeID] = []
-    /// The channels that currently do not sync with other nodes.
-    private var paused: Set<Bytes> = []
+    /// The number of channels above which their timers are coalesced, and the resolution of those timers.
+    private static let coalescing: (channelCount: Int, resolution: Interval) = (16, .milliseconds(50))
+    /// The maximum size of ``dormant``.
+    private static let dormantLimit: Int = 1_024
+
+    private struct Deadline: Comparable {
+        let time: Instant
+        let name: Bytes
+
+        static func < (left: Deadline, right: Deadline) -> Bool { left.time < right.time }
+    }
+
+    let host: ChannelHost
+    let peers: ChannelPeers = ChannelPeers(startTime: SystemClock.now.elapsed)
+    private(set) var channels: [Bytes: HostedChannel] = [:]
+    /// The channels that this node has left.
+    var left: [Bytes: ChannelMembership] = [:]
+    /// The channels that were read and found empty, oldest first; the node joins one if a peer turns out to have data.
+    var dormant: [Bytes] = []
+    /// Why the stored channels cannot be listed, and when to try again.
+    private(set) var listingFailure: (text: String, retryTime: Instant)?
+    private var due: [HostedChannel] = []
+    private var deadlines: MinHeap<Deadline> = MinHeap()
     private var usageTime: Instant?
-    /// The callers that are waiting for the channels to be in sync with a peer.
-    private var syncWaiters: [(since: ClockReading, reply: Reply<Int>)] = []
 
     init(_ host: ChannelHost) { self.host = host }
 
     /// Runs until the node stops.
     mutating func run() {
-        if let folder = host.folder { for name in ChannelDirectory.names(in: folder) { _ = channel(name) } }
+        openStoredChannels()
         while let input = host.takeInput() {
             var now = SystemClock.now
-            if let linked = input.linked {
-                self.linked = linked
-                for (name, channel) in channels where !paused.contains(name) {
-                    channel.take(.command(.reach(linked)), at: now)
-                }
-            }
-            if let revoked = input.revoked {
-                self.revoked = revoked
-                for channel in channels.values { channel.take(.command(.dismiss(revoked)), at: now) }
-            }
+            if let listingFailure, listingFailure.retryTime <= now.elapsed { openStoredChannels() }
+            updatePeers(input, at: now)
             for (index, envelope) in input.envelopes.enumerated() {
                 // Settling verifies the pending signatures; otherwise a channel would drop further new items.
                 if index > 0, index.isMultiple(of: Channel.Node.maxPendingVerifications) {
-                    settle(at: now)
+                    advance(at: now)
                     now = SystemClock.now
                 }
-                // Ignore envelopes for channels that this node has not joined.
-                guard let (name, message) = envelope.decoded(), let channel = channels[name], !paused.contains(name)
-                else { continue }
-                channel.take(.receive(message, from: envelope.peer), at: now)
+                receive(envelope, at: now)
             }
             for request in input.requests { handle(request, at: now) }
-            settle(at: now)
-            answerSyncWaiters(at: now)
+            while let next = deadlines.first, next.time <= now.elapsed {
+                _ = deadlines.popFirst()
+                guard let channel = channels[next.name], channel.scheduledTime == next.time else { continue }
+                channel.scheduledTime = nil
+                markDue(channel)
+            }
+            advance(at: now)
             updateUsage(at: now)
-            host.wait(until: channels.values.compactMap(\.nextDeadline).min())
+            host.wait(until: [deadlines.first?.time, listingFailure?.retryTime].compactMap { $0 }.min())
         }
-        for channel in channels.values { try? channel.close(.notRunning) }
-        for waiter in syncWaiters { waiter.reply(.failure(.notRunning)) }
+        for channel in channels.values { channel.close() }
+    }
+
+    private mutating func openStoredChannels() {
+        guard let root = host.configuration.folder else { return }
+        do throws(FileError) {
+            try? ChannelStorage.removeTemporaryFiles(in: root)
+            for name in try ChannelStorage.names(in: root) where channels[name] == nil && left[name] == nil {
+                let channel = HostedChannel(name, host, peers, at: SystemClock.now)
+                channel.retry(at: SystemClock.now)
+                add(channel)
+            }
+            listingFailure = nil
+            host.configuration.problems.clear(.channelFailed)
+        } catch {
+            let text = "the channels cannot be listed, which is retried automatically: \(error)"
+            listingFailure = (text, SystemClock.now.elapsed + .seconds(1))
+            host.configuration.problems.raise(.channelFailed, text)
+        }
+    }
+
+    private mutating func updatePeers(_ input: ChannelHost.LoopInbox, at now: ClockReading) {
+        guard input.linked != nil || input.revoked != nil || input.isPaused != nil else { return }
+        if let linked = input.linked { peers.update(linked: linked.peers, changedAt: linked.time) }
+        peers.revoked = input.revoked ?? peers.revoked
+        peers.isPaused = input.isPaused ?? peers.isPaused
+        for channel in channels.values {
+            channel.updatePeers(at: now)
+            markDue(channel)
+        }
+    }
+
+    // MARK: - The table of channels
+
+    mutating func add(_ channel: HostedChannel) {
+        channels[channel.name] = channel
+        dormant.removeAll { $0 == channel.name }
+        markDue(channel)
+        dropIfRemoved(channel)
+    }
+
+    mutating func markDue(_ channel: HostedChannel) {
+        guard !channel.isDue else { return }
+        channel.isDue = true
+        due.append(channel)
+    }
+
+    mutating func dropIfRemoved(_ channel: HostedChannel) {
+        guard channel.isRemoved, channels[channel.name] === channel else { return }
+        channels[channel.name] = nil
+        left[channel.name] = channel.storage.membership
+        usageTime = nil
+    }
+
+    /// Advances the channels that are due, and sends their messages.
+    mutating func advance(at now: ClockReading) {
+        for channel in due {
+            channel.isDue = false
+            if !channel.isRemoved { channel.advance(at: now) }
+            if channel.isRemoved {
+                dropIfRemoved(channel)
+            } else if channel.isExpired(at: now.elapsed) {
+                channels[channel.name] = nil
+                dormant = dormant.suffix(Self.dormantLimit - 1) + [channel.name]
+            } else {
+                schedule(channel, at: now.elapsed)
+            }
+        }
+        due.removeAll(keepingCapacity: true)
+        host.send(peers.outgoing)
+        peers.outgoing = []
+    }
+
+    private mutating func schedule(_ channel: HostedChannel, at now: Instant) {
+        var time = channel.nextDeadline(after: now)
+        if channels.count > Self.coalescing.channelCount, time - now > Self.coalescing.resolution {
+            let resolution = Self.coalescing.resolution.nanoseconds
+            time = Instant(nanoseconds: (time.nanoseconds + resolution - 1) / resolution * resolution)
+        }
+        // An entry that is too early only causes a visit without work.
+        guard channel.scheduledTime.map({ time < $0 }) ?? true else { return }
+        channel.scheduledTime = time
+        deadlines.insert(Deadline(time: time, name: channel.name))
     }
 
     /// Recomputes the usage at most once per second, because the loop runs far more often than monitoring reads.
@@ -55,102 +147,49 @@ struct ChannelLoop: ~Copyable {
         guard usageTime.map({ now.elapsed - $0 > .seconds(1) }) ?? true else { return }
         usageTime = now.elapsed
         var usage = ChannelHost.Usage()
-        for channel in channels.values {
-            let health = SharedChannel.Health("", channel.machine, isPaused: false)
+        for channel in channels.values where channel.isListed {
+            let machine = channel.machine
             usage.channelCount += 1
-            usage.entryCount += health.entryCount
-            usage.byteCount += health.byteCount
+            usage.failedCount += channel.condition == .healthy ? 0 : 1
+            usage.entryCount += machine.entryCount
+            usage.byteCount += machine.uncompactedBytes + machine.snapshotBytes
         }
         host.update(usage)
     }
 
-    private mutating func answerSyncWaiters(at now: ClockReading) {
-        guard let oldest = syncWaiters.first else { return }
-        let isInSync = channels.allSatisfy { name, channel in
-            let machine = channel.machine
-            return paused.contains(name) || machine.onlineMembers.count < 2
-                || machine.lastSyncTime.map { $0 >= oldest.since.wall } ?? false
-        }
-        let isLate = now.elapsed - oldest.since.elapsed > host.configuration.operationTimeout
-        guard isInSync || isLate else { return }
-        syncWaiters.removeFirst()
-        oldest.reply(isInSync ? .success(channels.count) : .failure(.outcomeUnknown))
-        answerSyncWaiters(at: now)
-    }
+    // MARK: - Envelopes
 
-    private mutating func handle(_ request: ChannelHost.Request, at now: ClockReading) {
-        switch request {
-        case .append(let name, let appendRequest):
-            switch channel(name) {
-            case .success(let channel): channel.append(appendRequest, at: now)
-            case .failure(let error): appendRequest.reply(.failure(error))
+    private mutating func receive(_ envelope: ChannelEnvelope, at now: ClockReading) {
+        let peer = envelope.peer
+        if let probe = ChannelProbe.decoded(envelope.content) {
+            peers.answersProbes[peer] = true
+            if let channel = channels[probe.channel] ?? (probe.heads.isEmpty ? nil : revive(probe.channel, at: now)) {
+                channel.receive(probe, from: peer, at: now)
+                markDue(channel)
+            } else if probe.kind == .question {
+                let kind: ChannelProbe.Kind = listingFailure == nil ? .absent : .unavailable
+                let answer = ChannelProbe(channel: probe.channel, ticket: probe.ticket, kind: kind)
+                peers.outgoing.append(answer.envelope(to: peer))
             }
-        case .inspect(let name, let body): body(channel(name).map(\.machine))
-        case .list(let reply): reply(.success(channels.keys.sorted()))
-        case .command(let name, let command):
-            if case .success(let channel) = channel(name) { channel.take(.command(command), at: now) }
-        case .awaitSync(let since, let reply): syncWaiters.append((since, reply))
-        case .setPaused(let name, let isPaused, let reply):
-            reply(
-                channel(name).map { channel in
-                    if isPaused { paused.insert(name) } else { paused.remove(name) }
-                    channel.take(.command(.reach(isPaused ? [] : linked)), at: now)
-                })
-        case .health(let reply):
-            reply(
-                .success(
-                    channels.sorted { $0.key < $1.key }.map { name, channel in
-                        SharedChannel.Health(name, channel.machine, isPaused: paused.contains(name))
-                    }))
+            return
         }
-    }
-
-    private mutating func settle(at now: ClockReading) {
-        var envelopes: [ChannelEnvelope] = []
-        for (name, channel) in channels {
-            let before = envelopes.count
-            do throws(FileError) {
-                for stream in try channel.settle(at: now, into: &envelopes) { host.watchers.notify(name, stream) }
-                if paused.contains(name) { envelopes.removeSubrange(before...) }
-            } catch {
-                // The other channels keep running, and the next request reopens this one.
-                try? channel.close(.storage(error))
-                channels[name] = nil
+        guard let (name, message) = envelope.decoded() else { return }
+        if channels[name] == nil, !peers.isPaused, dormant.contains(name) {
+            switch message {
+            case .here:
+                // Only a peer with data answers the digest of an empty replica.
+                peers.outgoing.append(ChannelEnvelope(.digest(hash: 0, ask: 0), of: name, to: peer))
+            case .digest(hash: 0, ask: _), .recall, .state: break
+            case _: _ = revive(name, at: now)
             }
         }
-        host.send(envelopes)
+        // Ignore envelopes for channels that this node has not joined.
+        guard let channel = channels[name] else { return }
+        channel.receive(message, from: peer, at: now)
+        markDue(channel)
     }
 
-    /// Returns the channel with the given name, joining it first if necessary.
-    private mutating func channel(_ name: Bytes) -> Result<any AnyChannelDriver, MeshError> {
-        if let present = channels[name] { return .success(present) }
-        guard !name.isEmpty, name.count <= ChannelHost.nameLimit else {
-            return .failure(.configuration("a channel name must be 1 to \(ChannelHost.nameLimit) bytes long"))
-        }
-        let now = SystemClock.now
-        var system = SystemRandomNumberGenerator()
-        let machine = Channel.Node(
-            id: host.configuration.node.id, members: [], isOpen: true, settings: Channel.Settings(),
-            random: Random(seed: system.next()))
-        let opened: any AnyChannelDriver
-        do throws(FileError) {
-            if let folder = host.folder {
-                try ChannelDirectory.make(folder)
-                var storage = host.configuration.storage
-                storage.segmentBytes = min(storage.segmentBytes, 1 << 20)
-                let log = try LogDriver<Channel.Stable>(
-                    opening: ChannelDirectory.path(of: name, in: folder), settings: storage)
-                opened = ChannelDriver(name, machine, log, host.signer, at: now)
-            } else {
-                opened = ChannelDriver(name, machine, VolatileRecordStore<Channel.Stable>(), host.signer, at: now)
-            }
-        } catch {
-            return .failure(.storage(error))
-        }
-        opened.take(.command(.reach(linked)), at: now)
-        opened.take(.command(.dismiss(revoked)), at: now)
-        opened.take(.command(.appear(status: "", capabilities: [])), at: now)
-        channels[name] = opened
-        return .success(opened)
+    private mutating func revive(_ name: Bytes, at now: ClockReading) -> HostedChannel? {
+        dormant.contains(name) ? try? channel(name, rejoins: false, at: now) : nil
     }
 }

@@ -38,12 +38,27 @@ final class ChannelWatchers: Sendable {
 
     private func remove(_ number: Int) { state.withLock { $0.watchers[number] = nil } }
 
-    func notify(_ channel: Bytes, _ stream: Bytes) {
-        let due = state.withLock { state in
-            state.watchers.values.filter { $0.channel == channel && $0.stream == stream }
+    /// Returns the watchers of a stream, or with `nil` of all streams of the channel.
+    private func watchers(of channel: Bytes, _ stream: Bytes?) -> [Watcher] {
+        state.withLock { state in
+            state.watchers.values.filter { $0.channel == channel && (stream == nil || $0.stream == stream) }
         }
-        for watcher in due { watcher.changes.yield() }
     }
+
+    /// Notifies the readers of a stream, or with `nil` of all streams of the channel.
+    func notify(_ channel: Bytes, _ stream: Bytes?) {
+        for watcher in watchers(of: channel, stream) { watcher.changes.yield() }
+    }
+
+    func isWatched(_ channel: Bytes) -> Bool { !watchers(of: channel, nil).isEmpty }
+
+    /// Finishes the sequences of a channel's readers when the node leaves it.
+    func finish(_ channel: Bytes) {
+        for watcher in watchers(of: channel, nil) { watcher.changes.finish() }
+    }
+
+    /// Accepts readers again when the node restarts.
+    func reopen() { state.withLock { $0.hasEnded = false } }
 
     /// Finishes the sequences of all readers when the node stops.
     func finishAll() {

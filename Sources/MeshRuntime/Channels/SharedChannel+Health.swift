@@ -4,29 +4,38 @@ extension SharedChannel {
     /// Stops syncing with other nodes until ``resume()`` is called; local edits are still accepted.
     ///
     /// Other members consider this node offline after 15 s. A pause does not survive a restart.
-    public func pause() async throws(MeshError) { try await setPaused(true) }
+    public func pause() async throws(MeshError) { try await perform(.pause) }
 
     /// Resumes syncing, starting with the edits made during the pause.
-    public func resume() async throws(MeshError) { try await setPaused(false) }
+    public func resume() async throws(MeshError) { try await perform(.resume) }
 
-    private func setPaused(_ isPaused: Bool) async throws(MeshError) {
-        try await Mesh.awaitReply { [name, host] reply in host.post(.setPaused(name, isPaused, reply)) }
-    }
-
-    /// The status and resource usage of the channel on this node.
+    /// The status and resource usage of the channel on this node, even if the channel has failed.
     public var health: Health {
         get async throws(MeshError) {
-            _ = try await inspect { $0.batchCount }
-            let all = try await host.health
-            guard let own = all.first(where: { $0.name == name }) else { throw .notRunning }
-            return own
+            try await Mesh.awaitReply { [name, host] reply in host.post(.health(name, reply)) }
         }
     }
 
     /// The status and resource usage of a channel on one node.
     public struct Health: Hashable, Sendable {
+        /// Whether a channel can be read and edited.
+        public enum Condition: String, Hashable, Sendable {
+            /// It can.
+            case healthy
+            /// Its files were damaged, and the node is fetching the lost edits from its peers.
+            case recovering
+            /// Its files cannot be read or written; the node keeps trying.
+            case failed
+        }
+
         /// The name of the channel.
         public let name: Bytes
+        /// Whether the channel can be read and edited on this node.
+        public let condition: Condition
+        /// What is wrong and what to do about it; `nil` if the channel is healthy.
+        public let problem: String?
+        /// The folder to which damaged files were last moved since the node started, as long as it exists.
+        public let damagedFiles: String?
         /// Whether syncing is paused on this node.
         public let isPaused: Bool
         /// The number of online members, including this node.
@@ -49,31 +58,48 @@ extension SharedChannel {
         public let rejectedSnapshotCount: Int
         /// The last time another member was found to have the same content.
         public let lastSyncTime: Instant?
+        /// The last such time for each peer since the node started.
+        public let lastSyncTimes: [NodeID: Instant]
+        /// The version vector: the number of applied operations of each author.
+        public let clock: [NodeID: Int]
+        /// The number of this node's operations that no other member has acknowledged.
+        public let pendingCount: Int
+        /// The number of this node's operations that another member has acknowledged.
+        public let acknowledgedCount: Int
 
-        init(_ name: Bytes, _ node: Channel.Node, isPaused: Bool) {
-            self.name = name
-            self.isPaused = isPaused
+        init(_ channel: HostedChannel) {
+            let node = channel.machine
+            name = channel.name
+            condition = channel.condition
+            problem = channel.problem
+            damagedFiles = channel.damagedFiles
+            isPaused = channel.isPaused
+            lastSyncTimes = channel.lastSyncTimes
+            clock = Dictionary(uniqueKeysWithValues: node.latestOperations.map { ($0.author, Int($0.number)) })
+            acknowledgedCount = node.acknowledgedOperationCount
+            pendingCount = clock[node.id, default: 0] - acknowledgedCount
             onlineCount = node.onlineMembers.count
             streamCount = node.streams.count
-            entryCount = node.streams.reduce(0) { $0 + (node.content(of: $1)?.log.entries.count ?? 0) }
+            entryCount = node.entryCount
             batchCount = node.batchCount
             byteCount = node.uncompactedBytes + node.snapshotBytes
             waitingCount = node.waitingCount
             equivocators = node.equivocators
             hasLegacySnapshot = node.hasLegacySnapshot
             rejectedSnapshotCount = node.rejectedSnapshotCount
-            lastSyncTime = node.lastSyncTime
+            lastSyncTime = (Array(lastSyncTimes.values) + [node.lastSyncTime].compactMap { $0 }).max()
         }
     }
 }
 
 extension Mesh {
     /// The status and resource usage of this node's channels, sorted by name.
-    public var channelHealth: [SharedChannel.Health] { get async throws(MeshError) { try await channels.health } }
+    public var channelHealth: [SharedChannel.Health] {
+        get async throws(MeshError) { try await Self.awaitReply { [channels] in channels.post(.healthOfAll($0)) } }
+    }
 }
 
-extension ChannelHost {
-    fileprivate var health: [SharedChannel.Health] {
-        get async throws(MeshError) { try await Mesh.awaitReply { [self] reply in post(.health(reply)) } }
-    }
+extension Channel.Node {
+    /// The total number of log entries in all streams.
+    var entryCount: Int { streams.reduce(0) { $0 + (content(of: $1)?.log.entries.count ?? 0) } }
 }

@@ -9,8 +9,8 @@ extension Mesh {
     /// for await entry in messages.entries { print(entry.author, entry.value) }
     /// ```
     ///
-    /// Any node of the mesh may join a channel, and does so on first use. The node stores the channel in its directory
-    /// and rejoins it automatically after a restart.
+    /// Any node of the mesh may join a channel, and does so by editing it or by reading one that a peer has. The node
+    /// stores the channel in its directory and rejoins it automatically after a restart.
     public func channel(_ name: Bytes) -> SharedChannel { SharedChannel(name: name, host: channels) }
 
     /// The names of the channels that this node has joined, in ascending order.
@@ -60,24 +60,24 @@ public struct SharedChannel: Sendable {
     /// Edits streams with edits that are computed from the channel's state at the time they are applied.
     @discardableResult
     func edit(
-        until durability: Durability, _ editRequests: @escaping @Sendable (Channel.Node) -> [Channel.EditRequest]
+        until durability: Durability, didSubmit: (@Sendable (Channel.Node, UInt64) -> Void)? = nil,
+        _ editRequests: @escaping @Sendable (Channel.Node) -> [Channel.EditRequest]
     ) async throws(MeshError) -> Int {
         let deadline = SystemClock.now.elapsed + host.configuration.operationTimeout
         return try await Mesh.awaitReply { [name, host] reply in
-            let appendRequest = ChannelAppendRequest(
-                editRequests: editRequests, others: durability.others, deadline: deadline, reply: reply)
+            let appendRequest = ChannelHost.AppendRequest(
+                editRequests: editRequests, others: durability.others, deadline: deadline, reply: reply,
+                didSubmit: didSubmit)
             host.post(.append(name, appendRequest))
         }
     }
 
-    /// Joins the channel and, if this node is new to it, waits up to two seconds to sync with another member.
-    func join() async throws(MeshError) {
-        let joined: [Bytes] = try await Mesh.awaitReply { [host] reply in host.post(.list(reply)) }
-        guard !joined.contains(name) else { return }
-        for _ in 0..<40 {
-            if try await inspect({ $0.lastSyncTime != nil }) { return }
-            try? await Task.sleep(for: .milliseconds(50))
-        }
+    /// Waits up to two seconds for the contents of a peer, if this node is new to the channel.
+    func catchUp() async throws(MeshError) { try await perform(.catchUp) }
+
+    @discardableResult
+    func perform(_ action: ChannelHost.Action) async throws(MeshError) -> Bool {
+        try await Mesh.awaitReply { [name, host] reply in host.post(.perform(name, action, reply)) }
     }
 
     /// Reads the channel between two steps of its state machine.

@@ -49,6 +49,12 @@ public enum FileError: Error, Hashable, Sendable {
     /// The error for a file or other data, named by `path`, that a newer version of Mesh wrote.
     package static func newer(_ path: String) -> FileError { .system(path: path, number: newerMesh) }
 
+    /// The number in ``system(path:number:)`` whose path is a complete message.
+    private static let explanation: Int32 = -2
+
+    /// An error that no other case describes.
+    static func explained(_ text: String) -> FileError { .system(path: text, number: explanation) }
+
     /// The corresponding failure of the log, which distinguishes fewer reasons.
     public var failure: Storage.Failure {
         switch self {
@@ -73,11 +79,13 @@ extension FileError: CustomStringConvertible {
         case .readOnly(let path): "\(path): the file system is read-only; mount it for writing, or use another folder"
         case .permission(let path): "\(path): permission denied; the folder must belong to this user"
         case .full(let path):
-            "\(path): the disk or the quota is full; free some space and restart the node; no acknowledged data is lost"
+            "\(path): the disk or the quota is full; free some space and restart the node if it has stopped; "
+                + "no acknowledged data is lost"
         case .tooLarge(let path):
             "\(path): the file exceeds the size limit of the process; raise it (ulimit -f) or use smaller segments"
         case .descriptors(let path): "\(path): the process has no free file descriptors; raise its limit (ulimit -n)"
         case .system(let path, Self.newerMesh): "\(path) was written by a newer mesh; run that one"
+        case .system(let text, Self.explanation): text
         case .system(let path, let number): "\(path): \(Self.text(of: number))"
         case .storage(let folder, let failure) where failure.isNewer: "\(folder): \(failure)"
         case .storage(let folder, .damaged(let file, at: let offset, let damage)):

@@ -1,0 +1,153 @@
+import MeshCore
+
+/// Compares a replica with those of the linked peers by means of ``ChannelProbe``s, until a goal is reached.
+///
+/// Each side is measured against the batches that the other had at the start, so it ends even under constant edits.
+final class ChannelComparison {
+    /// The time between questions to a peer that is fetching batches.
+    static let pollInterval: Interval = .milliseconds(50)
+
+    /// Receives the comparison, and whether its goal was reached.
+    typealias Completion = (ChannelComparison, Result<Bool, MeshError>) -> Void
+
+    enum Goal: Equatable {
+        /// This node has the batches of one peer, or no peer has any; optionally waits for links that may come up.
+        case catchUp(awaitsLinks: Bool)
+        /// Only collects answers, until the deadline.
+        case observe
+        /// This node and the given peer, or every peer, have each other's batches.
+        case sync(NodeID?)
+        /// One peer has this node's batches.
+        case handOver
+    }
+
+    /// What is known about one peer.
+    struct Progress {
+        /// The latest answer.
+        var answer: ChannelProbe.Kind?
+        /// The heads in the peer's first answer as a member.
+        var heads: [Channel.BatchHash]?
+        /// Whether this node has the peer's batches.
+        var isFetched: Bool = false
+        var firstQuestionTime: Instant
+        var nextQuestionTime: Instant
+
+        var isMatched: Bool { isFetched && answer == .hasBatches }
+    }
+
+    let goal: Goal
+    let ticket: UInt64 = .random(in: 0 ... .max)
+    let deadline: Instant
+    private var completions: [Completion]
+    private let heads: [Channel.BatchHash]
+    private(set) var progress: [NodeID: Progress] = [:]
+    /// Whether this node has fetched all batches of a peer that has some.
+    private(set) var hasCaughtUp: Bool = false
+
+    init(
+        _ goal: Goal, heads: [Channel.BatchHash], until deadline: Instant,
+        completion: @escaping Completion
+    ) {
+        self.goal = goal
+        self.heads = heads
+        self.deadline = deadline
+        self.completions = [completion]
+    }
+
+    func add(_ completion: @escaping Completion) { completions.append(completion) }
+
+    func finish(_ result: Result<Bool, MeshError>) {
+        for completion in completions { completion(self, result) }
+    }
+
+    /// The peers with which all batches were exchanged, in ascending order.
+    var matchedPeers: [NodeID] { progress.filter { $0.value.isMatched }.keys.sorted() }
+
+    /// Whether the peers must receive this node's batches, which should not wait for the next round.
+    var isUrgent: Bool {
+        switch goal {
+        case .sync, .handOver: true
+        case .catchUp, .observe: false
+        }
+    }
+
+    func take(_ answer: ChannelProbe, from peer: NodeID, at now: Instant) {
+        guard var known = progress[peer], known.answer != .hasBatches else { return }
+        known.answer = answer.kind
+        if answer.kind == .lacksBatches || answer.kind == .hasBatches { known.heads = known.heads ?? answer.heads }
+        if answer.kind == .lacksBatches, isUrgent { known.nextQuestionTime = now + Self.pollInterval }
+        progress[peer] = known
+    }
+
+    /// Records that a peer's anti-entropy digest equals this node's, which is all that earlier releases reveal.
+    func noteEqualDigest(of peer: NodeID, isEmpty: Bool) {
+        hasCaughtUp = hasCaughtUp || !isEmpty
+        guard progress[peer] != nil else { return }
+        progress[peer]?.answer = .hasBatches
+        progress[peer]?.isFetched = true
+    }
+
+    /// Asks the peers that are due, and notes whose batches have arrived.
+    func advance(_ name: Bytes, _ machine: Channel.Node, _ peers: ChannelPeers, at now: Instant) {
+        for peer in candidates(peers) {
+            var known = progress[peer] ?? Progress(firstQuestionTime: now, nextQuestionTime: now)
+            if !known.isFetched, let heads = known.heads, heads.allSatisfy(machine.hasApplied) {
+                known.isFetched = true
+                hasCaughtUp = hasCaughtUp || !heads.isEmpty
+            }
+            if known.answer != .hasBatches, known.nextQuestionTime <= now {
+                let question = ChannelProbe(channel: name, ticket: ticket, kind: .question, heads: heads)
+                peers.outgoing.append(question.envelope(to: peer))
+                known.nextQuestionTime = now + .seconds(1)
+            }
+            if peers.answersProbes[peer] == nil, now - known.firstQuestionTime >= ChannelPeers.gracePeriod / 2 {
+                peers.answersProbes[peer] = false
+            }
+            progress[peer] = known
+        }
+    }
+
+    private func candidates(_ peers: ChannelPeers) -> [NodeID] {
+        if case .sync(let peer?) = goal { [peer] } else { peers.linked }
+    }
+
+    /// Returns the peers that are members of the channel, or may be, and do not match yet.
+    func unmatchedPeers(_ machine: Channel.Node, _ peers: ChannelPeers, at now: Instant) -> [NodeID] {
+        let online = machine.onlineMembers.map(\.node)
+        let needsAnyPeer = !progress.values.contains { $0.isMatched }
+        return candidates(peers).filter { peer in
+            guard let known = progress[peer] else { return true }
+            let isNamed = goal == .sync(peer)
+            switch known.answer {
+            case .absent: return false
+            case .lacksBatches, .hasBatches: return !known.isMatched
+            case .unavailable: return isNamed || (needsAnyPeer && online.contains(peer))
+            case nil, .question:
+                // A peer that ignores probes confirms a match only by chance, so one such match is enough.
+                if peers.answersProbes[peer] == false { return online.contains(peer) && (isNamed || needsAnyPeer) }
+                return isNamed || online.contains(peer) || now - known.firstQuestionTime < ChannelPeers.gracePeriod
+            }
+        }
+    }
+
+    /// Returns whether the goal was reached, or `nil` if the comparison continues.
+    func outcome(_ machine: Channel.Node, _ peers: ChannelPeers, at now: Instant) -> Bool? {
+        let unmatched = unmatchedPeers(machine, peers, at: now)
+        switch goal {
+        case .observe: break
+        case .catchUp(let awaitsLinks):
+            if hasCaughtUp { return true }
+            if unmatched.allSatisfy({ progress[$0]?.isFetched == true }), !(awaitsLinks && peers.isConnecting(at: now))
+            {
+                return true
+            }
+        case .sync(let peer):
+            let mayFindMember = peer == nil && machine.members.count > 1 && peers.isConnecting(at: now)
+            if unmatched.isEmpty, !(mayFindMember && matchedPeers.isEmpty && now < deadline) { return true }
+        case .handOver:
+            if progress.values.contains(where: { $0.answer == .hasBatches }) { return true }
+            if unmatched.isEmpty, !peers.isConnecting(at: now) { return false }
+        }
+        return now < deadline ? nil : false
+    }
+}

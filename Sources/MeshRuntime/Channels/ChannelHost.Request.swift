@@ -1,0 +1,75 @@
+import MeshCore
+
+extension ChannelHost {
+    /// A request to the channel thread.
+    enum Request: Sendable {
+        case append(Bytes, AppendRequest)
+        /// Reads a channel between two steps of its state machine.
+        case inspect(Bytes, @Sendable (Result<Channel.Node, MeshError>) -> Void)
+        case command(Bytes, Channel.Command)
+        /// Replies whether the node was a member of the channel before the action.
+        case perform(Bytes, Action, Reply<Bool>)
+        case health(Bytes, Reply<SharedChannel.Health>)
+        /// Syncs a channel with one peer or with all, and replies with the peers that match.
+        case sync(Bytes, with: NodeID?, Reply<[NodeID]>)
+        case list(Reply<[Bytes]>)
+        case healthOfAll(Reply<[SharedChannel.Health]>)
+        case syncAll(with: NodeID?, Reply<Mesh.ChannelSyncReport>)
+        /// Replies with the durable state of a channel, or with `nil` of all, without joining any.
+        case stored(Bytes?, Reply<[StoredChannel]>)
+
+        static func awaitSync(since: ClockReading, _ reply: @escaping Reply<Int>) -> Request {
+            .syncAll(with: nil) {
+                reply($0.flatMap { $0.problems.isEmpty ? .success($0.channelCount) : .failure(.outcomeUnknown) })
+            }
+        }
+
+        func fail(_ error: MeshError) {
+            switch self {
+            case .append(_, let appendRequest): appendRequest.reply(.failure(error))
+            case .inspect(_, let body): body(.failure(error))
+            case .command: break
+            case .perform(_, _, let reply): reply(.failure(error))
+            case .health(_, let reply): reply(.failure(error))
+            case .sync(_, with: _, let reply): reply(.failure(error))
+            case .list(let reply): reply(.failure(error))
+            case .healthOfAll(let reply): reply(.failure(error))
+            case .syncAll(with: _, let reply): reply(.failure(error))
+            case .stored(_, let reply): reply(.failure(error))
+            }
+        }
+    }
+
+    /// An application's request to append edits to a channel.
+    struct AppendRequest: Sendable {
+        /// Computes the edits from the channel's state at the time they are applied.
+        let editRequests: @Sendable (Channel.Node) -> [Channel.EditRequest]
+        /// The number of other members that must acknowledge the edits.
+        let others: Int
+        let deadline: Instant
+        /// Receives the number of other members that have acknowledged the edits.
+        let reply: Reply<Int>
+        /// Receives the channel right after the edits were submitted, and the ID of the command.
+        var didSubmit: (@Sendable (Channel.Node, UInt64) -> Void)?
+    }
+
+    /// A change of a channel's state on this node; see the method of ``SharedChannel`` with the same name.
+    enum Action: Sendable {
+        case pause
+        case resume
+        case catchUp
+        case join
+        case leave
+        case delete
+        case acceptLoss
+    }
+}
+
+/// A channel as a backup needs it.
+struct StoredChannel: Sendable {
+    let name: Bytes
+    /// `nil` if the channel has failed or is recovering.
+    let machine: Channel.Node?
+    /// `nil` as well if the node stores nothing.
+    let stable: Channel.Stable?
+}

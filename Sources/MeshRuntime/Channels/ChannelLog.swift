@@ -1,0 +1,220 @@
+import Glibc
+import MeshCore
+
+/// The write-ahead log of one channel.
+///
+/// A node may have thousands of channels, so unlike ``LogDriver`` it creates no segment before the first write, starts
+/// with small segments, and can close its files while it is idle. After an error it must be opened again.
+final class ChannelLog {
+    /// The size of a small log's segments.
+    private static let smallSegmentBytes: Int = 16 << 10
+    /// The size beyond which a log uses large segments, which take fewer syncs.
+    private static let smallLogBytes: Int = 128 << 10
+    private static let largeSegmentBytes: Int = 1 << 20
+
+    /// The descriptors and the lock of the folder.
+    private final class OpenFolder {
+        let directory: FileDirectory
+        var logLane: FileLane
+        var snapshotLane: FileLane
+        /// The segment that was last committed to.
+        var segment: (file: Storage.File, path: String, inode: ino_t)?
+
+        init(_ path: String) throws(FileError) {
+            let directory = try FileDirectory.locking(path)
+            self.directory = directory
+            self.logLane = FileLane(directory)
+            self.snapshotLane = FileLane(directory)
+        }
+    }
+
+    private let path: String
+    private let settings: Storage.Settings
+    private var log: WriteAheadLog<Channel.Stable>
+    private var folder: OpenFolder?
+    /// The segments and snapshots, each with the wall-clock time since which this log has not changed it.
+    private var files: [Storage.File: Instant] = [:]
+    /// The disk space of the files when they were read, plus the bytes written since.
+    private var byteCount: Int = 0
+
+    /// Reads the log in a folder, which it creates if necessary.
+    init(opening path: String, settings: Storage.Settings) throws(FileError) {
+        do { try settings.check() } catch { throw .settings(error) }
+        self.path = path
+        self.settings = settings
+        self.log = WriteAheadLog(settings: settings)
+        try recover()
+    }
+
+    /// The state that results from the durable records.
+    var stable: Channel.Stable { log.stable }
+
+    /// The number of the last durable record.
+    var sequence: UInt64 { log.durableSequence }
+
+    /// Whether the folder has a segment or a snapshot.
+    var hasFiles: Bool { !files.isEmpty }
+
+    /// Makes records durable with one write and one sync.
+    func commit(_ records: [Channel.Stable.Record]) throws(FileError) {
+        do throws(FileError) {
+            if byteCount > Self.smallLogBytes, log.settings.segmentBytes < segmentBytes(isSmall: false) {
+                try finish(.image)
+                try recover()
+            }
+            if !log.isReady { try start() }
+            // The snapshot comes first, so that its failure is never reported for records that are durable.
+            if let operation = log.nextOperation(in: .image) { try perform(operation, in: .image) }
+            for record in records { log.append(record, Ticket(0)) }
+            try finish(.log)
+        } catch {
+            abandon()
+            throw error
+        }
+    }
+
+    /// Replaces the files by a snapshot if they are mostly unused, as they are after many restarts.
+    func shrink() throws(FileError) {
+        guard byteCount > 2 * segmentBytes(isSmall: true) else { return }
+        var content = WireWriter.counting()
+        for record in stable.records where 2 * content.count < byteCount { record.encode(into: &content) }
+        let isSmall = 2 * content.count < Self.smallLogBytes
+        guard byteCount > 2 * (content.count + segmentBytes(isSmall: isSmall)) else { return }
+        do throws(FileError) {
+            if segmentBytes(isSmall: isSmall) != log.settings.segmentBytes { try recover(isSmall: isSmall) }
+            try start()
+            log.beginSnapshot()
+            byteCount = content.count
+            try finish(.image)
+        } catch {
+            abandon()
+            throw error
+        }
+    }
+
+    /// Whether the files are present and writable, and nobody else has changed them.
+    var isUntouched: Bool {
+        guard unsafe access(path, R_OK | W_OK | X_OK) == 0 else { return false }
+        return files.allSatisfy { file, time in
+            (try? Self.status(of: "\(path)/\(file)")).map { Self.changeTime($0) <= time } ?? false
+        }
+    }
+
+    /// Closes the descriptors and releases the lock until the next commit.
+    func release() { folder = nil }
+
+    /// Records a clean shutdown, so that the next recovery treats any loss as damage.
+    func close() throws(FileError) {
+        defer { release() }
+        guard log.isReady else { return }
+        try finish(.image)
+        log.close()
+        try finish(.log)
+    }
+
+    // MARK: - Reading
+
+    private func segmentBytes(isSmall: Bool) -> Int {
+        let wanted = isSmall ? Self.smallSegmentBytes : Self.largeSegmentBytes
+        return min(settings.segmentBytes, max(wanted, 4 * settings.sectorBytes))
+    }
+
+    /// - Parameter isSmall: Whether to use small segments; `nil` decides by the size of the files.
+    private func recover(isSmall: Bool? = nil) throws(FileError) {
+        let directory = try opened().directory
+        guard unsafe access(path, R_OK | W_OK | X_OK) == 0 else { throw FileError(errno, at: path) }
+        directory.releasePreallocatedSpace()
+        try directory.removeSpares()
+        (files, byteCount) = ([:], 0)
+        for entry in try ChannelDirectory.entries(of: path) {
+            guard let file = Storage.File(name: Bytes(entry)), Self.holdsRecords(file) else { continue }
+            let filePath = "\(path)/\(entry)"
+            guard unsafe access(filePath, R_OK | W_OK) == 0 else { throw FileError(errno, at: filePath) }
+            let status = try Self.status(of: filePath)
+            files[file] = Self.changeTime(status)
+            // Some file systems count blocks late, or compress them.
+            byteCount += max(Int(status.st_blocks) * 512, min(Int(status.st_size), Self.smallSegmentBytes))
+        }
+        try directory.dropPageCache()
+        var settings = settings
+        settings.segmentBytes = segmentBytes(isSmall: isSmall ?? (byteCount <= Self.smallLogBytes))
+        do { log = try WriteAheadLog.recover(from: directory, settings: settings).log } catch {
+            throw .storage(folder: path, error)
+        }
+    }
+
+    private static func holdsRecords(_ file: Storage.File) -> Bool {
+        switch file {
+        case .segment, .image: true
+        case .newSegment, .newImage, .damagedSegment, .damagedImage, .closed: false
+        }
+    }
+
+    private static func status(of path: String) throws(FileError) -> stat {
+        var status = stat()
+        guard unsafe stat(path, &status) == 0 else { throw FileError(errno, at: path) }
+        return status
+    }
+
+    private static func changeTime(_ status: stat) -> Instant {
+        Instant(nanoseconds: Int64(status.st_ctim.tv_sec) * 1_000_000_000 + Int64(status.st_ctim.tv_nsec))
+    }
+
+    // MARK: - Writing
+
+    private func opened() throws(FileError) -> OpenFolder {
+        if let folder { return folder }
+        let opened = try OpenFolder(path)
+        folder = opened
+        return opened
+    }
+
+    /// Creates the first segment of this process, and removes obsolete files.
+    private func start() throws(FileError) {
+        try finish(.log)
+        try finish(.image)
+    }
+
+    private func finish(_ lane: Storage.Lane) throws(FileError) {
+        while let operation = log.nextOperation(in: lane) { try perform(operation, in: lane) }
+        if let failure = log.failure { throw .storage(folder: path, failure) }
+    }
+
+    private func perform(_ operation: Storage.Operation, in lane: Storage.Lane) throws(FileError) {
+        let folder = try opened()
+        if lane == .log { try folder.logLane.perform(operation) } else { try folder.snapshotLane.perform(operation) }
+        switch operation {
+        case .write(_, at: _, let bytes): byteCount += bytes.count
+        case .sync(let file) where Self.holdsRecords(file):
+            try checkName(of: file, in: folder)
+            files[file] = SystemClock.now.wall
+        case .rename(_, to: let file): files[file] = SystemClock.now.wall
+        case .delete(let file): files[file] = nil
+        case .create, .sync, .syncDirectory: break
+        }
+        _ = log.completed(lane)
+    }
+
+    /// Throws if a segment was deleted or replaced, because writing to its descriptor still succeeds.
+    private func checkName(of file: Storage.File, in folder: OpenFolder) throws(FileError) {
+        guard let segment = folder.segment, segment.file == file else {
+            let filePath = "\(path)/\(file)"
+            folder.segment = (file, filePath, try Self.status(of: filePath).st_ino)
+            return
+        }
+        guard try Self.status(of: segment.path).st_ino == segment.inode else { throw .missing(path: segment.path) }
+    }
+
+    /// Stops the log after an error, and removes its unfinished files, so that retries do not accumulate them.
+    private func abandon() {
+        log.failed(.device)
+        guard folder != nil else { return }
+        for entry in (try? ChannelDirectory.entries(of: path)) ?? [] {
+            switch Storage.File(name: Bytes(entry)) {
+            case .newSegment, .newImage: _ = unsafe unlink("\(path)/\(entry)")
+            case _: break
+            }
+        }
+        release()
+    }
+}

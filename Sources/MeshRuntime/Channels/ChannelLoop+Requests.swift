@@ -1,0 +1,151 @@
+import MeshCore
+
+/// Routing the application's requests to channels.
+extension ChannelLoop {
+    mutating func handle(_ request: ChannelHost.Request, at now: ClockReading) {
+        do throws(MeshError) {
+            switch request {
+            case .append(let name, _): try channel(name, rejoins: true, at: now).serve(request, at: now)
+            case .inspect(let name, _): try channel(name, rejoins: false, at: now).serve(request, at: now)
+            case .command(let name, let command):
+                let channel = try channel(name, rejoins: false, at: now)
+                if case .appear = command { channel.presence = command }
+                if channel.failure == nil { channel.driver?.take(.command(command), at: now) }
+            case .perform(let name, let action, let reply): try perform(action, on: name, at: now, reply)
+            case .health(let name, let reply):
+                reply(.success(SharedChannel.Health(try channel(name, rejoins: false, at: now))))
+            case .sync(let name, with: let peer, let reply):
+                try checkLink(to: peer)
+                try channel(name, rejoins: false, at: now).sync(with: peer, at: now) { result in
+                    reply(result.flatMap { $0.unmatched.isEmpty ? .success($0.matched) : .failure(.outcomeUnknown) })
+                }
+            case .list(let reply): reply(.success(try listed().map(\.name)))
+            case .healthOfAll(let reply):
+                reply(.success(try checked(at: now).map { SharedChannel.Health($0) }))
+            case .syncAll(with: let peer, let reply): try syncAll(with: peer, at: now, reply)
+            case .stored(let name, let reply):
+                advance(at: now)
+                reply(.success(try listed().filter { name == nil || $0.name == name }.map { StoredChannel($0) }))
+            }
+        } catch {
+            request.fail(error)
+        }
+    }
+
+    /// Returns a channel for an application to use, opening it if necessary.
+    ///
+    /// - Parameter rejoins: Whether to return to a channel that this node has left, instead of throwing.
+    mutating func channel(_ name: Bytes, rejoins: Bool, at now: ClockReading) throws(MeshError) -> HostedChannel {
+        if let channel = channels[name] {
+            channel.lastUseTime = now.elapsed
+            if let failure = channel.failure, failure.earliestRetryTime <= now.elapsed { channel.retry(at: now) }
+            markDue(channel)
+            dropIfRemoved(channel)
+            if !channel.isRemoved { return channel }
+        }
+        try checkName(name)
+        let channel = HostedChannel(name, host, peers, at: now)
+        if left[name] != nil, !rejoins { throw .left(channel: name) }
+        do throws(FileError) {
+            if var membership = left[name] {
+                membership.phase = .rejoining
+                try channel.storage.save(membership)
+                left[name] = nil
+            }
+            try channel.load(at: now)
+        } catch {
+            throw .storage(error)
+        }
+        channel.publishCondition()
+        add(channel)
+        return channel.isRemoved ? try self.channel(name, rejoins: rejoins, at: now) : channel
+    }
+
+    private func checkName(_ name: Bytes) throws(MeshError) {
+        guard ChannelHost.isValid(name) else {
+            throw .configuration("a channel name must be 1 to \(ChannelHost.nameLimit) bytes long")
+        }
+    }
+
+    private func checkLink(to peer: NodeID?) throws(MeshError) {
+        if let peer, !peers.linked.contains(peer) { throw .configuration("this node is not connected to \(peer)") }
+    }
+
+    /// Returns the joined channels, sorted by name.
+    private func listed() throws(MeshError) -> [HostedChannel] {
+        if let listingFailure { throw .storage(.explained(listingFailure.text)) }
+        return channels.values.filter(\.isListed).sorted { $0.name < $1.name }
+    }
+
+    /// Returns the joined channels after checking their files.
+    private mutating func checked(at now: ClockReading) throws(MeshError) -> [HostedChannel] {
+        for channel in try listed() {
+            if let failure = channel.failure, failure.earliestRetryTime <= now.elapsed { channel.retry(at: now) }
+            channel.checkFiles(at: now)
+            markDue(channel)
+            dropIfRemoved(channel)
+        }
+        return try listed()
+    }
+
+    private mutating func perform(
+        _ action: ChannelHost.Action, on name: Bytes, at now: ClockReading, _ reply: @escaping Reply<Bool>
+    ) throws(MeshError) {
+        if action == .leave || action == .delete {
+            try checkName(name)
+            // Earlier edits of this iteration must be stored first.
+            advance(at: now)
+            if left[name] != nil { return reply(.success(false)) }
+        }
+        let channel = try channel(name, rejoins: action == .join, at: now)
+        channel.perform(action, at: now, reply)
+        dropIfRemoved(channel)
+    }
+
+    private mutating func syncAll(
+        with peer: NodeID?, at now: ClockReading, _ reply: @escaping Reply<Mesh.ChannelSyncReport>
+    ) throws(MeshError) {
+        try checkLink(to: peer)
+        var report = Mesh.ChannelSyncReport()
+        if let listingFailure { report.problems = [listingFailure.text] }
+        let all = listingFailure == nil ? try checked(at: now) : []
+        report.channelCount = all.count
+        var remaining = all.count + 1
+        func finishOne() {
+            remaining -= 1
+            guard remaining == 0 else { return }
+            report.peers = Set(report.peers).sorted()
+            report.problems.sort()
+            reply(.success(report))
+        }
+        for channel in all {
+            let isPaused = channel.isPaused
+            channel.sync(with: peer, at: now) { [unowned channel] result in
+                let damage = channel.unreportedDamage.take()
+                if let problem = channel.problem ?? damage { report.problems.append(problem) }
+                switch result {
+                case .success(let (matched, unmatched)):
+                    report.peers += matched
+                    report.matchedCount += matched.isEmpty ? 0 : 1
+                    if !unmatched.isEmpty {
+                        let names = unmatched.map(\.description).joined(separator: ", ")
+                        report.problems.append("channel \(channel.name) has not matched \(names) in time")
+                    }
+                case .failure(let error):
+                    if channel.problem == nil, !isPaused, !error.isChannelLeft { report.problems.append("\(error)") }
+                }
+                finishOne()
+            }
+        }
+        finishOne()
+    }
+}
+
+extension StoredChannel {
+    fileprivate init(_ channel: HostedChannel) {
+        let isHealthy = channel.condition == .healthy
+        self.init(
+            name: channel.name, machine: isHealthy ? channel.machine : nil,
+            stable: isHealthy ? channel.storage.stable : nil)
+    }
+}

@@ -1,0 +1,26 @@
+import MeshCore
+
+/// What all channels of a node know about its peers, and the envelopes that they have for them.
+final class ChannelPeers {
+    /// How long to wait for a peer's first answer to a probe, and for further links after one has come up.
+    static let gracePeriod: Interval = .seconds(2)
+
+    private(set) var linked: [NodeID] = []
+    private var linkTime: Instant
+    var revoked: [NodeID] = []
+    /// Whether the node has paused all channels.
+    var isPaused: Bool = false
+    /// Whether a linked peer answers probes, which earlier releases do not; no entry until that is known.
+    var answersProbes: [NodeID: Bool] = [:]
+    var outgoing: [ChannelEnvelope] = []
+
+    init(startTime: Instant) { linkTime = startTime }
+
+    func update(linked new: [NodeID], changedAt time: Instant) {
+        answersProbes = answersProbes.filter { new.contains($0.key) }
+        (linked, linkTime) = (new, time)
+    }
+
+    /// Whether the node has started or gained a link so recently that more links may follow.
+    func isConnecting(at now: Instant) -> Bool { now - linkTime < Self.gracePeriod }
+}

@@ -1,0 +1,266 @@
+import Glibc
+import MeshCore
+
+/// The files of one channel in a node's log folder; nothing is created before the node joins the channel.
+///
+/// | path | content |
+/// | --- | --- |
+/// | `channels/NAME` | the ``ChannelLog`` |
+/// | `channel-states/NAME.state` | the ``ChannelMembership`` |
+/// | `damaged-channels/NAME.N` | a damaged log that was replaced |
+/// | `temporary-channel` | a log that is being written or removed |
+///
+/// Records stay in memory until they are durable, so that a commit can be repeated after ``reopen()``.
+final class ChannelStorage: FileRecordStore {
+    typealias Stable = Channel.Stable
+
+    /// A loss of stored records.
+    struct Damage {
+        let reason: String
+        /// Where the remaining files were moved; `nil` if there were none.
+        let files: String?
+    }
+
+    private let name: Bytes
+    /// The node's log folder; `nil` if the node stores nothing.
+    private let root: String?
+    private let settings: Storage.Settings
+    /// `nil` until the node joins the channel.
+    private(set) var membership: ChannelMembership?
+    private var membershipFile: Int32 = -1
+    private var log: ChannelLog?
+    private var pending: [Channel.Stable.Record] = []
+    private var lastTicket: Ticket?
+    private var hasCommitted: Bool = false
+
+    init(_ name: Bytes, _ configuration: Mesh.Configuration) {
+        self.name = name
+        self.root = configuration.folder
+        self.settings = configuration.storage
+    }
+
+    deinit { release() }
+
+    /// Returns the names of the channels that have a log or a recorded membership, in ascending order.
+    static func names(in root: String) throws(FileError) -> [Bytes] {
+        let logs = try ChannelDirectory.names(in: "\(root)/channels", suffix: "")
+        return Set(logs + (try ChannelDirectory.names(in: "\(root)/channel-states", suffix: ".state"))).sorted()
+    }
+
+    /// Removes what a crash has left of a replacement or a removal.
+    static func removeTemporaryFiles(in root: String) throws(FileError) {
+        try ChannelDirectory.remove(temporaryPath(in: root))
+    }
+
+    private static func temporaryPath(in root: String) -> String { "\(root)/temporary-channel" }
+
+    /// The folder of the channel's log.
+    var path: String { ChannelDirectory.path(of: name, in: "\(root ?? "")/channels") }
+
+    private var membershipPath: String {
+        ChannelDirectory.path(of: name, in: "\(root ?? "")/channel-states") + ".state"
+    }
+
+    var stable: Channel.Stable? { root == nil ? nil : log?.stable ?? Channel.Stable() }
+
+    var hasLog: Bool { log != nil }
+
+    var hasRecords: Bool { (log?.sequence ?? 0) > 0 }
+
+    // MARK: - Starting
+
+    /// Reads the files, and replaces a damaged log by its intact records.
+    func load() throws(FileError) -> Damage? {
+        guard root != nil else { return nil }
+        log = nil
+        let content = try WholeFile.read(membershipPath)
+        membership = try content.flatMap { content throws(FileError) in
+            try ChannelMembership.decoded(content, of: membershipPath)
+        }
+        guard try ChannelDirectory.exists(path) else {
+            let isLost = membership?.phase == .stored || (content != nil && membership == nil)
+            return isLost ? try salvage(because: "\(path) is missing") : nil
+        }
+        do { log = try ChannelLog(opening: path, settings: settings) } catch {
+            return try salvage(because: try Self.damage(in: error))
+        }
+        let isLost = membership == nil ? log?.hasFiles == false : membership?.phase == .stored && log?.sequence == 0
+        return isLost ? try salvage(because: "the log in \(path) has lost its records") : nil
+    }
+
+    /// Sets the log aside, continues with its intact records, and records that the rest must be fetched.
+    func salvage(because reason: String) throws(FileError) -> Damage {
+        log = nil
+        let intact = try ChannelSalvage(reading: path, settings: settings).stable
+        try save(ChannelMembership(phase: .recovering, latestOwn: membership?.latestOwn))
+        return Damage(reason: reason, files: try replaceLog(by: intact))
+    }
+
+    /// Frees the space that earlier processes left unused.
+    func shrink() throws(FileError) {
+        guard let log else { return }
+        guard log.sequence > 0 else {
+            self.log = nil
+            return try removeLog()
+        }
+        // There may be room for further records, but not for a snapshot.
+        do { try log.shrink() } catch { self.log = try ChannelLog(opening: path, settings: settings) }
+    }
+
+    /// Describes the loss behind an error, and rethrows any error that is no loss or that may go away.
+    private static func damage(in error: FileError) throws(FileError) -> String {
+        guard case .storage(let folder, let failure) = error, case .damaged = failure, !failure.isNewer else {
+            throw error
+        }
+        return "\(folder): \(failure)"
+    }
+
+    // MARK: - Storing
+
+    func append(_ record: consuming Channel.Stable.Record, _ ticket: Ticket) {
+        pending.append(record)
+        lastTicket = ticket
+    }
+
+    func commit() throws(FileError) -> Ticket? {
+        guard !pending.isEmpty else { return nil }
+        if membership == nil { try save(ChannelMembership(phase: .empty)) }
+        if let root {
+            if log == nil {
+                try ChannelDirectory.make("\(root)/channels")
+                log = try ChannelLog(opening: path, settings: settings)
+            }
+            try log?.commit(pending)
+        }
+        pending = []
+        hasCommitted = true
+        return lastTicket
+    }
+
+    /// Replaces the membership durably.
+    func save(_ new: ChannelMembership) throws(FileError) {
+        if let root {
+            closeMembershipFile()
+            try ChannelDirectory.make("\(root)/channel-states")
+            do { try WholeFile.replace(membershipPath, with: new.encoded) } catch {
+                try? ChannelDirectory.remove(membershipPath + ".new")
+                throw error
+            }
+        }
+        membership = new
+    }
+
+    /// Records that the log has data up to this node's latest batch, without a sync.
+    ///
+    /// The file is smaller than a sector and keeps its size, so a power failure leaves an earlier version at worst.
+    func noteStored(latestOwn: Channel.BatchHash) throws(FileError) {
+        let new = ChannelMembership(phase: .stored, latestOwn: latestOwn)
+        guard let old = membership, old != new,
+            old.phase == .stored || (old.phase == .empty && (hasCommitted || hasRecords))
+        else {
+            return
+        }
+        if root != nil {
+            if membershipFile < 0 { membershipFile = unsafe open(membershipPath, O_WRONLY | O_CLOEXEC) }
+            guard membershipFile >= 0 else { return try save(new) }
+            try FileLane.writeAll(new.encoded, to: membershipFile, at: 0, membershipPath)
+        }
+        membership = new
+    }
+
+    /// Closes all descriptors if nothing was committed since the last call.
+    func releaseIfIdle() {
+        if !hasCommitted { release() }
+        hasCommitted = false
+    }
+
+    func release() {
+        log?.release()
+        closeMembershipFile()
+    }
+
+    private func closeMembershipFile() {
+        if membershipFile >= 0 { _ = Glibc.close(membershipFile) }
+        membershipFile = -1
+    }
+
+    func close() throws(FileError) { try log?.close() }
+
+    // MARK: - Repairing while the node runs
+
+    /// Whether the files are as this process has left them.
+    var isUntouched: Bool {
+        guard root != nil, membership != nil else { return true }
+        return unsafe access(membershipPath, R_OK | W_OK) == 0 && log?.isUntouched != false
+    }
+
+    /// Reads the log again, and rewrites it from memory if it has lost records.
+    func reopen() throws(FileError) -> Damage? {
+        guard let root else { return nil }
+        release()
+        if let membership, (try? WholeFile.read(membershipPath)) != membership.encoded { try save(membership) }
+        guard let known = log else { return nil }
+        try ChannelDirectory.make("\(root)/channels")
+        var reason = "\(path) is missing"
+        if try ChannelDirectory.exists(path) {
+            do throws(FileError) {
+                let found = try ChannelLog(opening: path, settings: settings)
+                // A commit that failed may have stored some of its records; applying them again is harmless.
+                if (known.sequence...known.sequence + UInt64(pending.count)).contains(found.sequence) {
+                    log = found
+                    return nil
+                }
+                reason = "the log in \(path) has lost records"
+            } catch {
+                reason = try Self.damage(in: error)
+            }
+        }
+        return Damage(reason: reason, files: try replaceLog(by: known.stable))
+    }
+
+    /// Writes a new log, and only then moves the old one aside.
+    ///
+    /// - Returns: The new path of the old log; `nil` if it had no files worth keeping.
+    private func replaceLog(by stable: Channel.Stable) throws(FileError) -> String? {
+        guard let root else { return nil }
+        let temporary = Self.temporaryPath(in: root)
+        try ChannelDirectory.remove(temporary)
+        defer { try? ChannelDirectory.remove(temporary) }
+        let new = try ChannelLog(opening: temporary, settings: settings)
+        try new.commit(stable.records)
+        try new.close()
+        var aside: String?
+        if try ChannelDirectory.entries(of: path).contains(where: { $0 != "lock" && !$0.hasPrefix("closed-") }) {
+            let folder = "\(root)/damaged-channels"
+            try ChannelDirectory.make(folder)
+            let prefix = ChannelDirectory.path(of: name, in: folder)
+            var number = 1
+            while try ChannelDirectory.exists("\(prefix).\(number)") { number += 1 }
+            try ChannelDirectory.move(path, to: "\(prefix).\(number)")
+            aside = "\(prefix).\(number)"
+        }
+        try ChannelDirectory.remove(path)
+        try ChannelDirectory.make("\(root)/channels")
+        try ChannelDirectory.move(temporary, to: path)
+        log = try ChannelLog(opening: path, settings: settings)
+        return aside
+    }
+
+    // MARK: - Leaving
+
+    /// Removes the log, and then records that the node has left, which needs space on a disk that may be full.
+    func remove(recording left: ChannelMembership) throws(FileError) {
+        release()
+        if root != nil { try removeLog() }
+        try save(left)
+        log = nil
+    }
+
+    private func removeLog() throws(FileError) {
+        guard let root, try ChannelDirectory.exists(path) else { return }
+        // Rename first, so that a crash does not leave part of a log.
+        try Self.removeTemporaryFiles(in: root)
+        try ChannelDirectory.move(path, to: Self.temporaryPath(in: root))
+        try Self.removeTemporaryFiles(in: root)
+    }
+}

@@ -1,0 +1,98 @@
+import MeshCore
+
+/// Comparing the replica with those of peers.
+extension HostedChannel {
+    /// How long a reconciliation must have been quiet before another one is requested.
+    private static let transferTimeout: Interval = .milliseconds(250)
+
+    func compare(
+        _ goal: ChannelComparison.Goal, within timeout: Interval, at now: ClockReading,
+        completion: @escaping ChannelComparison.Completion
+    ) {
+        comparisons.append(
+            ChannelComparison(goal, heads: machine.headHashes, until: now.elapsed + timeout, completion: completion))
+    }
+
+    func receive(_ probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
+        guard probe.kind != .question else { return questions.append((probe, peer)) }
+        comparisons.first { $0.ticket == probe.ticket }?.take(probe, from: peer, at: now.elapsed)
+    }
+
+    func noteEqualDigest(of peer: NodeID, at now: ClockReading) {
+        lastSyncTimes[peer] = now.wall
+        let isEmpty = machine.batchCount == 0
+        hasCaughtUp = hasCaughtUp || !isEmpty
+        // A digest does not tell whether the peer is leaving, so only peers that ignore probes are judged by it.
+        guard peers.answersProbes[peer] != true else { return }
+        for comparison in comparisons { comparison.noteEqualDigest(of: peer, isEmpty: isEmpty) }
+    }
+
+    func answerQuestions() {
+        for (question, peer) in questions {
+            var answer = ChannelProbe(channel: name, ticket: question.ticket, kind: .unavailable)
+            // Two members that leave at the same time must not rely on each other.
+            if isSyncing, !isLeaving {
+                let machine = machine
+                let kind: ChannelProbe.Kind =
+                    question.heads.allSatisfy(machine.hasApplied) ? .hasBatches : .lacksBatches
+                answer = ChannelProbe(channel: name, ticket: question.ticket, kind: kind, heads: machine.headHashes)
+            }
+            peers.outgoing.append(answer.envelope(to: peer))
+        }
+        questions = []
+    }
+
+    func advanceComparisons(at now: ClockReading) {
+        guard failure == nil else { return }
+        advanceRecovery(at: now)
+        guard !comparisons.isEmpty else { return }
+        let machine = machine
+        for comparison in comparisons where isSyncing {
+            let before = comparison.matchedPeers
+            comparison.advance(name, machine, peers, at: now.elapsed)
+            hasCaughtUp = hasCaughtUp || comparison.hasCaughtUp
+            for peer in comparison.matchedPeers where !before.contains(peer) {
+                lastSyncTimes[peer] = now.wall
+                transferTime = nil
+            }
+            if comparison.isUrgent { requestReconciliation(for: comparison, machine, at: now.elapsed) }
+        }
+        advanceRecovery(at: now)
+        // A completion may end the other comparisons, or start one.
+        for comparison in comparisons where comparisons.contains(where: { $0 === comparison }) {
+            guard let isReached = comparison.outcome(machine, peers, at: now.elapsed) else { continue }
+            comparisons.removeAll { $0 === comparison }
+            comparison.finish(.success(isReached))
+        }
+    }
+
+    /// Reconciles with one peer at a time, because each would send the same missing batches.
+    private func requestReconciliation(for comparison: ChannelComparison, _ machine: Channel.Node, at now: Instant) {
+        guard transferTime.map({ now - $0 >= Self.transferTimeout }) ?? true else { return }
+        let differing = comparison.unmatchedPeers(machine, peers, at: now).filter {
+            comparison.progress[$0]?.heads != nil || peers.answersProbes[$0] == false
+        }
+        guard let peer = differing.randomElement() else { return }
+        transferTime = now
+        peers.outgoing.append(ChannelEnvelope(machine.reconciliationRequest, of: name, to: peer))
+    }
+
+    /// Syncs with one peer or with all.
+    ///
+    /// - Parameter completion: Receives the peers that match and those that do not.
+    func sync(
+        with peer: NodeID?, at now: ClockReading,
+        completion: @escaping (Result<(matched: [NodeID], unmatched: [NodeID]), MeshError>) -> Void
+    ) {
+        checkFiles(at: now)
+        guard isSyncing else { return completion(.failure(error ?? .configuration("channel \(name) is paused"))) }
+        compare(.sync(peer), within: host.configuration.operationTimeout, at: now) {
+            [unowned self] comparison, result in
+            if let error { return completion(.failure(error)) }
+            completion(
+                result.map { _ in
+                    (comparison.matchedPeers, comparison.unmatchedPeers(machine, peers, at: SystemClock.now.elapsed))
+                })
+        }
+    }
+}

@@ -1,0 +1,143 @@
+import MeshCore
+
+/// Serving the application's requests.
+extension HostedChannel {
+    /// How long a request waits for a recovery.
+    private var holdTime: Interval { min(host.configuration.operationTimeout, .seconds(5)) }
+
+    /// Serves a read or an edit, or holds it until the channel is ready for it.
+    func serve(_ request: ChannelHost.Request, at now: ClockReading) {
+        if let failure { return request.fail(.storage(failure.error)) }
+        var mustWait = !isReady(for: request)
+        if case .append = request {
+            guard !isLeaving else { return request.fail(.configuration("this node is leaving channel \(name)")) }
+            // The whole log folder may have been lost or set back, in which case peers have later edits of this node.
+            if needsToCatchUp { catchUp(awaitsLinks: machine.members.count > 1, at: now) { _ in } }
+            mustWait = mustWait || !heldRequests.isEmpty
+        }
+        if mustWait { heldRequests.append((request, now.elapsed + holdTime)) } else { execute(request, at: now) }
+    }
+
+    private var needsToCatchUp: Bool { !hasCaughtUp && !hasTriedToCatchUp && isSyncing }
+
+    private func isReady(for request: ChannelHost.Request) -> Bool {
+        guard case .append = request else { return phase != .recovering }
+        return phase != .recovering && phase != .rejoining && !needsToCatchUp
+    }
+
+    private func execute(_ request: ChannelHost.Request, at now: ClockReading) {
+        switch request {
+        case .append(_, let appendRequest): driver?.append(appendRequest, at: now)
+        case .inspect(_, let body): body(.success(machine))
+        case _: break
+        }
+    }
+
+    /// - Returns: Whether a request was executed.
+    func releaseHeldRequests(at now: ClockReading) -> Bool {
+        let held = heldRequests
+        heldRequests = []
+        var hasExecuted = false
+        for (request, deadline) in held {
+            if isReady(for: request) {
+                execute(request, at: now)
+                hasExecuted = true
+            } else if deadline > now.elapsed {
+                heldRequests.append((request, deadline))
+            } else {
+                let text =
+                    "channel \(name) waits for a member that has this node's edits from before it left; if there is "
+                    + "none, continue without them with \"mesh channel accept-loss\""
+                request.fail(error ?? .storage(.explained(text)))
+            }
+        }
+        return hasExecuted
+    }
+
+    /// Waits a short time for the batches of a peer.
+    private func catchUp(awaitsLinks: Bool, at now: ClockReading, completion: @escaping (MeshError?) -> Void) {
+        let goal = ChannelComparison.Goal.catchUp(awaitsLinks: awaitsLinks)
+        let finish: ChannelComparison.Completion = { [unowned self] _, result in
+            if case .failure(let error) = result { return completion(error) }
+            hasTriedToCatchUp = true
+            completion(nil)
+        }
+        if let running = comparisons.first(where: { $0.goal == goal }) { return running.add(finish) }
+        compare(goal, within: min(ChannelPeers.gracePeriod, holdTime / 2), at: now, completion: finish)
+    }
+
+    func perform(_ action: ChannelHost.Action, at now: ClockReading, _ reply: @escaping Reply<Bool>) {
+        let wasMember = isListed
+        do throws(MeshError) {
+            switch action {
+            case .pause, .resume:
+                isPaused = action == .pause
+                updatePeers(at: now)
+            case .catchUp where isNew && needsToCatchUp:
+                return catchUp(awaitsLinks: true, at: now) { reply($0.map { .failure($0) } ?? .success(wasMember)) }
+            case .catchUp: break
+            case .join: if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
+            case .acceptLoss: try acceptLoss()
+            case .leave where machine.batchCount > 0 || condition != .healthy || !heldRequests.isEmpty:
+                return try leave(at: now, reply)
+            case .leave, .delete: try remove()
+            }
+            reply(.success(wasMember))
+        } catch {
+            reply(.failure(error))
+        }
+    }
+
+    private func store(_ body: () throws(FileError) -> Void) throws(MeshError) {
+        if let failure { throw .storage(failure.error) }
+        do { try body() } catch { throw .storage(error) }
+    }
+
+    private func acceptLoss() throws(MeshError) {
+        guard failure != nil || phase == .recovering || phase == .rejoining else {
+            throw .configuration("channel \(name) has lost nothing")
+        }
+        try store { () throws(FileError) in try endRecovery() }
+        unreportedDamage = nil
+    }
+
+    // MARK: - Leaving
+
+    private func leave(at now: ClockReading, _ reply: @escaping Reply<Bool>) throws(MeshError) {
+        if let error { throw error }
+        guard isSyncing else { throw .configuration("channel \(name) is paused; resume it first") }
+        guard heldRequests.isEmpty else { throw .configuration("edits of channel \(name) are in progress; try again") }
+        isLeaving = true
+        compare(.handOver, within: host.configuration.operationTimeout, at: now) { [unowned self] _, result in
+            isLeaving = comparisons.contains { $0.goal == .handOver }
+            do throws(MeshError) {
+                guard try result.get() else {
+                    throw MeshError.configuration(
+                        "no other member has confirmed that it has all of channel \(name), so nothing was removed; "
+                            + "join it on another node first, or discard it with \"mesh channel delete\"")
+                }
+                try remove()
+                reply(.success(true))
+            } catch {
+                reply(.failure(error))
+            }
+        }
+    }
+
+    /// Removes the replica, after which the loop drops this object.
+    private func remove() throws(MeshError) {
+        if phase != nil || failure != nil {
+            let machine = machine
+            var left = storage.membership ?? ChannelMembership(phase: .left, latestOwn: nil)
+            // A member that has not acknowledged anything yet may still have received this node's batches.
+            let others = left.members + machine.members + machine.onlineMembers.map(\.node)
+            left.members = Set(others + (condition == .healthy ? [] : peers.linked)).subtracting([machine.id]).sorted()
+            left.phase = .left
+            do { try storage.remove(recording: left) } catch { throw .storage(error) }
+        }
+        (failure, damagedFiles, isRemoved) = (nil, nil, true)
+        publishCondition()
+        failRequests(.left(channel: name))
+        host.watchers.finish(name)
+    }
+}

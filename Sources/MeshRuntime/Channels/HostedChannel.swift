@@ -1,0 +1,192 @@
+import MeshCore
+
+/// One channel on the channel thread: its state machine, its files, and the requests that wait for it.
+///
+/// Until it has data or is joined explicitly, a channel exists only in memory.
+final class HostedChannel {
+    /// The time between checks of the files, which is also how long idle descriptors stay open at least.
+    static let checkInterval: Interval = .seconds(5)
+
+    let name: Bytes
+    let host: ChannelHost
+    let peers: ChannelPeers
+    let storage: ChannelStorage
+    /// `nil` until the files have been read.
+    private(set) var driver: ChannelDriver?
+    /// Whether the node had nothing stored when it opened the channel.
+    private(set) var isNew: Bool = true
+    var isPaused: Bool = false
+    /// The application's latest announcement of its presence.
+    var presence: Channel.Command?
+    var lastUseTime: Instant
+
+    /// The current failure of the files; the machine takes no input while it lasts.
+    var failure: Failure?
+    /// Why the channel is recovering, if this process has found that out.
+    var damageReason: String?
+    var damagedFiles: String?
+    /// Damage that no sync has reported yet.
+    var unreportedDamage: String?
+    var checkTime: Instant
+
+    var comparisons: [ChannelComparison] = []
+    /// The questions to answer once all received batches are durable.
+    var questions: [(probe: ChannelProbe, peer: NodeID)] = []
+    /// Whether this node has had all batches of a peer at some time since it opened the channel.
+    var hasCaughtUp: Bool = false
+    /// Whether the first attempt to catch up has ended, so that requests no longer wait for it.
+    var hasTriedToCatchUp: Bool = false
+    var lastSyncTimes: [NodeID: Instant] = [:]
+    /// The last time a reconciliation or a download was seen to be in progress.
+    var transferTime: Instant?
+
+    /// The requests that wait until the channel has caught up, oldest first.
+    var heldRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
+    var isLeaving: Bool = false
+    /// Whether the node is out of the channel, so that the loop must drop this object.
+    var isRemoved: Bool = false
+
+    /// Whether the loop will call ``advance(at:)`` in this iteration.
+    var isDue: Bool = false
+    /// The time of this channel's valid entry in the loop's queue of deadlines.
+    var scheduledTime: Instant?
+
+    init(_ name: Bytes, _ host: ChannelHost, _ peers: ChannelPeers, at now: ClockReading) {
+        self.name = name
+        self.host = host
+        self.peers = peers
+        self.storage = ChannelStorage(name, host.configuration)
+        self.lastUseTime = now.elapsed
+        self.checkTime = now.elapsed + Self.checkInterval
+    }
+
+    var machine: Channel.Node { driver?.machine ?? makeMachine(nil) }
+
+    var phase: ChannelMembership.Phase? { storage.membership?.phase }
+
+    var isSyncing: Bool { !isPaused && !peers.isPaused && failure == nil }
+
+    /// Whether the node is a member, or acts as one for as long as an application uses the channel.
+    var isListed: Bool {
+        phase != nil || failure != nil || isPaused || presence != nil || host.watchers.isWatched(name)
+    }
+
+    /// Whether the channel was only read, and has not been used for a while.
+    func isExpired(at now: Instant) -> Bool {
+        phase == nil && now - lastUseTime > Self.checkInterval * 2 && comparisons.isEmpty && !isListed
+    }
+
+    // MARK: - Starting and stopping
+
+    /// Reads the files and starts the machine, unless the node has left the channel.
+    func load(at now: ClockReading) throws(FileError) {
+        defer { storage.release() }
+        note(try storage.load())
+        var machine = makeMachine(storage.stable)
+        let hasData = storage.stable.map { !$0.records.isEmpty } ?? false
+        let latestOwn = machine.latestOwnHash ?? Channel.BatchHash.none
+        switch storage.membership {
+        case let known? where known.phase == .stored && !known.isOwnHistory(in: machine):
+            note(try storage.salvage(because: "the log in \(storage.path) lacks this node's latest edit"))
+            machine = makeMachine(storage.stable)
+        case var known? where known.phase == .left:
+            // A release that knows nothing of leaving may have joined again.
+            isRemoved = !hasData
+            guard hasData else { return }
+            known.phase = .rejoining
+            try storage.save(known)
+        case let known? where known.phase == .empty && hasData:
+            try storage.save(ChannelMembership(phase: .stored, latestOwn: latestOwn))
+        case nil where storage.hasLog:
+            try storage.save(ChannelMembership(phase: hasData ? .stored : .empty, latestOwn: latestOwn))
+        case _: break
+        }
+        try storage.shrink()
+        isNew = !hasData
+        driver = ChannelDriver(name, machine, storage, host.signer, at: now)
+        updatePeers(at: now)
+        driver?.take(.command(presence ?? .appear(status: "", capabilities: [])), at: now)
+    }
+
+    private func makeMachine(_ stable: Channel.Stable?) -> Channel.Node {
+        var machine = Channel.Node(
+            id: host.configuration.node.id, members: [], isOpen: true, settings: Channel.Settings(),
+            random: Random(seed: .random(in: 0 ... .max)))
+        if let stable { machine.restore(stable) }
+        return machine
+    }
+
+    /// Fails everything that waits for the channel.
+    func failRequests(_ error: MeshError) {
+        driver?.failAppends(error)
+        let (held, open) = (heldRequests, comparisons)
+        (heldRequests, comparisons) = ([], [])
+        for (request, _) in held { request.fail(error) }
+        for comparison in open { comparison.finish(.failure(error)) }
+    }
+
+    /// Closes the files when the node stops, and first repairs them if necessary, while the contents are in memory.
+    func close() {
+        failRequests(.notRunning)
+        guard driver != nil else { return }
+        do throws(FileError) {
+            if failure != nil || !storage.isUntouched { note(try storage.reopen()) }
+            try storage.close()
+        } catch {
+            if failure == nil { host.configuration.problems.report(.channelFailed, subject: "\(name)", text(error)) }
+        }
+    }
+
+    // MARK: - Running
+
+    func updatePeers(at now: ClockReading) {
+        guard failure == nil else { return }
+        driver?.take(.command(.reach(isSyncing ? peers.linked : [])), at: now)
+        driver?.take(.command(.dismiss(peers.revoked)), at: now)
+    }
+
+    func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {
+        guard isSyncing, let driver else { return }
+        switch message {
+        case .digest(let hash, ask: _) where hash == driver.machine.itemHash: noteEqualDigest(of: peer, at: now)
+        case .summary, .entries, .symbols, .state, .sequel: transferTime = now.elapsed
+        case _: break
+        }
+        driver.take(.receive(message, from: peer), at: now)
+    }
+
+    /// Fires timers, stores records, collects the messages to send, and answers the requests that are ready.
+    func advance(at now: ClockReading) {
+        if let failure, failure.retryTime <= now.elapsed { retry(at: now) }
+        guard !isRemoved else { return }
+        if checkTime <= now.elapsed {
+            checkTime = now.elapsed + Self.checkInterval
+            checkFiles(at: now)
+            storage.releaseIfIdle()
+        }
+        settle(at: now)
+        answerQuestions()
+        advanceComparisons(at: now)
+        if releaseHeldRequests(at: now) { settle(at: now) }
+    }
+
+    /// Makes the machine's records durable, and then releases its effects.
+    func commit(at now: ClockReading) throws(FileError) {
+        guard let driver else { return }
+        var envelopes: [ChannelEnvelope] = []
+        let changed = try driver.settle(at: now, into: &envelopes)
+        try storage.noteStored(latestOwn: driver.machine.latestOwnHash ?? Channel.BatchHash.none)
+        for stream in changed { host.watchers.notify(name, stream) }
+        if !isPaused && !peers.isPaused { peers.outgoing += envelopes }
+    }
+
+    /// The next time at which ``advance(at:)`` must be called.
+    func nextDeadline(after now: Instant) -> Instant {
+        if let failure { return failure.retryTime }
+        var deadline = min(checkTime, driver?.nextDeadline ?? checkTime)
+        if !comparisons.isEmpty || !heldRequests.isEmpty {
+            deadline = min(deadline, now + ChannelComparison.pollInterval)
+        }
+        return deadline
+    }
+}

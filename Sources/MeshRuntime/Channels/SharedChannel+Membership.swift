@@ -1,0 +1,48 @@
+import MeshCore
+
+extension SharedChannel {
+    /// Makes this node a member, even if the channel is empty or the node has left it.
+    ///
+    /// It waits up to two seconds for the contents of a peer.
+    public func join() async throws(MeshError) {
+        try await perform(.join)
+        try await catchUp()
+    }
+
+    /// Waits until another member has everything that this node has, and then removes this node's copy.
+    ///
+    /// The node stays out, even after a restart: its sequences of the channel end, and reads fail until an edit or
+    /// ``join()`` makes it a member again.
+    ///
+    /// - Returns: Whether the node was a member.
+    /// - Throws: ``MeshError/configuration(_:)`` if no other member confirms that in time; nothing is removed then.
+    @discardableResult
+    public func leave() async throws(MeshError) -> Bool { try await perform(.leave) }
+
+    /// Leaves the channel at once, discarding even the edits that no other member has.
+    ///
+    /// The other members keep their copies. Otherwise it is like ``leave()``.
+    ///
+    /// - Returns: Whether the node was a member.
+    @discardableResult
+    public func delete() async throws(MeshError) -> Bool { try await perform(.delete) }
+
+    /// Continues with what is left of a channel that is ``Health/Condition/recovering``, if no peer has the rest.
+    ///
+    /// If this node's lost edits turn up later, they are kept, and the node is reported as an equivocator.
+    public func acceptLoss() async throws(MeshError) { try await perform(.acceptLoss) }
+}
+
+extension MeshError {
+    private static let channelLeftAdvice: String = "; to return, edit it or use \"mesh channel join\""
+
+    /// The error of reading a channel that this node has left.
+    static func left(channel: Bytes) -> MeshError {
+        .configuration("this node has left channel \(channel)\(channelLeftAdvice)")
+    }
+
+    /// Whether this is the error of reading a channel that the node has left.
+    package var isChannelLeft: Bool {
+        if case .configuration(let text) = self { text.hasSuffix(Self.channelLeftAdvice) } else { false }
+    }
+}
