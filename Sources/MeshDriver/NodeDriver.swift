@@ -121,6 +121,23 @@ where Log.Stable == Machine.Stable {
         step(.restarted, at: now)
     }
 
+    /// Makes a record durable that the machine did not emit; ``begin(_:at:)`` must follow with a restored machine.
+    ///
+    /// Effects that have not been taken are dropped, as in a crash.
+    package mutating func amend(with record: Machine.Stable.Record, at now: ClockReading) throws(Log.Failure) {
+        if isWaitingForDisk { try settle(at: now) }
+        outgoing.removeAll()
+        store.append(record, Ticket(1))
+        _ = try store.commit()
+    }
+
+    /// Delays a timer if it is about to expire.
+    package mutating func postpone(_ timer: Machine.Timer, by delay: Interval, at now: ClockReading) {
+        let soon = now.elapsed + delay / 2
+        guard deadlines.entries.contains(where: { $0.timer == timer && $0.instant < soon }) else { return }
+        deadlines.set(timer, at: now.elapsed + delay)
+    }
+
     @inlinable
     mutating func fireTimers(at now: ClockReading) {
         // Bound the loop: a timer that is set to a past time here fires in the next call.

@@ -21,6 +21,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case namesNotSynced
     /// A short write to a file counts as complete.
     case shortWriteForgotten
+    /// A node whose log was emptied or rolled back votes as if it were intact.
+    case lostLogTrusted
 
     /// The mutant that is enabled for the whole process.
     package nonisolated(unsafe) static var enabled: RuntimeMutant?

@@ -64,6 +64,7 @@ package struct QuorumLossRecovery: ~Copyable {
             trust.revoke(contact.key)
         }
         do { try file.save(trust) } catch { throw .transport(error) }
+        try IncarnationHistory.acceptLoss(in: log.folder.path, as: ownKey.id, after: status.lastIndex)
         let (term, index) = (status.term.next, status.lastIndex.next)
         let group = Raft.Configuration(voters: [ownKey.id])
         let entry = Raft.Entry(term: term, index: index, payload: .configuration(group))

@@ -7,6 +7,8 @@ import MeshCore
 struct NodeRestart: Sendable {
     let configuration: MeshNode.Configuration
     let recorder: Recorder?
+    /// The guard against a lost log; `nil` unless the node runs Raft over TCP and has a folder.
+    var amnesiaGuard: AmnesiaGuard?
     /// The minimum duration of an incarnation, 5 s; if the recording fills up sooner, the rest is not recorded.
     ///
     /// Otherwise a flood of inputs would keep the node restarting.
@@ -29,6 +31,28 @@ struct NodeRestart: Sendable {
         recorder?.begin(
             Recording.Start(configuration, seed: seed, restored: stable, at: now, uptime: SystemClock.uptime))
         return node
+    }
+
+    /// Lets the guard examine the log; call it before the driver takes the inputs of an iteration.
+    ///
+    /// - Returns: Whether the node was restarted as an amnesiac.
+    func checkLog<Log: FileRecordStore & ~Copyable>(
+        _ driver: inout NodeDriver<MeshNode, Log>, at now: ClockReading
+    ) throws(FileError) -> Bool where Log.Stable == MeshNode.Stable {
+        guard let amnesiaGuard else { return false }
+        let action = amnesiaGuard.advance(driver.machine, at: now.elapsed)
+        if let delay = amnesiaGuard.electionDelay { driver.postpone(.raft(.election), by: delay, at: now) }
+        switch action {
+        case .nothing: break
+        case .acceptLoss: driver.take(.command(.raft(.acceptLoss)), at: now)
+        case .becomeAmnesiac:
+            try driver.amend(with: .raft(.amnesia(true)), at: now)
+            guard let stable = driver.recordStore.stable else { return false }
+            recorder?.end(at: now)
+            driver.begin(makeNode(stable, at: now), at: now)
+            _ = amnesiaGuard.advance(driver.machine, at: now.elapsed)
+        }
+        return action == .becomeAmnesiac
     }
 
     /// The action that the state of the recording calls for.

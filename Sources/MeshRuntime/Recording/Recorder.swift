@@ -154,8 +154,13 @@ extension Recorder {
 
     /// Opens a file and truncates an incomplete last frame; a recording of another version is renamed.
     fileprivate static func open(_ path: String) throws(FileError) -> (file: Int32, byteCount: Int) {
-        let file = unsafe Glibc.open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+        let file = unsafe Glibc.open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw FileError(errno, at: path) }
+        // Older builds left recordings readable for other users.
+        var status = stat()
+        if unsafe fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mode & 0o077 != 0 {
+            _ = fchmod(file, status.st_mode & 0o700)
+        }
         do throws(FileError) {
             if let count = try prepare(file, path) { return (file, count) }
         } catch {

@@ -1,11 +1,13 @@
+import Glibc
 package import MeshCore
 
-/// The recent incarnations of a node and the last one of each peer, stored in its log folder to detect cloned folders.
+/// The recent incarnations of a node and what it remembers of each peer, stored in its log folder to detect data loss.
 ///
-/// A folder that was copied, or restored from a backup, lacks the later incarnations of its original. Peers refuse a
-/// process whose history omits the last incarnation that they saw, because it would act under the node's key with an
-/// older log and lose acknowledged data. The file also names the node that owns the log.
-package struct IncarnationHistory: Sendable {
+/// A folder that was emptied, copied or restored lacks the later incarnations of its original, or the progress that
+/// peers have seen since the last one. Such a node would act under its key with an older log and lose acknowledged
+/// data, so its ``AmnesiaGuard`` has it repaired; without a guard, peers refuse it. The file also names the node that
+/// owns the log. Only the node's thread uses the history.
+package final class IncarnationHistory: @unchecked Sendable {
     /// The recent incarnations of one node, as its hello frame lists them.
     package struct Starts: Hashable, Sendable {
         /// The total number of times that the node has started.
@@ -22,18 +24,28 @@ package struct IncarnationHistory: Sendable {
             self.count = count
             self.numbers = numbers
         }
-    }
 
-    /// The last start of a peer.
-    private struct Start: Hashable {
-        var count: UInt64
-        var number: UInt64
+        /// Whether the start that a peer remembers is among these, or too old to tell.
+        func includes(_ record: PeerRecord) -> Bool {
+            guard count >= record.startCount else { return false }
+            let distance = count - record.startCount
+            return distance >= UInt64(UInt(numbers.count)) || numbers[Int(distance)] == record.startNumber
+        }
     }
 
     private let folder: String
     private let owner: NodeID
     package private(set) var starts = Starts(count: 0, numbers: [])
-    private var last: [NodeID: Start] = [:]
+    private(set) var last: [NodeID: PeerRecord] = [:]
+    /// Whether the folder was created for a new node, which has not taken part in Raft yet.
+    private(set) var isNew: Bool = false
+    /// The node's own progress, which reveals the loss of log files while this file survives.
+    var ownMark: LogMark = LogMark() { didSet { if ownMark != oldValue { hasChanged = true } } }
+    /// The commit index at the end of the node's last repair, which orders repairs even across the loss of this file.
+    private(set) var repairIndex: UInt64 = 0
+    /// The exchange of reports with the peers; `nil` without an ``AmnesiaGuard``.
+    var exchange: LogExchange?
+    private var hasChanged: Bool = false
     /// The peer that refused this folder as a copy, if any.
     private var refusedBy: NodeID?
 
@@ -45,13 +57,12 @@ package struct IncarnationHistory: Sendable {
 
     /// Reads the history in a log folder, which this process must have locked, and adds a new start to it.
     ///
+    /// - Parameter marker: A file whose presence means that the node has never run; it is removed.
     /// - Throws: ``MeshError/configuration(_:)`` if the log belongs to another node, or if its peers have refused it.
-    package init(startingIn folder: String, as owner: NodeID) throws(MeshError) {
+    package init(startingIn folder: String, as owner: NodeID, marker: String? = nil) throws(MeshError) {
         self.folder = folder
         self.owner = owner
-        let text: [UInt8]?
-        do { text = try WholeFile.read("\(folder)/\(Self.fileName)") } catch { throw .storage(error) }
-        if let text { try read(text) }
+        try load()
         if let refusedBy {
             throw .configuration(
                 "\(folder): \(refusedBy) refused this node as a copy: another process has run with its key and a newer "
@@ -61,45 +72,91 @@ package struct IncarnationHistory: Sendable {
         starts.count += 1
         starts.numbers.insert(UInt64.random(in: 1...UInt64.max), at: 0)
         starts.numbers = Array(starts.numbers.prefix(Starts.limit))
-        do { try save() } catch { throw .storage(error) }
+        do { try saveStart(consuming: marker) } catch { throw .storage(error) }
     }
 
-    /// Whether a peer's process is a valid successor of the last one seen.
-    ///
-    /// The first start in a folder is always accepted, as after the loss of a disk.
+    private func saveStart(consuming marker: String?) throws(FileError) {
+        guard let marker, try WholeFile.read(marker) != nil else { return try save() }
+        isNew = true
+        try save()
+        guard unsafe unlink(marker) == 0 else { throw FileError(errno, at: marker) }
+        try FileDirectory.syncName(of: marker)
+    }
+
+    private init(_ folder: String, _ owner: NodeID) {
+        self.folder = folder
+        self.owner = owner
+    }
+
+    /// Records in a locked log folder that the operator has accepted the loss of everything after `index`.
+    static func acceptLoss(in folder: String, as owner: NodeID, after index: Raft.LogIndex) throws(MeshError) {
+        let history = IncarnationHistory(folder, owner)
+        try history.load()
+        history.ownMark = LogMark()
+        history.noteRepair(at: index)
+        do { try history.save() } catch { throw .storage(error) }
+    }
+
+    /// Whether a peer's process that does not check its own log is a valid successor of the last one seen.
     package func allows(_ next: Starts, of peer: NodeID) -> Bool {
-        guard let last = last[peer], next.count > 1 else { return true }
-        guard next.count >= last.count else { return false }
-        let distance = next.count - last.count
-        return distance >= UInt64(UInt(next.numbers.count)) || next.numbers[Int(distance)] == last.number
+        // Without Raft, an empty folder does no harm.
+        guard let last = last[peer], next.count > 1 || exchange != nil else { return true }
+        return next.includes(last)
     }
 
-    /// Records the current incarnation of a peer.
+    /// Records the current incarnation of a peer, and its report if it sends one.
     ///
-    /// - Returns: Whether the incarnation is new.
-    package mutating func note(_ starts: Starts, of peer: NodeID) -> Bool {
-        let start = Start(count: starts.count, number: starts.numbers[0])
-        return last.updateValue(start, forKey: peer) != start
+    /// - Returns: Whether the incarnation or its repair is new, and should be saved at once.
+    func note(_ starts: Starts, _ report: LogReport?, of peer: NodeID) -> Bool {
+        let record = PeerRecord(
+            startCount: starts.count, startNumber: starts.numbers[0], repairIndex: report?.repairIndex ?? 0,
+            mark: report?.mark ?? LogMark())
+        let old = last.updateValue(record, forKey: peer)
+        if old != record { hasChanged = true }
+        return old?.startNumber != record.startNumber || old?.repairIndex != record.repairIndex
+    }
+
+    /// Records the progress that a message of a peer proves.
+    func raiseMark(of peer: NodeID, to mark: LogMark) {
+        guard let index = last.index(forKey: peer) else { return }
+        let old = last.values[index].mark
+        last.values[index].mark.raise(to: mark)
+        if last.values[index].mark != old { hasChanged = true }
+    }
+
+    /// Records the end of a repair, after which the peers' older records do not count.
+    func noteRepair(at index: Raft.LogIndex) {
+        repairIndex = max(repairIndex + 1, index.rawValue)
+        hasChanged = true
     }
 
     /// Records that a peer refused this process as a copy, so that the folder is not used again.
-    mutating func noteRefusal(by peer: NodeID) { refusedBy = peer }
+    func noteRefusal(by peer: NodeID) { refusedBy = peer }
+
+    func saveIfChanged() throws(FileError) { if hasChanged { try save() } }
 
     func save() throws(FileError) {
         var text = "owner \(owner.rawValue)\n" + Self.line("starts", starts.count, starts.numbers)
-        for (peer, start) in last.sorted(by: { $0.key < $1.key }) {
-            text += Self.line("peer", peer.rawValue, [start.count, start.number])
+        if isNew, ownMark.term == 0 { text += "new 1\n" }
+        text += Self.line("progress", repairIndex, ownMark.numbers)
+        for (peer, record) in last.sorted(by: { $0.key < $1.key }) {
+            text += Self.line("peer", peer.rawValue, [record.startCount, record.startNumber])
+            text += Self.line("peer-progress", peer.rawValue, [record.repairIndex] + record.mark.numbers)
         }
         if let refusedBy { text += "refused-by \(refusedBy.rawValue)\n" }
         let head = "\(Self.headerPrefix)\(Self.version) \(Checksum.crc32c(Array(text.utf8)))\n"
         try WholeFile.replace(path, with: Array((head + text).utf8))
+        hasChanged = false
     }
 
     private static func line(_ name: String, _ first: UInt64, _ others: [UInt64]) -> String {
         ([name] + ([first] + others).map(\.description)).joined(separator: " ") + "\n"
     }
 
-    private mutating func read(_ text: [UInt8]) throws(MeshError) {
+    private func load() throws(MeshError) {
+        let content: [UInt8]?
+        do { content = try WholeFile.read(path) } catch { throw .storage(error) }
+        guard let text = content else { return }
         let end = text.firstIndex(of: UInt8(ascii: "\n")) ?? text.endIndex
         let head = String(decoding: text[..<end], as: UTF8.self)
         let words = head.split(separator: " ")
@@ -120,7 +177,14 @@ package struct IncarnationHistory: Sendable {
             case "starts" where numbers.count > 1:
                 starts = Starts(count: first, numbers: Array(numbers.dropFirst().prefix(Starts.limit)))
             case "peer" where numbers.count == 3:
-                last[NodeID(first)] = Start(count: numbers[1], number: numbers[2])
+                last[NodeID(first)] = PeerRecord(startCount: numbers[1], startNumber: numbers[2])
+            case "peer-progress" where numbers.count >= 5:
+                last[NodeID(first)]?.repairIndex = numbers[1]
+                last[NodeID(first)]?.mark = LogMark(term: numbers[2], index: numbers[3], hasVoted: numbers[4] != 0)
+            case "progress" where numbers.count >= 4:
+                repairIndex = first
+                ownMark = LogMark(term: numbers[1], index: numbers[2], hasVoted: numbers[3] != 0)
+            case "new": isNew = true
             case "refused-by": refusedBy = NodeID(first)
             // Later builds may add lines.
             case _: break

@@ -21,6 +21,12 @@ extension LinkFrame {
         package var wireVersion = WireVersion.newest
         /// The node's recent incarnations; `nil` without an ``IncarnationHistory``.
         package var starts: IncarnationHistory.Starts?
+        /// Whether the node reads trust certificates, and which trust changes it ignores from the peer; 0 if absent.
+        package var trustFlags: UInt64 = 0
+        /// Whether the node has an ``AmnesiaGuard``, and so answers with a ``LogReport``.
+        var checksLog: Bool = false
+        /// What the node remembers of the receiver.
+        var record: PeerRecord?
 
         package init(instance: UInt64) { self.instance = instance }
     }
@@ -47,9 +53,14 @@ extension LinkFrame.Hello: WireCodable {
         writer.bytes(Bytes(token))
         writer.number(wireVersion)
         writer.number(starts?.count ?? 0)
-        guard let starts else { return }
-        writer.number(starts.numbers.count)
-        for number in starts.numbers { writer.number(number) }
+        if let starts {
+            writer.number(starts.numbers.count)
+            for number in starts.numbers { writer.number(number) }
+        }
+        writer.number(trustFlags)
+        writer.flag(checksLog)
+        writer.flag(record != nil)
+        record?.encode(into: &writer)
     }
 
     /// Reads the fields of this version, and ignores additional ones of later versions.
@@ -71,6 +82,11 @@ extension LinkFrame.Hello: WireCodable {
             for _ in 0..<(try reader.count(each: 1, limit: 256)) { numbers.append(try reader.number()) }
             guard !numbers.isEmpty else { throw .invalid("a start without a number") }
             starts = IncarnationHistory.Starts(count: startCount, numbers: numbers)
+        }
+        trustFlags = reader.remaining == 0 ? 0 : try reader.number()
+        if reader.remaining > 0 {
+            checksLog = try reader.flag()
+            if try reader.flag() { record = try PeerRecord(from: &reader) }
         }
         _ = reader.rest()
     }

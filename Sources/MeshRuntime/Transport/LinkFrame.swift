@@ -18,6 +18,10 @@ package enum LinkFrame {
         ///
         /// It is sent only to peers whose hello lists their incarnations.
         case copied
+        /// Signed admissions and revocations; sent only to peers whose hello says that they read them.
+        case certificates
+        /// A ``LogReport``; sent only to peers whose hello says that they check their log.
+        case logReport
     }
 
     /// The size of the header; the length of a frame includes the kind.

@@ -54,6 +54,10 @@ public enum Refusal: UInt8, CaseIterable, Hashable, Sendable {
     case hastyDatagram
     /// The link was evicted to make room for another.
     case unneeded
+    /// The token's issuer may not admit nodes.
+    case unauthorizedToken
+    /// An operator has paused one of the nodes, or disconnected them.
+    case suspended
 }
 
 extension Refusal {
@@ -64,18 +68,18 @@ extension Refusal {
 
     /// Whether a joining node needs a new token.
     package var endsJoining: Bool {
-        [.foreignToken, .expiredToken, .usedToken, .malformedToken].contains(self)
+        [.foreignToken, .expiredToken, .usedToken, .malformedToken, .unauthorizedToken].contains(self)
     }
 
     /// Whether an operator must intervene, because keys or tokens are wrong.
     var isPermanent: Bool {
         switch self {
         case .unknownKey, .revoked, .foreignToken, .expiredToken, .usedToken, .malformedToken, .wrongKey, .idTaken,
-            .unknownVersion:
+            .unknownVersion, .unauthorizedToken:
             true
         case .ownKey, .duplicate, .tooManyLinks, .tooManyHandshakes, .busyAddress, .hastyAddress, .slowHandshake,
             .brokenTLS, .oversizedFrame, .malformedFrame, .malformedMessage, .silence, .stalled, .shutdown,
-            .strayDatagram, .replayedDatagram, .forgedDatagram, .hastyDatagram, .unneeded:
+            .strayDatagram, .replayedDatagram, .forgedDatagram, .hastyDatagram, .unneeded, .suspended:
             false
         }
     }
@@ -113,6 +117,8 @@ extension Refusal: CustomStringConvertible {
         case .forgedDatagram: "a forged datagram"
         case .hastyDatagram: "a datagram of a peer that sends too fast"
         case .unneeded: "the link made room for another"
+        case .unauthorizedToken: "the member that made this token may not admit nodes"
+        case .suspended: "the node is paused, or an operator has disconnected the link"
         }
     }
 }

@@ -1,7 +1,7 @@
 import MeshCore
 
 // Detection of two processes with one key: a copied folder must neither run beside its original nor replace it with an
-// older log.
+// older log, unless it has that log repaired.
 extension TCPTransport {
     /// A process that claims to be the next incarnation of a peer that still has a link.
     struct Successor {
@@ -22,7 +22,7 @@ extension TCPTransport {
         _ link: Link, _ hello: LinkFrame.Hello, as peer: Peer, at now: Instant, into events: inout [TransportEvent]
     ) -> Bool {
         guard let history, let starts = hello.starts else { return true }
-        guard history.allows(starts, of: peer.contact.key.id) else {
+        guard exchangesReports(hello) || history.allows(starts, of: peer.contact.key.id) else {
             refuseCopy(link, of: peer, at: now, into: &events)
             return false
         }
@@ -97,9 +97,38 @@ extension TCPTransport {
         events += [.refused(peer, .idTaken), .shutOut(by: peer)]
     }
 
-    /// Records the incarnation of a newly linked peer.
+    private func exchangesReports(_ hello: LinkFrame.Hello) -> Bool { hello.checksLog && history?.exchange != nil }
+
+    /// Adds the node's incarnations to its hello, and what it remembers of the peer.
+    func addHistory(to hello: inout LinkFrame.Hello, for link: Link) {
+        hello.starts = history?.starts
+        hello.checksLog = history?.exchange != nil
+        if hello.checksLog, let key = link.key { hello.record = history?.last[key.id] }
+    }
+
+    /// Records the incarnation of a newly linked peer, or waits for its report to do so.
     mutating func noteStart(_ hello: LinkFrame.Hello, of peer: NodeID) {
-        guard let starts = hello.starts, history?.note(starts, of: peer) == true else { return }
+        let starts = exchangesReports(hello) ? hello.starts : nil
+        history?.exchange?.peers[peer] = LogExchange.Peer(link: peers[peer]?.link, starts: starts, record: hello.record)
+        history?.exchange?.hasNewHello = true
+        if starts == nil { note(hello.starts, nil, of: peer) }
+    }
+
+    /// Handles a peer's ``LogReport``.
+    mutating func receive(_ report: LogReport, from link: Link) {
+        guard let id = link.key?.id, let exchange = history?.exchange, exchange.peers[id]?.link === link else { return }
+        exchange.peers[id]?.report = report
+        if !exchange.newReports.contains(id) { exchange.newReports.append(id) }
+        note(exchange.peers[id]?.starts, report, of: id)
+    }
+
+    /// Marks the links on which reports were queued for a write.
+    mutating func takeQueuedReports() {
+        while let link = history?.exchange?.unflushed.popLast() { markDirty(link) }
+    }
+
+    private mutating func note(_ starts: IncarnationHistory.Starts?, _ report: LogReport?, of peer: NodeID) {
+        guard let starts, history?.note(starts, report, of: peer) == true else { return }
         hasNewHistory = true
         nextCheck = .zero
     }

@@ -160,10 +160,16 @@ extension TCPTransport {
                 return disconnect(link, .malformedFrame, at: now, into: &events)
             }
             receiveTrustUpdates(updates, from: link)
+        case (.logReport, .open):
+            var reader = WireReader(body)
+            guard let report = try? LogReport(from: &reader) else {
+                return disconnect(link, .malformedFrame, at: now, into: &events)
+            }
+            receive(report, from: link)
         case (.goodbye, _):
             closeLink(link, .refused(body.first.flatMap { Refusal(rawValue: $0) }), at: now, into: &events)
         case (.hello, _), (.message, _), (.ping, _), (.pong, _), (.trustUpdates, _), (.custom, _),
-            (.copied, _):
+            (.copied, _), (.certificates, _), (.logReport, _):
             disconnect(link, .malformedFrame, at: now, into: &events)
         }
     }

@@ -5,6 +5,7 @@ import MeshCore
 extension TCPTransport {
     /// Writes the queued bytes of all links.
     mutating func flushAll(into events: inout [TransportEvent]) {
+        takeQueuedReports()
         guard !dirty.isEmpty else { return }
         let now = SystemClock.now.elapsed
         var taken: [Link] = []

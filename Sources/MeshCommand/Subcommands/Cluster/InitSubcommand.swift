@@ -15,6 +15,9 @@ enum InitSubcommand {
             Option(
                 name: "--discover", value: "lan|HOST:PORT,...",
                 summary: "let the nodes find each other instead of listing addresses; see docs/reference/settings.md"),
+            Option(
+                name: "--admins", value: "FOLDER,...",
+                summary: "only these nodes may admit and revoke members (default: every member)"),
         ],
         details: """
             Each folder gets its own key and a settings file that lists all the nodes. Use an odd number of nodes:
@@ -36,6 +39,16 @@ enum InitSubcommand {
         guard !folders.isEmpty else {
             throw UsageError("\"mesh init\" needs a folder", hint: "write \"mesh init a b c\"")
         }
+        try create(folders, arguments)
+        return .success
+    }
+
+    /// Creates the folders of a new cluster.
+    ///
+    /// - Parameter prepare: Called when the keys exist, and before the settings are written.
+    static func create(
+        _ folders: [NodeFolder], _ arguments: Arguments, prepare: ([Contact]) throws -> Void = { _ in }
+    ) throws {
         guard Set(folders.map(\.path)).count == folders.count else { throw UsageError("a folder is named twice") }
         let host = try host(arguments.value("--host") ?? "127.0.0.1")
         let discovery = arguments.value("--discover")
@@ -45,6 +58,13 @@ enum InitSubcommand {
                 "the nodes cannot find each other at \(host)",
                 hint: "add \"--discover lan\", or name the host on which all of them run")
         }
+        let admins = try arguments.value("--admins")?.split(separator: ",", omittingEmptySubsequences: false).map {
+            name in
+            guard let index = folders.firstIndex(where: { $0.path == NodeFolder(String(name)).path }) else {
+                throw UsageError("--admins: \"\(name)\" is not one of the new folders", hint: "write \"--admins a,b\"")
+            }
+            return index
+        }
         // Check all folders before creating any.
         for folder in folders { try folder.checkIsFree() }
         let ports = try FreePorts.find(folders.count * 2)
@@ -53,18 +73,21 @@ enum InitSubcommand {
             let identity = try folder.make()
             contacts.append(Contact(key: identity.publicKey, address: Address(host: host, port: ports[index])))
         }
+        try prepare(contacts)
+        var shared: [(name: String, value: String)] = discovery.map { [("discover", $0)] } ?? []
+        if let admins { shared.append(("admins", admins.map { "\(contacts[$0].key)" }.joined(separator: ","))) }
         // Nodes that discover each other need no addresses.
         let voters = contacts.map { discovery == nil ? "\($0)" : "\($0.key)" }.joined(separator: ",")
         for (index, folder) in folders.enumerated() {
+            try folder.markAsNew()
             try folder.write(
                 [
                     ("listen", "\(Address(host: host, port: ports[index]))"),
                     ("http", "127.0.0.1:\(ports[folders.count + index])"),
                     ("voters", voters),
-                ] + (discovery.map { [("discover", $0)] } ?? []))
+                ] + shared)
             Terminal.print("\(folder.path): \(contacts[index].key.id) at \(Address(host: host, port: ports[index]))")
         }
-        return .success
     }
 
     /// Parses a host name or address; an IPv6 address may be in brackets.
@@ -73,6 +96,14 @@ enum InitSubcommand {
         do { return try Address((isBare ? "[\(text)]" : text) + ":1").host } catch {
             throw UsageError("\"\(text)\" is not a host", hint: "write a name, 10.0.0.1 or ::1, without a port")
         }
+    }
+}
+
+extension NodeFolder {
+    /// Marks the node as one that has never run, so that its empty log is not mistaken for a lost one.
+    func markAsNew() throws {
+        let text = "This node has never run. Its first start removes this file; never restore it.\n"
+        try Files.replace("\(path)/new", with: Array(text.utf8))
     }
 }
 

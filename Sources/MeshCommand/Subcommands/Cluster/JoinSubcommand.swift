@@ -14,6 +14,9 @@ enum JoinSubcommand {
             Option(
                 name: "--host", value: "HOST",
                 summary: "the host on which the node will listen (default: all, or 127.0.0.1 for a local member)"),
+            Option(
+                name: "--admins", value: "KEY,...",
+                summary: "the keys that may admit and revoke members; \"mesh token\" prints this option if it applies"),
         ],
         details: """
             "mesh token" prints HOST:PORT and TOKEN. With "lan" instead of an address, the node searches the local
@@ -45,7 +48,11 @@ enum JoinSubcommand {
         let folder = NodeFolder(operands[0])
         let target = Self.withoutScheme(operands[1])
         let setting: (name: String, value: String)
+        let admins: [(name: String, value: String)] = arguments.value("--admins").map { [("admins", $0)] } ?? []
         do {
+            for key in admins.first?.value.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
+                _ = try PublicKey(String(key))
+            }
             let token = try JoinToken(operands[2])
             guard !token.isExpired(at: SystemClock.now.wall) else {
                 throw UsageError("this token has expired", hint: "\"mesh token\" on a member prints a new one")
@@ -56,7 +63,7 @@ enum JoinSubcommand {
                 setting = ("peers", "\(Contact(key: token.issuer, address: try Address(target)))")
             }
         } catch let error as IdentityError { throw UsageError("\(error)") }
-        if Files.exists(folder.keyPath), try folder.renewToken([setting, ("token", operands[2])]) {
+        if Files.exists(folder.keyPath), try folder.renewToken([setting, ("token", operands[2])] + admins) {
             Terminal.print("\(folder.path): token replaced; start the node again")
             return .success
         }
@@ -66,10 +73,12 @@ enum JoinSubcommand {
         let host = try InitSubcommand.host(arguments.value("--host") ?? defaultHost)
         let ports = try FreePorts.find(2)
         let identity = try folder.make()
-        try folder.write([
-            ("listen", "\(Address(host: host, port: ports[0]))"), ("http", "127.0.0.1:\(ports[1])"), setting,
-            ("token", operands[2]),
-        ])
+        try folder.markAsNew()
+        try folder.write(
+            [
+                ("listen", "\(Address(host: host, port: ports[0]))"), ("http", "127.0.0.1:\(ports[1])"), setting,
+                ("token", operands[2]),
+            ] + admins)
         Terminal.print("\(folder.path): \(identity.publicKey.id) at \(Address(host: host, port: ports[0]))")
         return .success
     }

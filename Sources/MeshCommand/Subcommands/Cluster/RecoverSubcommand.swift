@@ -19,6 +19,8 @@ enum RecoverSubcommand {
             That node becomes the only voter, with the entries in its own log. Writes that were acknowledged without
             it are lost. The keys of all other members are revoked, so none of them can come back; other survivors
             must join with a new folder ("mesh token", "mesh join").
+            A voter whose log was emptied or rolled back does not count toward the majority until a leader has
+            repaired it. If it was the only voter, recovering it lets it continue with what it has.
             """,
         exitStatuses: [
             .success: "the logs were compared, or the node was recovered",
@@ -72,7 +74,7 @@ enum RecoverSubcommand {
         let settings = try NodeSettings(folder, arguments)
         var recovery = try open(folder, arguments)
         let others = recovery.otherVoters
-        guard !others.isEmpty else {
+        guard !others.isEmpty || recovery.status.isAmnesiac else {
             throw UsageError("\(folder.path): is already the only voter of its group", hint: "run it")
         }
         let status = recovery.status
@@ -80,11 +82,15 @@ enum RecoverSubcommand {
             throw UsageError("\(folder.path): \(error)")
         }
         let gone = others.map(\.description).joined(separator: ", ")
+        let loss =
+            others.isEmpty
+            ? "Writes that were only in the lost part of its log are gone."
+            : "Writes that the others acknowledged without it are lost. \(gone) cannot come back."
         Terminal.print(
             """
             \(folder.path): \(status.id) is the only voter now, with everything up to entry \(status.lastIndex) of \
             term \(status.lastTerm)
-            Writes that the others acknowledged without it are lost. \(gone) cannot come back.
+            \(loss)
             Run "mesh node run \(folder.path)", and let new nodes join: mesh join NEW $(mesh token \(folder.path))
             """)
         return .success

@@ -1,0 +1,77 @@
+import MeshCore
+
+extension Mesh.Problem.Kind {
+    /// The node's log was emptied or rolled back, and the node does not vote until a leader has repaired it.
+    public static let logLost: Self = Self("log-lost")
+    /// The node's log is empty, and the node waits for the other initial voters to confirm that the cluster is new.
+    public static let firstStartUnconfirmed: Self = Self("first-start-unconfirmed")
+    /// A rollback was detected too late or affected a majority, so acknowledged writes may be missing.
+    public static let writesMayBeLost: Self = Self("writes-may-be-lost")
+    /// Another voter has lost data.
+    static let peerLogLost: Self = Self("peer-log-lost")
+}
+
+// What the guard tells the operator.
+extension AmnesiaGuard {
+    /// A sign that the node has lost data.
+    enum Evidence: CustomStringConvertible {
+        case ownHistory
+        case missingStart(NodeID)
+        case missingProgress(NodeID, LogMark)
+        case runningGroup(leader: NodeID)
+
+        var description: String {
+            switch self {
+            case .ownHistory: "it is behind the state recorded in the file \"node\" beside it"
+            case .missingStart(let peer): "\(peer) has seen a start of this node that its folder does not list"
+            case .missingProgress(let peer, let mark):
+                "\(peer) has seen this node in term \(mark.term)" + (mark.index > 0 ? " with entry \(mark.index)" : "")
+            case .runningGroup(let leader): "it is empty and not marked as new, but \(leader) already leads the cluster"
+            }
+        }
+    }
+
+    /// - Parameter isStuck: Whether the node has waited in vain for a leader.
+    func raiseAmnesia(_ evidence: Evidence?, isStuck: Bool) {
+        let cause = "this node's log was emptied or rolled back" + (evidence.map { " (\($0))" } ?? "")
+        let advice =
+            isStuck
+            ? ", and there is no leader to repair it; start the other voters. If a majority has permanently lost its "
+                + "logs, run \"mesh recover\" on the most up-to-date node, or \"mesh restore\" on a backup"
+            : "; it does not vote until a leader has repaired it"
+        problems.raise(.logLost, cause + advice)
+    }
+
+    func raiseUnconfirmedStart(waitingFor peers: [NodeID]) {
+        let names = peers.map(\.description).joined(separator: ", ")
+        problems.raise(
+            .firstStartUnconfirmed,
+            "this node's log is empty and not marked as new, so it does not vote until a leader has repaired it or "
+                + "\(names) confirmed that the cluster is new; start the other nodes, or see \"mesh recover --help\"")
+    }
+
+    func reportNewCluster() {
+        problems.report(
+            .firstStartUnconfirmed, "this node's log is empty, and no other node has one; a new, empty cluster begins")
+    }
+
+    func raiseMajorityRollback() {
+        problems.raise(
+            .writesMayBeLost, severity: .warning,
+            "a majority of the voters was rolled back, and the cluster continues from the most up-to-date log; "
+                + "writes that only the lost data contained are gone")
+    }
+
+    func reportLateDetection() {
+        problems.report(
+            .writesMayBeLost,
+            "this node took part in the cluster before a peer revealed that its log had lost data; "
+                + "if it helped to elect a leader, acknowledged writes may be lost")
+    }
+
+    func reportAmnesia(of peer: NodeID) {
+        problems.report(
+            .peerLogLost, subject: "\(peer)",
+            "the log of \(peer) was emptied or rolled back; it does not vote until a leader has repaired it")
+    }
+}

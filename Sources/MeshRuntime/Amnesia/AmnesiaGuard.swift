@@ -1,0 +1,232 @@
+import MeshCore
+
+/// Detects that a node's log was emptied or rolled back, and turns the node into an amnesiac for Raft to repair.
+///
+/// The evidence is the node's own ``IncarnationHistory``, and the ``PeerRecord`` in each peer's hello frame, which
+/// precedes all messages of that peer. See docs/internals/decisions/0011. Only the node's thread uses the guard.
+final class AmnesiaGuard: @unchecked Sendable {
+    /// What the node's loop must do.
+    enum Action {
+        case nothing
+        /// Record the amnesia durably, and restart the state machine.
+        case becomeAmnesiac
+        case acceptLoss
+    }
+
+    /// Passes the guard, which is created with the transport, to the node's loop.
+    final class Slot: @unchecked Sendable {
+        var value: AmnesiaGuard?
+
+        /// Removes the guard, and connects it to the node's problems.
+        func take(reportingTo problems: ProblemRegistry) -> AmnesiaGuard? {
+            value?.problems = problems
+            return value.take()
+        }
+    }
+
+    /// The minimum time between two saves of the marks, 1 s.
+    private static let saveInterval: Interval = .seconds(1)
+
+    var problems: ProblemRegistry = ProblemRegistry()
+    private let history: IncarnationHistory
+    private let exchange: LogExchange
+    private let settings: Raft.Settings
+    private let presumesFirstStart: Bool
+    /// How long to wait for peers after the start.
+    private let waitTime: Interval
+    /// The trusted nodes that are not in the settings, and so must have joined later.
+    private let joined: Set<NodeID>
+
+    private var hold: VotingHold = VotingHold()
+    /// The node's state at the start of this process.
+    private var initial: Raft.Status?
+    private var isAmnesiac: Bool = false
+    /// The sign of data loss that was found in this process.
+    private var evidence: Evidence?
+    /// The peers of an older build that have campaigned with an empty log.
+    private var emptyCandidates: Set<NodeID> = []
+    /// The leader whose message an unproven node has dropped.
+    private var leader: NodeID?
+    /// Since when an amnesiac has known no leader.
+    private var leaderlessSince: Instant?
+    private var nextSave: Instant = .zero
+
+    init(
+        _ history: IncarnationHistory, _ settings: Raft.Settings, _ transport: TCPTransport.Configuration,
+        trusted: [Contact]
+    ) {
+        self.history = history
+        self.settings = settings
+        exchange = LogExchange()
+        history.exchange = exchange
+        presumesFirstStart = /*P*/ history.isNew
+        waitTime = /*W*/ transport.limits.dialDelay + .milliseconds(1_500)
+        joined = Set(trusted.map(\.key.id)).subtracting(transport.peers.map(\.key.id))
+    }
+
+    /// The time by which to delay the election timer; `nil` if the node may campaign.
+    var electionDelay: Interval? {
+        guard hold.isActive else { return nil }
+        // The jitter keeps nodes that are released together from splitting the vote.
+        let timeout = settings.electionTimeoutMin.nanoseconds
+        return .nanoseconds(Int64.random(in: timeout / 8...timeout))
+    }
+
+    /// Remembers how far a peer has got, and returns whether the node may process its message.
+    func admits(_ message: Raft.Message, from peer: NodeID) -> Bool {
+        if let mark = LogMark(message) { history.raiseMark(of: peer, to: mark) }
+        guard hold.isActive else { return true }
+        if hold.isUnproven {
+            if case .append = message { leader = peer }
+            if case .preVote(let request) = message, request.lastIndex == .zero { emptyCandidates.insert(peer) }
+        }
+        return hold.admits(message)
+    }
+
+    /// Examines what the peers have sent; call it when all records are durable, and before their messages.
+    func advance(_ node: borrowing MeshNode, at now: Instant) -> Action {
+        let hasNews = exchange.hasNewHello || !exchange.newReports.isEmpty
+        // Reading the Raft state copies it, so a healthy node does that only once a second.
+        guard hasNews || hold.isActive || isAmnesiac || now >= nextSave, let status = node.raft?.status else {
+            return .nothing
+        }
+        if initial == nil { begin(status, at: now) }
+        if !status.isAmnesiac, !isAmnesiac, let found = findLoss(status) {
+            evidence = found
+            if let initial, LogMark(initial) != LogMark(status) { reportLateDetection() }
+            return .becomeAmnesiac
+        }
+        let hasChanged = status.isAmnesiac != isAmnesiac
+        if hasChanged { noteChange(status) }
+        if hasChanged || now >= nextSave { save(status, at: now) }
+        let report = LogReport(status, repairIndex: history.repairIndex)
+        if hasChanged || exchange.hasNewHello { exchange.send(report, toAll: hasChanged) }
+        takeReports(status, at: now)
+        hold.expire(at: now, ownEnd: report.end, exchange)
+        if hold.isUnproven { checkFirstStart(status, at: now) }
+        return isAmnesiac ? checkStalemate(status, report, at: now) : .nothing
+    }
+
+    /// Saves the marks before the node stops.
+    func end(_ node: borrowing MeshNode) {
+        guard let status = node.raft?.status, initial != nil else { return }
+        save(status, at: .zero)
+    }
+
+    private func begin(_ status: Raft.Status, at now: Instant) {
+        initial = status
+        let voters = Set(status.configuration.voters).subtracting([status.id])
+        hold.awaited = voters.isEmpty ? joined : voters
+        hold.deadline = now + waitTime
+        hold.isUnproven = !presumesFirstStart && status.term == .zero && !status.isAmnesiac
+    }
+
+    private func save(_ status: Raft.Status, at now: Instant) {
+        nextSave = now + Self.saveInterval
+        history.ownMark = LogMark(status)
+        // After an error, the next interval retries.
+        try? history.saveIfChanged()
+    }
+
+    // MARK: Detection
+
+    private func findLoss(_ status: Raft.Status) -> Evidence? {
+        #if MUTANTS
+        if RuntimeMutant.lostLogTrusted.isEnabled {
+            hold = VotingHold()
+            return nil
+        }
+        #endif
+        if history.ownMark.isLost(in: status) { return .ownHistory }
+        for (id, peer) in exchange.peers where !peer.isAnswered {
+            // A repair makes every earlier loss harmless.
+            guard let record = peer.record, record.repairIndex >= history.repairIndex else { continue }
+            guard history.starts.includes(record) else { return .missingStart(id) }
+            // A virtual machine that is rolled back with its memory continues under the same start.
+            let state = record.startNumber == history.starts.numbers[0] ? status : initial ?? status
+            if record.mark.isLost(in: state) { return .missingProgress(id, record.mark) }
+        }
+        guard hold.isUnproven, hold.awaited.isEmpty, let leader else { return nil }
+        return .runningGroup(leader: leader)
+    }
+
+    private func noteChange(_ status: Raft.Status) {
+        isAmnesiac = status.isAmnesiac
+        leaderlessSince = nil
+        guard isAmnesiac else {
+            history.noteRepair(at: status.commitIndex)
+            evidence = nil
+            return problems.clear(.logLost)
+        }
+        hold = VotingHold()
+        problems.clear(.firstStartUnconfirmed)
+        raiseAmnesia(evidence, isStuck: false)
+    }
+
+    private func takeReports(_ status: Raft.Status, at now: Instant) {
+        hold.awaited = hold.awaited.filter { id in
+            exchange.peers[id].map { $0.starts != nil && $0.report == nil } ?? true
+        }
+        for id in exchange.newReports {
+            guard let report = exchange.peers[id]?.currentReport, status.configuration.isVoter(id) else { continue }
+            if report.isAmnesiac {
+                reportAmnesia(of: id)
+            } else if hold.ahead[id]?.deadline != .distantFuture {
+                hold.ahead[id] = (report.end, now + waitTime + settings.electionTimeoutMax * 4)
+            }
+        }
+        exchange.newReports = []
+    }
+
+    /// Lets an initial voter with an empty log vote once all others have confirmed that the group is new.
+    private func checkFirstStart(_ status: Raft.Status, at now: Instant) {
+        guard status.configuration.isVoter(status.id) else { return }
+        let voters = Set(status.configuration.voters).subtracting([status.id])
+        let missing = voters.union(joined).filter { id in
+            guard let peer = exchange.peers[id] else { return true }
+            guard voters.contains(id) else { return false }
+            return peer.report.map { $0.end != LogEnd() } ?? !emptyCandidates.contains(id)
+        }
+        // Members that joined a single initial voter may be unknown to it, and need time to dial it again.
+        let isAlone = voters.isEmpty && joined.isEmpty && now < hold.deadline + .seconds(4)
+        if missing.isEmpty, !isAlone {
+            hold.isUnproven = false
+            problems.clear(.firstStartUnconfirmed)
+            reportNewCluster()
+        } else if !missing.isEmpty, now >= hold.deadline {
+            raiseUnconfirmedStart(waitingFor: missing.sorted())
+        }
+    }
+
+    // MARK: Too few intact voters
+
+    /// Decides whether an amnesiac votes again because every voter is present, and too few are intact to repair it.
+    ///
+    /// Waiting could recover nothing more, and the most up-to-date log has every committed entry that still exists. If
+    /// a majority has lost data and a log is empty, the operator decides instead: a volume may merely be missing.
+    private func checkStalemate(_ status: Raft.Status, _ own: LogReport, at now: Instant) -> Action {
+        guard status.leader == nil else {
+            leaderlessSince = nil
+            return .nothing
+        }
+        let since = leaderlessSince ?? now
+        leaderlessSince = since
+        guard now - since >= settings.electionTimeoutMax * 3 else { return .nothing }
+        let voters = status.configuration.voters
+        let reports = voters.compactMap { $0 == status.id ? own : exchange.peers[$0]?.currentReport }
+        let (lost, quorum) = (reports.filter(\.isAmnesiac), voters.count / 2 + 1)
+        let best = reports.map(\.end).max()
+        guard voters.contains(status.id), !status.configuration.isJoint, reports.count == voters.count,
+            reports.allSatisfy({ $0.voters == own.voters }), (1..<quorum).contains(voters.count - lost.count),
+            lost.count < quorum || lost.allSatisfy({ $0.end != LogEnd() }),
+            // The node with the most up-to-date log goes first, because the others will vote only for such a log.
+            own.end == best || reports.contains(where: { $0.end == best && !$0.isAmnesiac })
+        else {
+            raiseAmnesia(evidence, isStuck: true)
+            return .nothing
+        }
+        for (id, report) in zip(voters, reports) { hold.ahead[id] = (report.end, .distantFuture) }
+        if lost.count >= quorum { raiseMajorityRollback() }
+        return .acceptLoss
+    }
+}

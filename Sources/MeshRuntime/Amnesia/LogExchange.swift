@@ -1,0 +1,37 @@
+import MeshCore
+
+/// The records and reports that a node exchanges with its peers; its transport and its ``AmnesiaGuard`` share it.
+final class LogExchange {
+    /// The state of the exchange on a peer's latest link.
+    struct Peer {
+        weak var link: Link?
+        /// The peer's incarnations; `nil` if its build exchanges no reports.
+        let starts: IncarnationHistory.Starts?
+        /// What the peer remembers of this node.
+        let record: PeerRecord?
+        var isAnswered: Bool = false
+        var report: LogReport?
+
+        /// The latest report, while the link is open.
+        var currentReport: LogReport? { link?.phase == .open ? report : nil }
+    }
+
+    var peers: [NodeID: Peer] = [:]
+    /// Whether a hello has arrived that the guard has not answered.
+    var hasNewHello: Bool = false
+    /// The peers whose reports the guard has not seen.
+    var newReports: [NodeID] = []
+    /// The links with reports that the transport has not flushed.
+    var unflushed: [Link] = []
+
+    /// Queues a report for the peers that have had none on their link, or for all peers.
+    func send(_ report: LogReport, toAll: Bool) {
+        hasNewHello = false
+        for (id, peer) in peers where toAll || !peer.isAnswered {
+            peers[id]?.isAnswered = true
+            guard peer.starts != nil, let link = peer.link, link.phase == .open else { continue }
+            LinkFrame.append(.logReport, to: &link.outgoing) { report.encode(into: &$0) }
+            unflushed.append(link)
+        }
+    }
+}

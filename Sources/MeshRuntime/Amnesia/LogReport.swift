@@ -1,0 +1,61 @@
+import MeshCore
+
+/// What a node remembers of a peer, which it tells that peer in its hello frame.
+struct PeerRecord: Hashable, Sendable {
+    /// The count and the random number of the peer's last known start.
+    var startCount: UInt64
+    var startNumber: UInt64
+    /// The peer's ``IncarnationHistory/repairIndex`` at the time.
+    var repairIndex: UInt64 = 0
+    var mark: LogMark = LogMark()
+}
+
+extension PeerRecord: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        for number in [startCount, startNumber, repairIndex] + mark.numbers { writer.number(number) }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(
+            startCount: try reader.number(), startNumber: try reader.number(), repairIndex: try reader.number(),
+            mark: try LogMark(from: &reader))
+    }
+}
+
+/// The state of a node's log, sent once the node has acted on the peer's ``PeerRecord``, and when its amnesia changes.
+///
+/// The peer keeps its old record until then, so a crash cannot destroy the evidence of a loss.
+struct LogReport: Sendable {
+    var repairIndex: UInt64
+    var mark: LogMark
+    var end: LogEnd
+    var isAmnesiac: Bool
+    /// A checksum of the voters in the node's configuration.
+    var voters: UInt64
+}
+
+extension LogReport {
+    init(_ status: Raft.Status, repairIndex: UInt64) {
+        let voters = status.configuration.voters.map { "\($0.rawValue)" }.joined(separator: " ")
+        self.init(
+            repairIndex: repairIndex, mark: LogMark(status), end: LogEnd(status.lastTerm, status.lastIndex),
+            isAmnesiac: status.isAmnesiac, voters: UInt64(Checksum.crc32c(Array(voters.utf8))))
+    }
+}
+
+extension LogReport: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        for number in [repairIndex] + mark.numbers + [end.term, end.index, isAmnesiac ? 1 : 0, voters] {
+            writer.number(number)
+        }
+    }
+
+    /// Reads the fields of this version, and ignores additional ones of later versions.
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(
+            repairIndex: try reader.number(), mark: try LogMark(from: &reader),
+            end: LogEnd(term: try reader.number(), index: try reader.number()), isAmnesiac: try reader.number() != 0,
+            voters: try reader.number())
+        _ = reader.rest()
+    }
+}

@@ -1,0 +1,43 @@
+import MeshCore
+
+/// Keeps a node out of Raft until its peers have had the chance to reveal that it has lost data.
+///
+/// It only drops messages and delays the election timer, as a slow network could, so it cannot make Raft unsafe.
+struct VotingHold {
+    /// The peers that the node has not heard from since its start, and the time until which it waits for them.
+    var awaited: Set<NodeID> = []
+    var deadline: Instant = .zero
+    /// Whether the log is empty, and nothing has shown yet whether it was ever used; this wait has no deadline.
+    var isUnproven: Bool = false
+    /// The voters whose logs are ahead of this node's, each with the time until which that counts.
+    ///
+    /// A peer that crashes loses the marks of its last second, but not the entries. A node that is behind therefore
+    /// helps no candidate that lacks the entries of a reachable voter.
+    var ahead: [NodeID: (end: LogEnd, deadline: Instant)] = [:]
+
+    /// Whether the node ignores all Raft messages.
+    var isWaiting: Bool { isUnproven || !awaited.isEmpty }
+
+    /// Whether the node must not campaign.
+    var isActive: Bool { isWaiting || !ahead.isEmpty }
+
+    /// Whether the node may process a message.
+    func admits(_ message: Raft.Message) -> Bool {
+        guard !isWaiting else { return false }
+        switch message {
+        case .preVote(let request), .vote(let request):
+            let end = LogEnd(request.lastTerm, request.lastIndex)
+            return request.isTransfer || ahead.values.allSatisfy { $0.end <= end }
+        case _: return true
+        }
+    }
+
+    /// Ends the waits that are over.
+    mutating func expire(at now: Instant, ownEnd: LogEnd, _ exchange: LogExchange) {
+        if now >= deadline { awaited = [] }
+        ahead = ahead.filter { id, peer in
+            let isReachable = exchange.peers[id]?.currentReport?.isAmnesiac == false
+            return ownEnd < peer.end && (peer.deadline == .distantFuture || (isReachable && now < peer.deadline))
+        }
+    }
+}
