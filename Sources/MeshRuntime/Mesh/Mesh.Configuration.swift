@@ -10,6 +10,8 @@ extension Mesh {
         public var folder: String?
         /// The settings of the write-ahead log in that folder.
         public var storage = Storage.Settings()
+        /// The settings of all channels; every node should use the same message size limit and member timeout.
+        public var channels: Channel.Settings = Channel.Settings()
         /// The file in which to record all inputs of the node; `nil`, the default, records nothing.
         ///
         /// `mesh replay` replays the node from this file; see ``Recorder``.
@@ -66,6 +68,9 @@ extension Mesh {
             guard operationTimeout > .zero else { throw .configuration("set operationTimeout above zero") }
             guard maxOperations > 0 else { throw .configuration("set maxOperations to at least 1") }
             guard maxEvents > 0 else { throw .configuration("set maxEvents to at least 1") }
+            do throws(Channel.SettingsError) { try channels.check() } catch {
+                throw .configuration("channels: \(error)")
+            }
             if let problem = node.validationErrors.first { throw .configuration(problem.text) }
         }
     }

@@ -73,6 +73,7 @@ public final class Mesh: Sendable {
                 return error
             }
         }
+        channels.backups.attach(self)
     }
 
     public var id: NodeID { configuration.node.id }

@@ -6,7 +6,8 @@ struct ReadTracker: Sendable {
     static let resendInterval = Interval.seconds(1)
 
     private struct Read: Sendable {
-        let key: Bytes
+        /// `nil` for a read that only waits for the log.
+        let key: Bytes?
         let reply: Reply<Bytes?>
         let deadline: Instant
         /// The time of the last attempt; `nil` if it must be sent.
@@ -21,11 +22,15 @@ struct ReadTracker: Sendable {
     var isEmpty: Bool { reads.isEmpty }
 
     mutating func add(
-        _ key: Bytes, at now: Instant, until deadline: Instant, _ reply: @escaping Reply<Bytes?>
+        _ key: Bytes?, at now: Instant, until deadline: Instant, _ reply: @escaping Reply<Bytes?>
     ) -> MeshNode.Command {
         last += 1
         reads[last] = Read(key: key, reply: reply, deadline: deadline, sentAt: now)
-        return .read(key: key, id: last)
+        return Self.command(key, id: last)
+    }
+
+    private static func command(_ key: Bytes?, id: UInt64) -> MeshNode.Command {
+        key.map { .read(key: $0, id: id) } ?? .raft(.read(id: id))
     }
 
     mutating func handleValue(_ id: UInt64, _ value: Bytes?) { finish(id, .success(value)) }
@@ -46,7 +51,7 @@ struct ReadTracker: Sendable {
                 finish(id, .failure(.unavailable(read.rejection)))
             } else if mayBeLost || read.sentAt.map({ now - $0 > Self.resendInterval }) ?? true {
                 reads[id]?.sentAt = now
-                commands.append(.read(key: read.key, id: id))
+                commands.append(Self.command(read.key, id: id))
             }
         }
         return commands

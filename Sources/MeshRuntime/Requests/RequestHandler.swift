@@ -97,7 +97,9 @@ struct RequestHandler {
             commands.append(customCommands.add(command, until: now + operationTimeout, reply))
         case .read(let key, let reply):
             guard enabled.raft else { return refuse(reply, "the replicated log") }
-            commands.append(reads.add(key, at: now, until: now + operationTimeout, reply))
+            // Without a store, a read of the empty key is still a barrier for the log.
+            guard keepsStore || key.isEmpty else { return refuse(reply, "the replicated store") }
+            commands.append(reads.add(keepsStore ? key : nil, at: now, until: now + operationTimeout, reply))
         case .set(let key, let value, timeToLive: let timeToLive, let reply):
             guard let gossip = node.gossip else { return refuse(reply, "the gossip state") }
             do throws(MeshError) {
@@ -271,11 +273,12 @@ extension RequestHandler {
                 proposals.retryOrExpire(at: now, mayBeLost: true) + reads.retryOrExpire(at: now, mayBeLost: true)
         case .apply(let entries):
             if let last = entries.last { events.publish(.applied(upTo: last.index)) }
+        case .readReady(let id, _): reads.handleValue(id, nil)
+        case .readRefused(let id, let reason): reads.handleRefused(id, reason)
         case .configurationChanged: removals.noteConfiguration(at: now)
         case .becameFollower, .becamePreCandidate, .becameCandidate, .becameLeader, .committed, .snapshotWanted,
             .ignored,
-            .transferStarted, .transferred, .transferAbandoned, .readReady,
-            .readRefused, .leftGroup, .quiescent, .repair:
+            .transferStarted, .transferred, .transferAbandoned, .leftGroup, .quiescent, .repair:
             break
         }
     }

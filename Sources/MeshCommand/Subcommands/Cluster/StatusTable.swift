@@ -120,11 +120,11 @@ struct StatusTable {
     private static func query(_ folder: NodeFolder) -> Response {
         let end = ContinuousClock.now + .seconds(1)
         while true {
-            do throws(FileError) {
+            do {
                 var client = try ControlClient(folder: folder.path, timeout: timeout)
                 return .status(try client.request("GET", "/status").body)
             } catch {
-                guard case .missing = error else { return .unresponsive }
+                guard case FileError.missing = error else { return .unresponsive }
                 // A node that has just started may not have created its socket yet.
                 guard ContinuousClock.now < end else { return .stopped }
                 usleep(50_000)
