@@ -9,11 +9,23 @@ package struct NodeInspection: Sendable {
     /// The number of running timers.
     package let timerCount: Int
     package let problems: [Mesh.Problem]
+    let problemCounts: [Mesh.Problem.Kind: UInt64]
     /// Counters since the start.
     package let counters: LoopCounters
     package let transport: TransportCounters
     package let duplicateCommands: DuplicateCommandIndices
     package let metrics: NodeMetrics
+    let peers: PeerTable
+    let overview: TransportOverview
+    let lastSyncs: [NodeID: Instant]
+    let applyTimes: ApplyTimes
+
+    var isPaused: Bool { peers.suspension.isTotal }
+
+    /// Whether the node can do all of its job: it is not paused, has no error, and knows a leader if it runs Raft.
+    var isHealthy: Bool {
+        !isPaused && !problems.contains { $0.severity == .error } && (node.raft == nil || node.raft?.leader != nil)
+    }
 }
 
 /// The counters of a node's loop.

@@ -8,12 +8,13 @@ where Log.Stable == MeshNode.Stable {
     private var driver: NodeDriver<MeshNode, Log>
     private var transport: TransportType
     private let mailbox: RequestQueue
-    private let events: EventHub<Mesh.Event>
     private var handler: RequestHandler
     private let logging: Mesh.Logging?
     private var restart: NodeRestart
     private let channels: ChannelHost
-    private var linked: [NodeID] = []
+    private var peers: PeerTable = PeerTable()
+    /// Whether the links or the members have changed since the links of broadcasts were last updated.
+    private var hasNewTopology: Bool = false
     /// The reason why this node must stop: its peers have excluded it, or use a newer format; otherwise `nil`.
     private var fatalFailure: MeshError?
     private var counters = LoopCounters()
@@ -24,7 +25,7 @@ where Log.Stable == MeshNode.Stable {
 
     init(
         _ driver: consuming NodeDriver<MeshNode, Log>, _ transport: consuming TransportType, _ mailbox: RequestQueue,
-        _ handler: RequestHandler, _ events: EventHub<Mesh.Event>, _ logging: Mesh.Logging?, _ restart: NodeRestart,
+        _ handler: RequestHandler, _ logging: Mesh.Logging?, _ restart: NodeRestart,
         _ channels: ChannelHost
     ) {
         // From here on, requests are queued for the first iteration.
@@ -34,7 +35,6 @@ where Log.Stable == MeshNode.Stable {
         self.transport = transport
         self.mailbox = mailbox
         self.handler = handler
-        self.events = events
         self.logging = logging
         self.restart = restart
         self.channels = channels
@@ -42,11 +42,13 @@ where Log.Stable == MeshNode.Stable {
 
     /// Runs until the application stops the node, its peers exclude it, or the disk fails.
     mutating func run() -> MeshError? {
+        handler.applyTimes.unknownUpTo = driver.machine.raft?.log.lastIndex ?? .zero
         driver.take(.restarted, at: SystemClock.now)
         var failure: MeshError?
         do throws(FileError) {
             while !handler.isFinished && fatalFailure == nil { try runIteration() }
             failure = fatalFailure
+            restart.amnesiaGuard?.end(driver.machine)
             // If this fails, the records are still durable, but the shutdown looks like a crash.
             try? driver.close()
         } catch {
@@ -61,34 +63,40 @@ where Log.Stable == MeshNode.Stable {
     private mutating func runIteration() throws(FileError) {
         counters.iterations += 1
         var now = SystemClock.now
+        if handler.pause.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
         takeArrived(at: now)
-        let envelopes = transport.takeOwnMessages()
+        var envelopes = transport.takeOwnMessages()
+        envelopes.removeAll { peers.suspension.contains($0.from) }
         if !envelopes.isEmpty { channels.receive(envelopes) }
         mailbox.take(&requests, doneCount: handler.takeDoneCount())
         // A lease that serves a read must be valid after the read was requested, however long this thread was stalled.
         if !requests.isEmpty { now = SystemClock.now }
         takeRequests(at: now)
+        if handler.pause.beginIfDue(at: now.elapsed) { beginPause(at: now) }
         let revoked = transport.takeRevoked()
         if !revoked.isEmpty {
             handler.note(revoked: revoked, at: now.elapsed)
             channels.update(revoked: revoked)
         }
-        let running = RunningNodes(linked: linked, isSparse: transport.isSparse)
+        let running = RunningNodes(linked: peers.linked, isSparse: transport.isSparse)
         handler.advance(driver.machine, running, at: now.elapsed)
         for change in handler.takeTrustChanges() { _ = transport.apply(change) }
-        while let probe = handler.nextProbe() { transport.send(probe.message, to: probe.to) }
+        while let probe = handler.nextProbe() { send(probe.message, to: probe.to) }
+        advanceGossipSyncs(at: now)
         takeCommands(at: now)
         // Release the effects that need no sync before the disk write, so that peers write in parallel with this node.
         releaseEffects(at: now)
         if driver.isWaitingForDisk { transport.wait(until: .zero, into: &arrived) }
         let isWriting = driver.isWaitingForDisk
         let before = isWriting ? SystemClock.now.elapsed : .zero
-        try driver.settle(at: now)
+        try driver.settle(at: machineTime(now))
         if isWriting { metrics.noteSync(SystemClock.now.elapsed - before) }
         releaseEffects(at: now)
         handler.complete(driver.machine, at: now.elapsed)
         // The first wait may have consumed a request's wakeup.
-        let isDue = restartIfNeeded(at: now) || !arrived.isEmpty || !handler.commands.isEmpty || mailbox.hasRequests
+        let isDue =
+            restartIfNeeded(at: now) || hasNewTopology || !arrived.isEmpty || !handler.commands.isEmpty
+            || mailbox.hasRequests
         transport.wait(until: isDue ? .zero : nextDeadline, into: &arrived)
     }
 
@@ -104,14 +112,39 @@ where Log.Stable == MeshNode.Stable {
             guard let stable = driver.recordStore.stable else { return false }
             logging?.log(.raft, .info, driver.machine.id, at: now.wall, "restarted, because its recording is full")
             restart.recorder?.end(at: now)
-            driver.begin(restart.makeNode(stable, at: now), at: now)
-            handler.didRestart(at: now.elapsed)
+            driver.begin(restart.makeNode(stable, at: now), at: machineTime(now))
+            didRestart(at: now)
         }
         return true
     }
 
+    private mutating func didRestart(at now: ClockReading) {
+        handler.didRestart(at: now.elapsed)
+        for peer in peers.linked { monitorHeartbeats(of: peer, at: now) }
+        hasNewTopology = true
+    }
+
+    /// The time for the state machine, whose timers stand still while the node is paused.
+    ///
+    /// It would otherwise declare all members dead, and tell them so when it resumes.
+    private func machineTime(_ now: ClockReading) -> ClockReading {
+        handler.pause.pausedAt.map { ClockReading(wall: now.wall, elapsed: $0) } ?? now
+    }
+
+    private mutating func step(_ command: MeshNode.Command, at now: ClockReading) {
+        driver.take(.command(command), at: machineTime(now))
+    }
+
+    private mutating func send(_ message: MeshNode.Message, to peer: NodeID) {
+        if !peers.suspension.contains(peer) { transport.send(message, to: peer) }
+    }
+
+    private func log(_ text: @autoclosure () -> String, at now: ClockReading) {
+        logging?.log(.transport, .info, driver.machine.id, at: now.wall, text())
+    }
+
     private var nextDeadline: Instant? {
-        guard let timer = driver.nextDeadline else { return handler.nextDeadline }
+        guard handler.pause.pausedAt == nil, let timer = driver.nextDeadline else { return handler.nextDeadline }
         return handler.nextDeadline.map { min($0, timer) } ?? timer
     }
 
@@ -120,52 +153,65 @@ where Log.Stable == MeshNode.Stable {
         swap(&events, &arrived)
         // The peer that reported another process with this node's id.
         var copyDetector: NodeID?
+        var lastSender: NodeID?
         for event in events {
             switch event {
             case .received(let message, from: let peer):
-                counters.received += 1
-                if let text = objection(to: message, from: peer) {
-                    handler.problems.report(
-                        .messageIgnored, subject: "\(peer)", "ignored a membership change from \(peer): \(text)")
-                    continue
-                }
-                handler.noteMessage(from: peer, at: now.elapsed)
-                if handler.awaitsGossipSync, case .gossip(.digest(hash: let hash, ask: _)) = message,
-                    hash == driver.machine.gossip?.stateHash
-                {
-                    handler.noteGossipSync(with: peer)
-                }
-                driver.take(.receive(message, from: peer), at: now)
+                guard !peers.suspension.contains(peer) else { continue }
+                if peer != lastSender { peers.lastSeen[peer] = now.wall }
+                lastSender = peer
+                receive(message, from: peer, at: now)
             case .connected(let peer):
-                if !linked.contains(peer) { linked.append(peer) }
-                channels.update(linked: linked)
-                // Two meshes merge when their nodes trust each other.
-                if let swim = driver.machine.swim, swim.status(of: peer) == nil {
-                    driver.take(.command(.swim(.join([peer]))), at: now)
-                }
-                logging?.log(.transport, .info, driver.machine.id, at: now.wall, "linked with \(peer)")
-                self.events.publish(.connected(peer))
+                if !peers.open.contains(peer) { peers.open.append(peer) }
+                if !peers.suspension.contains(peer) { didConnect(peer, at: now) }
             case .disconnected(let peer, let reason):
-                linked.removeAll { $0 == peer }
-                channels.update(linked: linked)
-                driver.take(.command(.raft(.reportUnreachable(peer))), at: now)
-                logging?.log(.transport, .info, driver.machine.id, at: now.wall, "lost \(peer): \(reason)")
-                self.events.publish(.disconnected(peer, reason: reason))
+                peers.open.removeAll { $0 == peer }
+                if peers.linked.contains(peer) { didDisconnect(peer, reason, at: now) }
             case .refused(let peer, let reason):
                 if reason == .idTaken { copyDetector = peer }
-                logging?.log(.transport, .info, driver.machine.id, at: now.wall, "no link with \(peer): \(reason)")
-                self.events.publish(.refused(peer, reason))
+                log("no link with \(peer): \(reason)", at: now)
+                handler.notifier.publish(.refused(peer, reason))
+                handler.notifier.problems.report(
+                    .linkRefused, subject: "\(peer)", isLogged: false, "no link with \(peer): \(reason)")
             case .shutOut(by: let peer):
-                logging?.log(
-                    .transport, .info, driver.machine.id, at: now.wall, "removed from the mesh, according to \(peer)")
+                log("removed from the mesh, according to \(peer)", at: now)
                 fatalFailure = copyDetector == peer ? .copied(by: peer) : .shutOut
             case .neighbour(let event):
-                logging?.log(.transport, .info, driver.machine.id, at: now.wall, "\(event)")
-                self.events.publish(Mesh.Event(event))
+                switch event {
+                case .found(let contact): peers.found[contact.key.id] = contact
+                case .lost(let contact) where peers.found[contact.key.id] == contact: peers.found[contact.key.id] = nil
+                case .lost: break
+                }
+                log("\(event)", at: now)
+                handler.notifier.publish(Mesh.Event(event))
             }
         }
         events.removeAll(keepingCapacity: true)
         if arrived.isEmpty { swap(&events, &arrived) }
+    }
+
+    private mutating func receive(_ message: MeshNode.Message, from peer: NodeID, at now: ClockReading) {
+        counters.received += 1
+        if let text = objection(to: message, from: peer) {
+            return handler.notifier.problems.report(
+                .messageIgnored, subject: "\(peer)", "ignored a membership change from \(peer): \(text)")
+        }
+        handler.noteMessage(from: peer, at: now.elapsed)
+        if case .gossip(let message) = message, let hash = GossipSyncTracker.senderHash(in: message),
+            let ownHash = driver.machine.gossip?.stateHash,
+            handler.gossipSyncs.note(hash, of: peer, ownHash: ownHash, at: now)
+        {
+            handler.notifier.publish(Mesh.Notice(.synced, peer: peer))
+        }
+        if case .raft(let message) = message, restart.amnesiaGuard?.admits(message, from: peer) == false { return }
+        driver.take(.receive(message, from: peer), at: now)
+    }
+
+    private mutating func advanceGossipSyncs(at now: ClockReading) {
+        guard let due = handler.gossipSyncs.nextDeadline, due <= now.elapsed, let gossip = driver.machine.gossip else {
+            return
+        }
+        for (message, peer) in handler.gossipSyncs.advance(gossip, at: now) { send(.gossip(message), to: peer) }
     }
 
     private mutating func takeRequests(at now: ClockReading) {
@@ -184,24 +230,37 @@ where Log.Stable == MeshNode.Stable {
                 continue
             }
             if case .sendEnvelopes(let envelopes) = request {
-                for envelope in envelopes { transport.send(own: envelope.content, to: envelope.peer) }
+                for envelope in envelopes where !peers.suspension.contains(envelope.peer) {
+                    transport.send(own: envelope.content, to: envelope.peer)
+                }
+                continue
+            }
+            if case .setPaused(let isPaused, let reply) = request {
+                setPaused(isPaused, at: now, reply)
+                continue
+            }
+            if case .suspend(let peer, let isSuspended, let reply) = request {
+                reply(setSuspended(isSuspended, peer, at: now))
                 continue
             }
             if case .inspect(let body) = request {
                 body(.success(inspection(at: now)))
                 continue
             }
-            handler.take(metrics.timed(request, at: now.elapsed), at: now.elapsed, driver.machine)
+            handler.take(metrics.timed(request, at: now.elapsed), at: now.elapsed, driver.machine, linked: peers.linked)
         }
         requests.removeAll(keepingCapacity: true)
     }
 
     private func inspection(at now: ClockReading) -> NodeInspection {
-        NodeInspection(
-            node: driver.machine, linked: linked, uptime: now.elapsed - startTime, timerCount: driver.timerCount,
-            problems: handler.problems.current, counters: counters, transport: transport.counters,
-            duplicateCommands: handler.duplicateCommands,
-            metrics: metrics)
+        var counters = counters
+        counters.retries = handler.retryCount
+        return NodeInspection(
+            node: driver.machine, linked: peers.linked, uptime: now.elapsed - startTime, timerCount: driver.timerCount,
+            problems: handler.notifier.problems.current, problemCounts: handler.notifier.problems.counts,
+            counters: counters, transport: transport.counters, duplicateCommands: handler.duplicateCommands,
+            metrics: metrics, peers: peers, overview: transport.overview, lastSyncs: handler.gossipSyncs.lastSyncs,
+            applyTimes: handler.applyTimes)
     }
 
     /// Why this node may not make the change of trust that a request implies; `nil` if it may.
@@ -231,7 +290,12 @@ where Log.Stable == MeshNode.Stable {
     }
 
     private mutating func takeCommands(at now: ClockReading) {
-        for command in handler.commands { driver.take(.command(command), at: now) }
+        if exchange(&hasNewTopology, with: false) {
+            for command in peers.broadcastCommands(for: driver.machine, isSparse: transport.isSparse) {
+                step(command, at: now)
+            }
+        }
+        for command in handler.commands { step(command, at: now) }
         handler.commands.removeAll(keepingCapacity: true)
     }
 
@@ -240,7 +304,7 @@ where Log.Stable == MeshNode.Stable {
             switch effect {
             case .send(let message, to: let peer):
                 counters.sent += 1
-                transport.send(message, to: peer)
+                send(message, to: peer)
             case .output(let output):
                 logging?.log(output, driver.machine.id, at: now.wall)
                 // The machine keeps its current store, which is stale and must not serve reads.
@@ -249,8 +313,97 @@ where Log.Stable == MeshNode.Stable {
                 {
                     fatalFailure = .storage(.newer("the replicated store"))
                 }
-                handler.handle(output, at: now.elapsed)
+                switch output {
+                case .swim, .heartbeat: hasNewTopology = true
+                case _: break
+                }
+                handler.handle(output, at: now)
             }
+        }
+    }
+}
+
+// MARK: - Links
+
+extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
+    private mutating func didConnect(_ peer: NodeID, at now: ClockReading) {
+        if !peers.linked.contains(peer) { peers.linked.append(peer) }
+        peers.lastSeen[peer] = now.wall
+        hasNewTopology = true
+        channels.update(linked: peers.linked)
+        // Two meshes merge when their nodes trust each other, and a member that was given up returns.
+        if let swim = driver.machine.swim, !swim.hasLeft, swim.status(of: peer) ?? .dead == .dead {
+            step(.swim(.join([peer])), at: now)
+        }
+        monitorHeartbeats(of: peer, at: now)
+        // Catch up without waiting for anti-entropy. On-demand links come and go too often for that.
+        if driver.machine.gossip != nil, !transport.isSparse || peers.linked.count == 1 {
+            handler.gossipSyncs.begin(with: peer, at: now.elapsed, until: now.elapsed + .seconds(5))
+        }
+        log("linked with \(peer)", at: now)
+        handler.notifier.publish(.connected(peer))
+    }
+
+    private mutating func didDisconnect(_ peer: NodeID, _ reason: String, at now: ClockReading) {
+        peers.linked.removeAll { $0 == peer }
+        hasNewTopology = true
+        channels.update(linked: peers.linked)
+        handler.gossipSyncs.abandon(peer)
+        step(.raft(.reportUnreachable(peer)), at: now)
+        log("lost \(peer): \(reason)", at: now)
+        handler.notifier.publish(.disconnected(peer, reason: reason))
+    }
+
+    /// Adds a peer to the heartbeat detector, which starts only with the configured ones.
+    private mutating func monitorHeartbeats(of peer: NodeID, at now: ClockReading) {
+        guard let heartbeat = driver.machine.heartbeat, heartbeat.status(of: peer) == nil else { return }
+        step(.heartbeat(.addPeer(peer)), at: now)
+    }
+
+    private mutating func setPaused(_ isPaused: Bool, at now: ClockReading, _ reply: @escaping Reply<Bool>) {
+        guard !isPaused else {
+            let isLeader = driver.machine.raft?.leader == driver.machine.id
+            return handler.commands += handler.pause.pause(isLeader: isLeader, at: now.elapsed, reply)
+        }
+        guard handler.pause.resume() else { return reply(.success(false)) }
+        peers.suspension.isTotal = false
+        channels.setAllPaused(false)
+        log("resumed", at: now)
+        handler.notifier.publish(Mesh.Notice(.resumed))
+        applySuspension(at: now)
+        reply(.success(true))
+    }
+
+    private mutating func beginPause(at now: ClockReading) {
+        peers.suspension.isTotal = true
+        channels.setAllPaused(true)
+        handler.abandonReceipts()
+        applySuspension(at: now)
+        log("paused", at: now)
+        handler.notifier.publish(Mesh.Notice(.paused))
+        for reply in handler.pause.takeReplies() { reply(.success(true)) }
+    }
+
+    private mutating func setSuspended(
+        _ isSuspended: Bool, _ peer: NodeID, at now: ClockReading
+    ) -> Result<Bool, MeshError> {
+        let wasSuspended = peers.suspension.peers.contains(peer)
+        guard wasSuspended || peers.open.contains(peer) || transport.overview.connections[peer] != nil else {
+            return .failure(.configuration("\(peer) is not a trusted peer of this node"))
+        }
+        if isSuspended { peers.suspension.peers.insert(peer) } else { peers.suspension.peers.remove(peer) }
+        applySuspension(at: now)
+        return .success(isSuspended != wasSuspended)
+    }
+
+    /// Gives up the suspended links, and uses those again that the transport kept open.
+    private mutating func applySuspension(at now: ClockReading) {
+        hasNewTopology = true
+        transport.suspend(peers.suspension, into: &arrived)
+        let reason = peers.suspension.isTotal ? "this node is paused" : "disconnected on request"
+        for peer in peers.linked where peers.suspension.contains(peer) { didDisconnect(peer, reason, at: now) }
+        for peer in peers.open where !peers.suspension.contains(peer) && !peers.linked.contains(peer) {
+            didConnect(peer, at: now)
         }
     }
 }

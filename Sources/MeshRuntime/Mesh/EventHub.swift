@@ -62,6 +62,9 @@ final class EventHub<Event: Sendable>: Sendable {
         if lostCount > 0 { state.withLock { $0.lostCount += lostCount } }
     }
 
+    /// Accepts readers again after ``end()``.
+    func reopen() { state.withLock { $0.hasEnded = false } }
+
     /// Ends every reader's sequence.
     func end() {
         let readers = state.withLock { state in

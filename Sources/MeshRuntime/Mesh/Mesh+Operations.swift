@@ -57,7 +57,7 @@ extension Mesh {
     /// - Throws: ``MeshError/tooLarge`` if the payload exceeds `Broadcast.Settings.maxPayloadBytes`, 24 KiB; the
     ///   message is then not sent.
     public func broadcast(_ payload: Bytes) async throws(MeshError) {
-        try await submit { .message(payload, to: nil, $0) }
+        try await sendMessage(payload)
     }
 
     /// Sends a message to one node, relayed by others if there is no direct link, and resends it until it is
@@ -66,7 +66,24 @@ extension Mesh {
     /// - Throws: ``MeshError/tooLarge`` as for broadcasts, or ``MeshError/busy`` if too many messages are
     ///   unacknowledged; the message is then not sent.
     public func send(_ payload: Bytes, to node: NodeID) async throws(MeshError) {
-        try await submit { .message(payload, to: node, $0) }
+        try await sendMessage(payload, to: node)
+    }
+
+    /// Sends a message as ``send(_:to:)`` does, or to every node as ``broadcast(_:)`` does, and returns its id.
+    ///
+    /// The receiver finds the id, the path and the remaining hops in ``Notice/message``. The sender of a direct message
+    /// gets the notice ``Notice/Kind/messageConfirmed`` or ``Notice/Kind/messageUndeliverable``.
+    ///
+    /// - Parameters:
+    ///   - payload: The content of the message.
+    ///   - node: The receiver; `nil` for every node.
+    ///   - awaitingReceipt: Whether to wait until the receiver of a direct message has acknowledged it, and to throw
+    ///     ``MeshError/outcomeUnknown`` if it does not.
+    @discardableResult
+    public func sendMessage(
+        _ payload: Bytes, to node: NodeID? = nil, awaitingReceipt: Bool = false
+    ) async throws(MeshError) -> Broadcast.MessageID {
+        try await submit { .send(payload, to: node, awaitsReceipt: awaitingReceipt, $0) }
     }
 }
 

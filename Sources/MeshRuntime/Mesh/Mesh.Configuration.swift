@@ -29,6 +29,8 @@ extension Mesh {
         public var logging: Logging?
         /// The node's problems; each ``Mesh`` puts its own registry into its copy of the configuration.
         var problems: ProblemRegistry = ProblemRegistry()
+        /// Set by the initializer for TCP.
+        var amnesiaGuard: AmnesiaGuard.Slot?
 
         /// Creates the default configuration, with Raft, failure detection, the gossip state and messaging.
         ///
@@ -41,7 +43,9 @@ extension Mesh {
             node.raft = Self.raft
             node.swim = Swim.Settings()
             node.gossip = Gossip.Settings()
-            node.broadcast = Broadcast.Settings()
+            // Without learned routes, a direct message that needs a relay is flooded and so is as fast as a broadcast.
+            // A stale route would delay it until its timeout.
+            node.broadcast = Broadcast.Settings(routeLimit: 0)
             self.node = node
             self.folder = folder
         }

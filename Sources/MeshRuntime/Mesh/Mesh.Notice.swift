@@ -82,6 +82,24 @@ extension Mesh.Notice.Kind {
     public static let messageUndeliverable: Self = Self("message-undeliverable")
     /// A synchronization has ended, on request or after a new link: the peer has the same gossip state.
     public static let synced: Self = Self("synced")
+    /// A link to the peer was made.
+    public static let connected: Self = Self("connected")
+    /// The link to the peer was lost, for the reason in the text.
+    public static let disconnected: Self = Self("disconnected")
+    /// Discovery found a node, whose contact is the text.
+    public static let found: Self = Self("found")
+    /// A node that discovery had found is gone.
+    public static let lost: Self = Self("lost")
+    /// A member joined, came back, or refuted a suspicion.
+    public static let memberAlive: Self = Self("member-alive")
+    /// A member is suspected to have failed.
+    public static let memberSuspect: Self = Self("member-suspect")
+    /// A member has failed.
+    public static let memberDead: Self = Self("member-dead")
+    /// A member has announced its departure.
+    public static let memberLeft: Self = Self("member-left")
+    /// The peer is the new leader; `nil` if the node knows none.
+    public static let leaderChanged: Self = Self("leader-changed")
     /// The node was paused.
     public static let paused: Self = Self("paused")
     /// The node was resumed.

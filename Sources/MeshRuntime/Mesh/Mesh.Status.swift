@@ -12,12 +12,41 @@ extension Mesh {
         public let peers: [NodeID]
         /// The numbers of keys in the replicated store and in the gossip state.
         public let keyCounts: (store: Int, gossip: Int)
+        /// Whether the node is running or paused.
+        public let lifecycle: Lifecycle
+        /// Whether the node is not paused, has no problem of severity `error`, and knows a leader if it runs Raft.
+        public let isHealthy: Bool
+        /// The node's current problems, oldest first.
+        public let problems: [Problem]
+        /// The time since the node started.
+        public let uptime: Interval
+        /// The number with which the node last refuted a suspicion or published metadata; `nil` if SWIM is disabled.
+        public let incarnation: Swim.Incarnation?
+        /// The latest stamp of the gossip state's clock; `nil` if the gossip state is disabled.
+        public let clock: HybridLogicalClock.Stamp?
+        /// The numbers of the application's writes, reads and messages since the start, by outcome.
+        public let operationCounts: (pending: Int, acknowledged: Int, failed: Int)
+        /// The trusted nodes and the other members, connected or not, sorted by id.
+        public let peerDetails: [Peer]
+        /// The nodes that discovery has found and not lost, trusted or not, sorted by id.
+        public let found: [Contact]
+        /// The maximum number of links; `nil` if the transport has no limit.
+        public let linkLimit: Int?
+        /// Whether members may introduce other nodes to this one.
+        public let allowsIntroductions: Bool
+        /// Where the node searches for others: `lan`, and the names of hosts.
+        public let discovery: [String]
+
+        /// Whether the node would accept another link without closing one.
+        public var canAcceptPeers: Bool { lifecycle == .running && peers.count < linkLimit ?? .max }
 
         public var leader: NodeID? { raft?.leader }
 
+        /// Compares all but the times, the counters and the details of connections.
         public static func == (left: Status, right: Status) -> Bool {
             left.id == right.id && left.raft == right.raft && left.members == right.members
-                && left.peers == right.peers && left.keyCounts == right.keyCounts
+                && left.peers == right.peers && left.keyCounts == right.keyCounts && left.lifecycle == right.lifecycle
+                && left.problems == right.problems && left.found == right.found
         }
 
         /// Hashes the node's id and its Raft status.
@@ -52,14 +81,38 @@ extension Mesh {
 
 extension Mesh.Status {
     init(_ inspection: NodeInspection) {
-        let node = inspection.node
-        var members: [Mesh.Member] = []
-        node.swim?.forEachMember { id, status, _ in
-            members.append(Mesh.Member(id: id, status: status, metadata: node.swim?.metadata(of: id)))
-        }
+        let (node, members, readings) = (inspection.node, inspection.members, inspection.metrics.readings)
+        let done = readings.operations.flatMap(\.counts).reduce(0, +)
+        let failed = readings.failures.values.reduce(0, +)
+        let pending = inspection.counters.operations - min(inspection.counters.operations, done)
         self.init(
-            id: node.id, raft: node.raft?.status, members: members.sorted { $0.id < $1.id },
-            peers: inspection.linked.sorted(),
-            keyCounts: (node.store?.count ?? 0, node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0))
+            id: node.id, raft: node.raft?.status, members: members, peers: inspection.linked.sorted(),
+            keyCounts: (node.store?.count ?? 0, node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0),
+            lifecycle: inspection.isPaused ? .paused : .running, isHealthy: inspection.isHealthy,
+            problems: inspection.problems, uptime: inspection.uptime, incarnation: node.swim?.incarnation,
+            clock: node.gossip?.clock.last, operationCounts: (Int(pending), Int(done - failed), Int(failed)),
+            peerDetails: inspection.peerDetails(members: members),
+            found: inspection.peers.found.values.sorted { $0.key.id < $1.key.id },
+            linkLimit: inspection.overview.linkLimit, allowsIntroductions: inspection.overview.allowsIntroductions,
+            discovery: inspection.overview.discovery)
+    }
+}
+
+extension NodeInspection {
+    /// The members according to SWIM or, without it, to the heartbeats, sorted by id.
+    var members: [Mesh.Member] {
+        var members: [Mesh.Member] = []
+        if let swim = node.swim {
+            swim.forEachMember { id, status, _ in
+                members.append(Mesh.Member(id: id, status: status, metadata: swim.metadata(of: id)))
+            }
+        } else if let heartbeat = node.heartbeat {
+            let statuses: [Heartbeat.Status: Swim.Status] = [.connected: .alive, .suspect: .suspect, .dead: .dead]
+            members.append(Mesh.Member(id: node.id, status: .alive, metadata: nil))
+            heartbeat.forEachPeer { id, status in
+                if let status = statuses[status] { members.append(Mesh.Member(id: id, status: status, metadata: nil)) }
+            }
+        }
+        return members.sorted { $0.id < $1.id }
     }
 }

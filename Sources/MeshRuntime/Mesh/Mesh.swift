@@ -18,21 +18,27 @@ import Synchronization
 public final class Mesh: Sendable {
     public let configuration: Configuration
 
-    private enum Lifecycle {
+    /// The stages of a node's life.
+    public enum Lifecycle: String, Hashable, Sendable {
+        /// The node has not been started.
         case new
         case running
-        case stopped(MeshError?)
+        /// See ``Mesh/pause()``.
+        case paused
+        case stopped
     }
 
     private struct State {
-        var lifecycle = Lifecycle.new
+        var lifecycle: Lifecycle = .new
+        /// The error that stopped the node.
+        var failure: MeshError?
         var waiters: [CheckedContinuation<MeshError?, Never>] = []
     }
 
     private let state = Mutex(State())
     private let mailbox: RequestQueue
     private let events: EventHub<Event>
-    let noticeHub: EventHub<Notice>
+    private let noticeHub: EventHub<Notice>
     let channels: ChannelHost
     private let drive: @Sendable (Mesh, @escaping @Sendable (MeshError?) -> Void) -> MeshError?
 
@@ -45,7 +51,7 @@ public final class Mesh: Sendable {
     ) {
         var configuration = configuration
         self.noticeHub = EventHub(limit: configuration.maxEvents)
-        configuration.problems = ProblemRegistry(notices: noticeHub)
+        configuration.problems = ProblemRegistry(notices: noticeHub, limit: configuration.maxEvents)
         if let write = configuration.logging?.write {
             configuration.problems.log { [id = configuration.node.id] in
                 write(Logging.Line(time: SystemClock.now.wall, node: id, part: .transport, level: .info, text: $0))
@@ -83,24 +89,44 @@ public final class Mesh: Sendable {
 
     /// Starts the node: recovers its disk, opens its sockets, and joins the mesh.
     ///
-    /// - Throws: The reason for a failure; a node can be started only once.
+    /// A stopped node that has a folder can be started again. Its streams and subscriptions ended when it stopped, and
+    /// it needs ``describe(_:)`` again.
+    ///
+    /// - Throws: The reason for a failure, which includes that the node is running.
     public func start() async throws(MeshError) {
-        guard begin() else { throw .configuration("a Mesh can start only once; create a new one") }
+        try begin()
         let failure = await withCheckedContinuation { (waiter: CheckedContinuation<MeshError?, Never>) in
             // A serial queue provides the thread.
             DispatchQueue(label: "mesh.\(id)", qos: .userInitiated).async { [self] in
                 finish(drive(self) { waiter.resume(returning: $0) })
             }
         }
-        if let failure { throw failure }
+        guard let failure else { return }
+        // The caller may try again at once.
+        _ = await waitUntilStopped()
+        throw failure
     }
 
-    /// Marks the node as running; `false` if it was started before.
-    private func begin() -> Bool {
-        state.withLock { state in
-            guard case .new = state.lifecycle else { return false }
-            state.lifecycle = .running
-            return true
+    /// Marks the node as running.
+    private func begin() throws(MeshError) {
+        let before = state.withLock { state in
+            let before = state.lifecycle
+            if before == .new || before == .stopped && configuration.folder != nil {
+                state = State(lifecycle: .running)
+            }
+            return before
+        }
+        switch before {
+        case .new: break
+        case .running, .paused: throw .configuration("the node has been started already")
+        case .stopped:
+            // It would have forgotten its votes.
+            guard configuration.folder != nil else {
+                throw .configuration("a Mesh without a folder can start only once; create a new one")
+            }
+            events.reopen()
+            noticeHub.reopen()
+            problems.reopen()
         }
     }
 
@@ -108,7 +134,7 @@ public final class Mesh: Sendable {
     ///
     /// - Returns: The error that stopped the node.
     package func run() -> MeshError? {
-        guard begin() else { return .configuration("a Mesh can start only once; create a new one") }
+        do { try begin() } catch { return error }
         let failure = drive(self) { _ in }
         finish(failure)
         return failure
@@ -120,6 +146,33 @@ public final class Mesh: Sendable {
     public func stop() async {
         post(.stop(leavesGroup: false))
         _ = await waitUntilStopped()
+    }
+
+    /// The node's current stage.
+    public var lifecycle: Lifecycle { state.withLock { $0.lifecycle } }
+
+    /// Takes the node offline until ``resume()``: it transfers leadership, closes its links and stops its timers.
+    ///
+    /// Its copies of the gossip state and of the channels can still be read and written. Other operations fail with
+    /// ``MeshError/notRunning``. Its peers consider it failed, so a paused voter does not count towards a majority.
+    ///
+    /// - Returns: `false` if the node was paused already.
+    @discardableResult
+    public func pause() async throws(MeshError) -> Bool { try await setPaused(true) }
+
+    /// Ends a pause: the node restores its links and catches up.
+    ///
+    /// - Returns: `false` if the node was not paused.
+    @discardableResult
+    public func resume() async throws(MeshError) -> Bool { try await setPaused(false) }
+
+    private func setPaused(_ isPaused: Bool) async throws(MeshError) -> Bool {
+        try await submit { reply in
+            .setPaused(isPaused) { [self] result in
+                if result == .success(true) { state.withLock { $0.lifecycle = isPaused ? .paused : .running } }
+                reply(result)
+            }
+        }
     }
 
     /// Leaves the Raft group permanently and stops the node.
@@ -148,9 +201,8 @@ public final class Mesh: Sendable {
         await withCheckedContinuation { waiter in
             let outcome: MeshError?? = state.withLock { state in
                 switch state.lifecycle {
-                case .new: return .some(nil)
-                case .stopped(let error): return .some(error)
-                case .running:
+                case .new, .stopped: return .some(state.failure)
+                case .running, .paused:
                     state.waiters.append(waiter)
                     return nil
                 }
@@ -160,15 +212,13 @@ public final class Mesh: Sendable {
     }
 
     private func finish(_ error: MeshError?) {
-        let waiters = state.withLock { state in
-            state.lifecycle = .stopped(error)
-            defer { state.waiters = [] }
-            return state.waiters
-        }
+        // End the streams first: as soon as the node counts as stopped, it may be started again.
         if let error { problems.report(.nodeFailed, severity: .error, isLogged: false, "\(error)") }
         events.publish(.stopped(error))
         events.end()
         noticeHub.end()
+        problems.errors.end()
+        let waiters = state.withLock { exchange(&$0, with: State(lifecycle: .stopped, failure: error)).waiters }
         for waiter in waiters { waiter.resume(returning: error) }
     }
 
@@ -182,8 +232,14 @@ public final class Mesh: Sendable {
         events.stream(where: isWanted)
     }
 
+    /// All notices after this call; a slow reader loses the oldest, see ``Configuration/maxEvents``.
+    public var notices: AsyncStream<Notice> { noticeHub.stream { _ in true } }
+
+    /// The errors after this call: each problem when it is raised or changes, and failures that leave no lasting state.
+    public var errors: AsyncStream<Problem> { problems.errors.stream { _ in true } }
+
     /// The number of events that slow readers have missed.
-    package var lostEventCount: UInt64 { events.lostCount }
+    package var lostEventCount: UInt64 { events.lostCount + noticeHub.lostCount + problems.errors.lostCount }
 
     package func post(_ request: Request) { mailbox.post(request) }
 }
@@ -215,9 +271,10 @@ extension Mesh {
     ) -> MeshError? where Log.Stable == MeshNode.Stable {
         driver.observer = restart.recorder
         transport.report(to: problems)
-        var loop = NodeLoop(
-            driver, transport, mailbox, RequestHandler(configuration, events), events, configuration.logging, restart,
-            channels)
+        var restart = restart
+        restart.amnesiaGuard = configuration.amnesiaGuard?.take(reportingTo: problems)
+        let handler = RequestHandler(configuration, Notifier(events: events, notices: noticeHub, problems: problems))
+        var loop = NodeLoop(driver, transport, mailbox, handler, configuration.logging, restart, channels)
         started(nil)
         let failure = loop.run()
         restart.recorder?.end(at: SystemClock.now)

@@ -2,7 +2,7 @@ public import MeshCore
 
 /// The reason why an operation of a ``Mesh`` failed; its description says how to fix the problem.
 public enum MeshError: Error, Hashable, Sendable {
-    /// The node is not running: it was not started, or has stopped. The operation had no effect.
+    /// The node is not running: it was not started, is paused, or has stopped. The operation had no effect.
     case notRunning
     /// The limit of ``Mesh/Configuration/maxOperations`` is reached. The operation had no effect; try again.
     case busy
@@ -49,7 +49,7 @@ extension MeshError {
 extension MeshError: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .notRunning: "the node is not running; nothing happened"
+        case .notRunning: "the node is not running or is paused; nothing happened"
         case .busy: "too many operations in progress; nothing happened, try again"
         case .unavailable(let reason): "no node could accept it in time (\(reason)); nothing happened, try again"
         case .outcomeUnknown: "no answer in time; the operation may still take effect"

@@ -45,9 +45,10 @@ package final class NodeMetrics: Sendable {
         case .read(let key, let reply): .read(key, timed(reply, .read, now))
         case .set(let key, let value, timeToLive: let timeToLive, let reply):
             .set(key, value, timeToLive: timeToLive, timed(reply, .state, now))
-        case .message(let text, to: let node, let reply): .message(text, to: node, timed(reply, .message, now))
+        case .send(let text, to: let node, awaitsReceipt: let awaitsReceipt, let reply):
+            .send(text, to: node, awaitsReceipt: awaitsReceipt, timed(reply, .message, now))
         case .get, .awaitGossipSync, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
-            .sendEnvelopes:
+            .sendEnvelopes, .syncGossip, .setPaused, .suspend:
             request
         }
     }

@@ -8,7 +8,10 @@ struct PrometheusText {
 
     private(set) var text = ""
 
-    init(_ inspection: NodeInspection, lostEvents: UInt64, channels: ChannelHost.Usage, build: String) {
+    init(
+        _ inspection: NodeInspection, lostEvents: UInt64, channels: ChannelHost.Usage, build: String,
+        diskBytes: Int? = nil
+    ) {
         let (node, counters) = (inspection.node, inspection.counters)
         text += "# HELP mesh_build_info The build of the program.\n# TYPE mesh_build_info gauge\n"
         text += "mesh_build_info{build=\"\(build)\"} 1\n"
@@ -20,6 +23,8 @@ struct PrometheusText {
         counter("mesh_events_lost", "Events that slow readers missed.", lostEvents)
         gauge("mesh_timers", "Pending timers of the protocols.", UInt64(UInt(inspection.timerCount)))
         gauge("mesh_links", "Peers with a link.", UInt64(UInt(inspection.linked.count)))
+        addHealth(inspection)
+        if let diskBytes { gauge("mesh_disk_bytes", "Disk space of the log and the channels.", UInt64(diskBytes)) }
         add(inspection.transport)
         add(inspection.metrics.readings)
         if let bytes = CurrentProcess.residentBytes { gauge("mesh_memory_bytes", "Resident memory in bytes.", bytes) }
@@ -48,6 +53,32 @@ struct PrometheusText {
         gauge("mesh_channels", "Channels of this node.", UInt64(UInt(channels.channelCount)))
         gauge("mesh_channel_entries", "Entries in the logs of its channels.", UInt64(UInt(channels.entryCount)))
         gauge("mesh_channel_bytes", "Bytes that its channels keep.", UInt64(UInt(channels.byteCount)))
+    }
+
+    private mutating func addHealth(_ inspection: NodeInspection) {
+        gauge("mesh_healthy", "1 if /health reports the node as ready.", inspection.isHealthy ? 1 : 0)
+        gauge("mesh_paused", "1 while the node is paused.", inspection.isPaused ? 1 : 0)
+        // A kind that was raised once keeps its series, so that an alert sees it return to 0.
+        let counts = inspection.problemCounts.sorted { $0.key.name < $1.key.name }
+        header("mesh_problems", "gauge", "Current problems, by kind and severity.")
+        for (kind, _) in counts {
+            for severity in [Mesh.Problem.Severity.warning, .error] {
+                let count = inspection.problems.count { $0.kind == kind && $0.severity == severity }
+                text += "mesh_problems{kind=\"\(Self.label(kind))\",severity=\"\(severity)\"} \(count)\n"
+            }
+        }
+        header("mesh_errors_total", "counter", "Problems that were raised and errors that were reported, by kind.")
+        for (kind, count) in counts { text += "mesh_errors_total{kind=\"\(Self.label(kind))\"} \(count)\n" }
+        header("mesh_peer_latency_seconds", "gauge", "The last round-trip time of each link.")
+        for (peer, connection) in inspection.overview.connections.sorted(by: { $0.key < $1.key }) {
+            guard let latency = connection.latency else { continue }
+            text += "mesh_peer_latency_seconds{peer=\"\(peer)\"} \(Double(latency.nanoseconds) / 1e9)\n"
+        }
+    }
+
+    /// A kind as a label's value; an application may have chosen any name.
+    private static func label(_ kind: Mesh.Problem.Kind) -> String {
+        String(kind.name.map { $0.isLetter || $0.isNumber ? $0 : "-" })
     }
 
     private mutating func add(_ transport: TransportCounters) {

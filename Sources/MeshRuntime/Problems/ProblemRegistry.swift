@@ -25,8 +25,13 @@ public final class ProblemRegistry: Sendable {
 
     private let state: Mutex<State> = Mutex(State())
     private let notices: EventHub<Mesh.Notice>?
+    let errors: EventHub<Mesh.Problem>
 
-    init(notices: EventHub<Mesh.Notice>? = nil) { self.notices = notices }
+    /// - Parameter limit: The maximum number of errors that are buffered for a slow reader.
+    init(notices: EventHub<Mesh.Notice>? = nil, limit: Int = 1) {
+        self.notices = notices
+        self.errors = EventHub(limit: limit)
+    }
 
     /// The problems that are raised and not yet cleared, oldest first.
     public var current: [Mesh.Problem] {
@@ -85,11 +90,18 @@ public final class ProblemRegistry: Sendable {
         publish(.problem, problem, line: isLogged ? "\(problem)" : nil)
     }
 
+    /// Forgets the problems of the last run; the components of the next one raise those that remain.
+    func reopen() {
+        state.withLock { $0.current = [:] }
+        errors.reopen()
+    }
+
     /// Sends the log lines to `write` instead of the node's ``Mesh/Logging``.
     package func log(to write: @escaping @Sendable (String) -> Void) { state.withLock { $0.log = write } }
 
     private func publish(_ kind: Mesh.Notice.Kind, _ problem: Mesh.Problem, line: String?) {
         if let line, let log = state.withLock({ $0.log }) { log(line) }
+        if kind == .problem { errors.publish(problem) }
         notices?.publish(Mesh.Notice(kind, problem: problem))
     }
 }

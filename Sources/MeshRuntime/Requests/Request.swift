@@ -16,8 +16,14 @@ package enum Request: Sendable {
     case set(Bytes, Bytes?, timeToLive: Interval?, Reply<Void>)
     /// Reads a key from this node's replica of the gossip state.
     case get(Bytes, Reply<Bytes?>)
-    /// Sends a message to one node or to all, and replies once it is sent.
-    case message(Bytes, to: NodeID?, Reply<Void>)
+    /// Sends a message to one node or to all, and replies once it is sent or, on request, acknowledged.
+    case send(Bytes, to: NodeID?, awaitsReceipt: Bool, Reply<Broadcast.MessageID>)
+    /// Reconciles the gossip state with one peer or with all, and replies with those that had the same state.
+    case syncGossip(NodeID?, Reply<[NodeID]>)
+    /// Pauses or resumes the node, and replies whether that changed anything.
+    case setPaused(Bool, Reply<Bool>)
+    /// Suspends or allows the link with a peer, and replies whether that changed anything.
+    case suspend(NodeID, Bool, Reply<Bool>)
     /// Waits until a peer has the same gossip state, and replies with that peer, or with `nil` if the node has no
     /// peers.
     case awaitGossipSync(Reply<NodeID?>)
@@ -47,7 +53,9 @@ package enum Request: Sendable {
         case .read(_, let reply), .get(_, let reply): reply(.failure(error))
         case .awaitGossipSync(let reply): reply(.failure(error))
         case .set(_, _, timeToLive: _, let reply): reply(.failure(error))
-        case .message(_, to: _, let reply): reply(.failure(error))
+        case .send(_, to: _, awaitsReceipt: _, let reply): reply(.failure(error))
+        case .syncGossip(_, let reply): reply(.failure(error))
+        case .setPaused(_, let reply), .suspend(_, _, let reply): reply(.failure(error))
         case .remove(_, let reply), .trust(_, let reply), .leave(let reply): reply(.failure(error))
         case .inspect(let body): body(.failure(error))
         case .subscribe(let subscription): subscription.end()
@@ -116,10 +124,22 @@ extension Request {
     /// Whether the request counts towards the limit of operations in flight.
     var isOperation: Bool {
         switch self {
-        case .propose, .proposeCommand, .read, .set, .message: true
+        case .propose, .proposeCommand, .read, .set, .send: true
         case .get, .awaitGossipSync, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
-            .sendEnvelopes:
+            .sendEnvelopes, .syncGossip, .setPaused, .suspend:
             false
         }
+    }
+
+    /// Whether the request needs other nodes, so that a paused node refuses it.
+    var needsPeers: Bool {
+        switch self {
+        case .propose, .proposeCommand, .read, .send, .awaitGossipSync, .syncGossip, .remove, .leave: true
+        case _: false
+        }
+    }
+
+    static func message(_ payload: Bytes, to node: NodeID?, _ reply: @escaping Reply<Void>) -> Request {
+        .send(payload, to: node, awaitsReceipt: false) { reply($0.map { _ in }) }
     }
 }

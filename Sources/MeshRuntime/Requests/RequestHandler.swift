@@ -6,9 +6,8 @@ struct RequestHandler {
     private static let retryCheckInterval = Interval.milliseconds(50)
 
     private let operationTimeout: Interval
-    private let events: EventHub<Mesh.Event>
-    let problems: ProblemRegistry
-    private let enabled: (raft: Bool, gossip: Bool, broadcast: Bool)
+    let notifier: Notifier
+    private let enabled: (raft: Bool, gossip: Bool, broadcast: Bool, swim: Bool, heartbeat: Bool)
     private var proposals = ProposalTracker()
     private var customCommands = CustomCommandTracker()
     private(set) var duplicateCommands = DuplicateCommandIndices()
@@ -18,11 +17,11 @@ struct RequestHandler {
     /// The replies of pending gossip writes, in the order in which they complete.
     private var writes = Ring<Reply<Void>>()
     private var incompleteValues = IncompleteValueTracker()
-    /// The replies of pending messages, in the order in which they complete.
-    private var messages = Ring<Reply<Void>>()
+    private var messages: MessageTracker = MessageTracker()
     private var subscriptions: [KeySubscription] = []
-    /// The callers that wait until a peer has the same gossip state.
-    private var gossipSyncWaiters: [(reply: Reply<NodeID?>, deadline: Instant)] = []
+    var gossipSyncs: GossipSyncTracker = GossipSyncTracker()
+    var pause: PauseTracker = PauseTracker()
+    var applyTimes: ApplyTimes = ApplyTimes()
     private var nextRetryCheck: Instant?
     private var doneCount = 0
     /// Commands for the node; the caller drains it.
@@ -36,19 +35,23 @@ struct RequestHandler {
     /// The command that published the node's current metadata.
     private var describeCommand: MeshNode.Command?
 
-    init(_ configuration: Mesh.Configuration, _ events: EventHub<Mesh.Event>) {
+    init(_ configuration: Mesh.Configuration, _ notifier: Notifier) {
         self.id = configuration.node.id
         self.operationTimeout = configuration.operationTimeout
-        self.events = events
-        self.problems = configuration.problems
+        self.notifier = notifier
         let node = configuration.node
         self.keepsStore = node.keepsStore
-        self.enabled = (node.raft != nil, node.gossip != nil, node.broadcast != nil)
+        self.enabled = (
+            node.raft != nil, node.gossip != nil, node.broadcast != nil, node.swim != nil, node.heartbeat != nil
+        )
     }
 
     /// The next deadline, at which the handler must run even without an event.
     var nextDeadline: Instant? {
-        [nextRetryCheck, shutdown.nextDeadline, admission.nextDeadline, removals.nextDeadline].compactMap { $0 }.min()
+        [
+            nextRetryCheck, shutdown.nextDeadline, admission.nextDeadline, removals.nextDeadline, pause.nextDeadline,
+            gossipSyncs.nextDeadline,
+        ].compactMap { $0 }.min()
     }
 
     /// Whether the shutdown that the application requested has finished.
@@ -84,10 +87,15 @@ struct RequestHandler {
     mutating func takeDoneCount() -> Int {
         defer { doneCount = 0 }
         return doneCount + proposals.takeDoneCount() + customCommands.takeDoneCount() + reads.takeDoneCount()
+            + messages.takeDoneCount()
     }
 
     /// Processes a request.
-    mutating func take(_ request: Request, at now: Instant, _ node: borrowing MeshNode) {
+    mutating func take(_ request: Request, at now: Instant, _ node: borrowing MeshNode, linked: [NodeID]) {
+        if pause.pausedAt != nil, request.needsPeers {
+            if request.isOperation { doneCount += 1 }
+            return request.refuse(.notRunning)
+        }
         switch request {
         case .propose(let operation, let reply):
             guard enabled.raft, keepsStore else { return refuse(reply, "the replicated store") }
@@ -118,11 +126,11 @@ struct RequestHandler {
             }
         case .awaitGossipSync(let reply):
             guard enabled.gossip else { return reply(.success(nil)) }
-            gossipSyncWaiters.append((reply, now + operationTimeout))
-        case .message(let payload, to: let node, let reply):
+            gossipSyncs.add(linked, needsAll: false, at: now, until: now + operationTimeout) { reply($0.map(\.first)) }
+        case .syncGossip(let peer, let reply): syncGossip(with: peer, among: linked, at: now, reply)
+        case .send(let payload, to: let node, awaitsReceipt: let awaitsReceipt, let reply):
             guard enabled.broadcast else { return refuse(reply, "sending messages") }
-            messages.append(reply)
-            commands.append(.broadcast(node.map { .send(payload, to: $0) } ?? .broadcast(payload)))
+            commands.append(messages.add(payload, to: node, awaitsReceipt: awaitsReceipt, reply))
         case .remove(let node, let reply):
             guard enabled.raft else { return reply(.failure(.switchedOff("the replicated log"))) }
             removals.add(node, at: now, until: now + operationTimeout, reply)
@@ -133,7 +141,7 @@ struct RequestHandler {
             }
             commands.append(command)
         // The loop handles these itself, because it owns the transport and the node.
-        case .trust, .sendEnvelopes, .inspect: break
+        case .trust, .sendEnvelopes, .inspect, .setPaused, .suspend: break
         case .subscribe(let subscription):
             subscriptions.append(subscription)
             if let pattern = subscription.pattern { commands.append(.gossip(.subscribe(pattern))) }
@@ -154,6 +162,16 @@ struct RequestHandler {
             }
             removals.add(id, at: now, until: now + operationTimeout, reply)
         }
+    }
+
+    private mutating func syncGossip(
+        with peer: NodeID?, among linked: [NodeID], at now: Instant, _ reply: @escaping Reply<[NodeID]>
+    ) {
+        if let peer, !linked.contains(peer) {
+            return reply(.failure(.configuration("this node is not connected to \(peer)")))
+        }
+        let peers = enabled.gossip ? peer.map { [$0] } ?? linked : []
+        gossipSyncs.add(peers, needsAll: true, at: now, until: now + operationTimeout, reply)
     }
 
     private static func write(_ key: Bytes, _ value: Bytes?, _ timeToLive: Interval?) -> Gossip.Command {
@@ -178,32 +196,24 @@ struct RequestHandler {
             let hasLeft = if case .success = outcome { true } else { false }
             if hasLeft || stopsAnyway { shutdown.begin(hasLeftGroup: hasLeft, hasGroup: true) }
         }
-        commands += shutdown.advance(at: now) + proposals.send(at: now)
+        for command in shutdown.advance(at: now) {
+            commands.append(command)
+            if enabled.heartbeat, case .swim(.leave) = command { commands.append(.heartbeat(.stop)) }
+        }
+        commands += proposals.send(at: now)
         if duplicateCommands.isFull, let log = node.raft?.log { duplicateCommands.compact(before: log.baseIndex) }
-        if !gossipSyncWaiters.isEmpty, running.linked.isEmpty { noteGossipSync(with: nil) }
-        guard
-            !proposals.isEmpty || !customCommands.isEmpty || !reads.isEmpty || !gossipSyncWaiters.isEmpty
-                || !incompleteValues.isEmpty
-        else {
+        guard !proposals.isEmpty || !customCommands.isEmpty || !reads.isEmpty || !incompleteValues.isEmpty else {
             return nextRetryCheck = nil
         }
         guard let due = nextRetryCheck else { return nextRetryCheck = now + Self.retryCheckInterval }
         guard due <= now else { return }
         commands +=
             proposals.retryOrExpire(at: now) + customCommands.retryOrExpire(at: now) + reads.retryOrExpire(at: now)
-        for waiter in gossipSyncWaiters where waiter.deadline <= now { waiter.reply(.failure(.outcomeUnknown)) }
-        gossipSyncWaiters.removeAll { $0.deadline <= now }
         nextRetryCheck = now + Self.retryCheckInterval
     }
 
-    /// Whether a caller waits for a peer with the same gossip state.
-    var awaitsGossipSync: Bool { !gossipSyncWaiters.isEmpty }
-
-    /// Replies to the callers that wait for a peer with the same gossip state.
-    mutating func noteGossipSync(with peer: NodeID?) {
-        for waiter in gossipSyncWaiters { waiter.reply(.success(peer)) }
-        gossipSyncWaiters = []
-    }
+    /// Stops waiting for the receipts of direct messages.
+    mutating func abandonReceipts() { messages.abandonReceipts() }
 
     /// Completes the applied custom commands, and the reads whose chunks have arrived.
     mutating func complete(_ node: borrowing MeshNode, at now: Instant) {
@@ -214,6 +224,7 @@ struct RequestHandler {
 
     /// Restores the metadata and subscriptions that the node lost in a restart, and resends the operations in flight.
     mutating func didRestart(at now: Instant) {
+        abandonReceipts()
         if let describeCommand { commands.append(describeCommand) }
         for pattern in Set(subscriptions.compactMap(\.pattern)) { commands.append(.gossip(.subscribe(pattern))) }
         commands += proposals.retryOrExpire(at: now, mayBeLost: true) + reads.retryOrExpire(at: now, mayBeLost: true)
@@ -225,8 +236,10 @@ struct RequestHandler {
         reads.failAll(error)
         customCommands.failAll()
         incompleteValues.failAll(error)
-        for waiter in gossipSyncWaiters { waiter.reply(.failure(error)) }
-        while let reply = writes.popFirst() ?? messages.popFirst() { reply(.failure(.outcomeUnknown)) }
+        gossipSyncs.failAll(error)
+        messages.failAll()
+        for reply in pause.takeReplies() { reply(.failure(error)) }
+        while let reply = writes.popFirst() { reply(.failure(.outcomeUnknown)) }
         removals.failAll()
         for subscription in subscriptions { subscription.end() }
     }
@@ -235,7 +248,8 @@ struct RequestHandler {
 // MARK: - Outputs of the node
 
 extension RequestHandler {
-    mutating func handle(_ output: MeshNode.Output, at now: Instant) {
+    mutating func handle(_ output: MeshNode.Output, at time: ClockReading) {
+        let now = time.elapsed
         switch output {
         case .applied(let index, let request, let result, let isRepeat):
             let isRefused = if case .refused = result { true } else { false }
@@ -243,19 +257,21 @@ extension RequestHandler {
             if proposals.handleApplied(request, result) { commands += proposals.send(at: now) }
         case .read(let id, _, let value, _): reads.handleValue(id, value)
         case .readRefused(let id, let reason): reads.handleRefused(id, reason)
-        case .raft(let output): handle(output, at: now)
+        case .raft(let output): handle(output, at: now, wall: time.wall)
         case .gossip(let output): handle(output)
         case .swim(let output):
             admission.handle(output, at: now)
             commands += region.handle(output)
-            handle(output)
+            notifier.handle(output)
+        case .heartbeat(let output): notifier.handle(output, decidesMembership: !enabled.swim)
         case .broadcast(let output): handle(output)
         case _: break
         }
     }
 
-    private mutating func handle(_ output: Raft.Output, at now: Instant) {
+    private mutating func handle(_ output: Raft.Output, at now: Instant, wall: Instant) {
         shutdown.handle(output)
+        pause.handle(output)
         switch output {
         case .rejected(let request, let reason):
             proposals.handleRejected(request, reason)
@@ -264,20 +280,22 @@ extension RequestHandler {
         case .proposed(let request, let index, let term): customCommands.handleProposed(request, index, term)
         case .installed(let index, _, _):
             duplicateCommands.start = index
-            events.publish(.applied(upTo: index))
+            notifier.publish(.applied(upTo: index))
         case .leaderChanged(let leader, let term):
-            events.publish(.leaderChanged(leader, term: term))
+            notifier.publish(.leaderChanged(leader, term: term))
             // The previous leader may have lost the proposals; sessions deduplicate those that it did not.
             guard leader != nil else { return }
             commands +=
                 proposals.retryOrExpire(at: now, mayBeLost: true) + reads.retryOrExpire(at: now, mayBeLost: true)
         case .apply(let entries):
-            if let last = entries.last { events.publish(.applied(upTo: last.index)) }
+            guard let last = entries.last else { return }
+            applyTimes.noteApplied(upTo: last.index, at: wall)
+            notifier.publish(.applied(upTo: last.index))
+        case .ignored(let reason): notifier.report(reason)
         case .readReady(let id, _): reads.handleValue(id, nil)
         case .readRefused(let id, let reason): reads.handleRefused(id, reason)
         case .configurationChanged: removals.noteConfiguration(at: now)
         case .becameFollower, .becamePreCandidate, .becameCandidate, .becameLeader, .committed, .snapshotWanted,
-            .ignored,
             .transferStarted, .transferred, .transferAbandoned, .leftGroup, .quiescent, .repair:
             break
         }
@@ -290,7 +308,7 @@ extension RequestHandler {
         case .changed(let key, let value, let version):
             let change = Mesh.Change(key: key, value: value, version: version)
             if !ChunkedGossipValue.isChunkKey(key), incompleteValues.note(change) { publish(change) }
-        case .ignored: break
+        case .ignored(let reason): notifier.report(reason)
         }
     }
 
@@ -300,34 +318,30 @@ extension RequestHandler {
         reply(result)
     }
 
-    private func handle(_ output: Swim.Output) {
-        switch output {
-        case .alive(let node): events.publish(.alive(node))
-        case .suspect(let node): events.publish(.suspect(node))
-        case .dead(let node): events.publish(.dead(node))
-        case .left(let node): events.publish(.left(node))
-        case .refuted, .ignored, .described: break
-        }
-    }
-
     private func publish(_ change: Mesh.Change) {
         for subscription in subscriptions where subscription.matches(change.key) { subscription.publish(change) }
     }
 
     private func publish(_ envelope: Broadcast.Envelope, isToAll: Bool) {
-        events.publish(.message(envelope.payload, from: envelope.id.origin, toAll: isToAll))
+        notifier.publish(.message(envelope.payload, from: envelope.id.origin, toAll: isToAll))
+        notifier.publish(Mesh.Notice(.message, peer: envelope.id.origin, message: .init(envelope, isToAll: isToAll)))
         for subscription in subscriptions { subscription.publish(envelope, isToAll: isToAll) }
     }
 
     private mutating func handle(_ output: Broadcast.Output) {
+        messages.handle(output)
         switch output {
-        case .sent, .sentDirect: complete(messages.popFirst(), .success(()))
-        case .rejected(.tooLong): complete(messages.popFirst(), .failure(.tooLarge))
-        case .rejected(.busy): complete(messages.popFirst(), .failure(.busy))
         case .delivered(let envelope): publish(envelope, isToAll: true)
         case .received(let envelope): publish(envelope, isToAll: false)
-        case .undeliverable(_, to: let node): events.publish(.undeliverable(to: node))
-        case .confirmed, .ended, .ignored: break
+        case .confirmed(let id, by: let node):
+            notifier.publish(Mesh.Notice(.messageConfirmed, peer: node, messageID: id))
+        case .undeliverable(let id, to: let node):
+            notifier.publish(.undeliverable(to: node))
+            notifier.publish(Mesh.Notice(.messageUndeliverable, peer: node, messageID: id))
+            notifier.problems.report(
+                .messageUndeliverable, subject: "\(node)", isLogged: false, "\(node) did not acknowledge a message")
+        case .ignored(let reason, from: let peer): notifier.report(reason, from: peer)
+        case .sent, .sentDirect, .rejected, .ended: break
         }
     }
 }

@@ -37,7 +37,17 @@ final class Link {
     /// Whether the peer was pinged since it last sent anything.
     var isPinged = false
     /// The numbers of pings sent and pongs received on this link.
-    var pingCount = 0, pongCount = 0
+    var pingCount: Int = 0
+    var pongCount: Int = 0 {
+        didSet {
+            guard let probe = latencyProbe, pongCount >= probe.ping else { return }
+            (latency, latencyProbe) = (SystemClock.now.elapsed - probe.time, nil)
+        }
+    }
+    /// The last round-trip time, the ping that measures the next one, and the time of the following ping.
+    var latency: Interval?
+    var latencyProbe: (ping: Int, time: Instant)?
+    var nextLatencyProbe: Instant = .zero
     /// Whether the peer keeps an ``IncarnationHistory``, and so understands ``LinkFrame/Kind/copied``.
     var hasHistory = false
     /// Whether bytes were queued since the last flush, and whether the link waits for its socket to become writable.

@@ -53,7 +53,14 @@ public struct TCPTransport: ~Copyable, Transport {
     var trust: Trust
     var hasNewTrust = false
     /// The error of the last attempt to write the trust file; `nil` if it succeeded.
-    public internal(set) var trustFileError: TransportError?
+    public internal(set) var trustFileError: TransportError? {
+        didSet {
+            guard let trustFileError else { return problems.clear(.trustFileUnwritable) }
+            problems.raise(
+                .trustFileUnwritable, severity: .warning,
+                "the trusted keys cannot be saved, so a restart would lose their last changes: \(trustFileError)")
+        }
+    }
     /// The peers whose links must be closed, because their keys were revoked.
     var revoked: [NodeID] = []
     /// The revoked nodes that ``takeRevoked()`` has not returned yet.
@@ -252,13 +259,14 @@ public struct TCPTransport: ~Copyable, Transport {
 
     /// Sends queued data, and waits for an event until `deadline` at the latest.
     public mutating func wait(until deadline: Instant?, into events: inout [TransportEvent]) {
-        let before = events.count
+        let (before, linksBefore) = (events.count, linkCount)
         var isFinished = false
         repeat {
             flushAll(into: &events)
             var now = SystemClock.now.elapsed
             if now >= nextCheck {
                 runTimers(at: now, into: &events)
+                measureLatencies(at: now)
                 flushAll(into: &events)
             }
             let end = min(deadline ?? .distantFuture, nextCheck)
@@ -268,6 +276,8 @@ public struct TCPTransport: ~Copyable, Transport {
             isFinished = isFinished || deadline.map { now >= $0 } ?? false
             isFinished = isFinished || events.count > before || customMessages?.isEmpty == false
         } while !isFinished
+        // Measure a new link's latency soon.
+        if linkCount > linksBefore { nextCheck = min(nextCheck, SystemClock.now.elapsed + .milliseconds(100)) }
         // Send the replies now, because no later wait would send them.
         flushAll(into: &events)
     }

@@ -39,6 +39,14 @@ public protocol Transport: ~Copyable, SendableMetatype {
     /// Removes and returns the nodes whose keys were revoked since the last call; the first call returns all of them.
     mutating func takeRevoked() -> [NodeID]
 
+    /// The state of the connections; a transport outside this module keeps the default.
+    var overview: TransportOverview { get }
+
+    /// Closes the suspended links, and makes no new ones until a later call lifts their suspension.
+    ///
+    /// The node drops the messages of those peers in any case.
+    mutating func suspend(_ suspension: LinkSuspension, into events: inout [TransportEvent])
+
     /// Receives the registry in which to raise the transport's problems, before the first wait.
     mutating func report(to problems: ProblemRegistry)
 
@@ -66,6 +74,11 @@ extension Transport where Self: ~Copyable {
     public func objection(to change: TrustChange, by node: NodeID) -> String? { nil }
 
     public var isSparse: Bool { false }
+
+    public var overview: TransportOverview { TransportOverview() }
+
+    /// Does nothing, for transports that cannot close a link.
+    public mutating func suspend(_ suspension: LinkSuspension, into events: inout [TransportEvent]) {}
 
     /// Does nothing, for transports that raise no problems.
     public mutating func report(to problems: ProblemRegistry) {}

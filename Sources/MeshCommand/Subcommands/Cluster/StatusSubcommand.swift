@@ -11,11 +11,12 @@ enum StatusSubcommand {
         ],
         details: """
             Without FOLDER, it shows the nodes in the current folder and its direct subfolders. A node without a
-            process is "stopped"; one that does not respond within a second is "silent".
+            process is "stopped"; one that does not respond within a second is "silent". The current problems
+            of each node follow the table.
             """,
         exitStatuses: [
-            .success: "every node is running and knows a leader",
-            .failure: "a node knows no leader, is stopped or is silent",
+            .success: "every node is running, knows a leader and has no error",
+            .failure: "a node has an error, knows no leader, or is paused, stopped or silent",
             .usage: "invalid arguments, or a folder contains no node",
         ],
         examples: [("mesh status", "a table of all nodes here"), ("mesh status a --json", "JSON output")],

@@ -13,6 +13,8 @@ struct StatusTable {
         case stopped
         /// The process does not respond.
         case unresponsive
+        /// This user may not open the node's socket.
+        case forbidden
     }
 
     /// How long to wait for the nodes, which are queried concurrently.
@@ -35,6 +37,7 @@ struct StatusTable {
         var names: [String: String] = [:]
         for (folder, id) in zip(folders, ids) { names["\(id)"] = folder.path }
         var rows: [[String]] = []
+        var problems: [String] = []
         var worst = ExitStatus.success
         for (index, answer) in responses(of: folders).enumerated() {
             let (folder, id) = (folders[index].path, "\(ids[index])")
@@ -43,7 +46,10 @@ struct StatusTable {
                 guard let status = try? JSON(parsing: body), case .object = status else {
                     throw UsageError("\(folder): the node answered with invalid JSON")
                 }
-                if status["leader"]?.isNull == true { worst = .failure }
+                if status["leader"]?.isNull == true || status["healthy"]?.bool == false { worst = .failure }
+                problems += (status["problems"]?.array ?? []).map {
+                    "\(folder): \(cell($0["severity"])): \(Mesh.Problem.escaped($0["text"]?.string ?? ""))"
+                }
                 if isJSON {
                     Terminal.write(Data(body), to: .standardOutput)
                 } else if (status["format"]?.int ?? 1) > Mesh.Status.format {
@@ -51,6 +57,8 @@ struct StatusTable {
                 } else {
                     rows.append(row(folder, status, names))
                 }
+            case .forbidden:
+                throw UsageError("\(folder): permission denied", hint: "run the command as the owner of the folder")
             case .stopped, .unresponsive:
                 worst = .failure
                 let state = if case .unresponsive = answer { "silent" } else { "stopped" }
@@ -64,7 +72,9 @@ struct StatusTable {
                 }
             }
         }
-        if !isJSON { TextPrinter.table(headers, rows) }
+        guard !isJSON else { return worst }
+        TextPrinter.table(headers, rows)
+        for problem in problems { Terminal.print(problem) }
         return worst
     }
 
@@ -74,18 +84,15 @@ struct StatusTable {
     ]
 
     private static func row(_ name: String, _ status: JSON, _ names: [String: String]) -> [String] {
-        func cell(_ value: JSON?) -> String {
-            guard let value, !value.isNull, value.string != "" else { return "-" }
-            return value.displayText
-        }
         let (id, leader) = (cell(status["id"]), cell(status["leader"]))
         let members = status["members"]?.array ?? []
         let alive = members.count { $0["status"]?.string == "alive" }
         let keys = ["store", "state"].map { status["keys"]?[$0]?.literal ?? "0" }
         let votes = status["voters"]?.strings.contains(id) == true
         let member = members.first { $0["id"]?.string == id }
+        let role = status["lifecycle"]?.string == "paused" ? "paused" : cell(status["role"])
         return [
-            name, id, cell(status["role"]), votes ? "yes" : "no", names[leader] ?? leader, cell(status["term"]),
+            name, id, role, votes ? "yes" : "no", names[leader] ?? leader, cell(status["term"]),
             cell(status["committed"]), "\(alive) of \(members.count)", "\(status["peers"]?.array?.count ?? 0)",
             keys.joined(separator: " + "), status["uptime"]?.int.map { duration($0) } ?? "-",
             cell(member?["region"]), cell(member?["address"]),
@@ -93,8 +100,14 @@ struct StatusTable {
         ]
     }
 
+    /// A value as the text of a cell.
+    static func cell(_ value: JSON?) -> String {
+        guard let value, !value.isNull, value.string != "" else { return "-" }
+        return value.displayText
+    }
+
     /// Formats a duration with two units, such as `3h 20m`.
-    private static func duration(_ seconds: Int) -> String {
+    static func duration(_ seconds: Int) -> String {
         switch seconds {
         case ..<60: "\(seconds)s"
         case ..<3_600: "\(seconds / 60)m \(seconds % 60)s"
@@ -124,6 +137,7 @@ struct StatusTable {
                 var client = try ControlClient(folder: folder.path, timeout: timeout)
                 return .status(try client.request("GET", "/status").body)
             } catch {
+                if case FileError.permission = error { return .forbidden }
                 guard case FileError.missing = error else { return .unresponsive }
                 // A node that has just started may not have created its socket yet.
                 guard ContinuousClock.now < end else { return .stopped }

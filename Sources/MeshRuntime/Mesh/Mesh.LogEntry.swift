@@ -1,0 +1,72 @@
+public import MeshCore
+
+extension Mesh {
+    /// An entry of the replicated log that this node has applied.
+    public struct LogEntry: Hashable, Sendable {
+        public let term: Raft.Term
+        public let index: Raft.LogIndex
+        public let payload: Raft.Payload
+        /// The wall-clock time at which this node applied the entry, to 10 ms.
+        ///
+        /// The log stores no times, so this is `nil` for an entry that was in the log when the node started. The node
+        /// keeps the times of the last 100,000 intervals of 10 ms in which it applied entries.
+        public let timestamp: Instant?
+    }
+
+    /// The applied entries after an index, in log order, as far as the log has not compacted them.
+    ///
+    /// - Parameters:
+    ///   - position: The index of the last entry that the caller has; `nil` for the newest entries.
+    ///   - limit: The maximum number of entries; fewer are returned once their commands exceed 1 MiB.
+    public func logEntries(after position: Raft.LogIndex? = nil, limit: Int = 100) async throws(MeshError) -> [LogEntry]
+    {
+        guard configuration.node.raft != nil else { throw .switchedOff("the replicated log") }
+        return try await inspect { inspection in
+            guard let raft = inspection.node.raft, limit > 0 else { return [] }
+            let newest = Raft.LogIndex(raft.appliedIndex.rawValue - min(raft.appliedIndex.rawValue, UInt64(limit)))
+            var (index, entries, byteCount) = (max(position ?? newest, raft.log.baseIndex), [LogEntry](), 0)
+            while index < raft.appliedIndex, entries.count < limit, byteCount < 1 << 20 {
+                index = index.next
+                guard let entry = raft.log.entry(at: index) else { break }
+                let time = inspection.applyTimes.time(of: index)
+                entries.append(LogEntry(term: entry.term, index: index, payload: entry.payload, timestamp: time))
+                byteCount += entry.payload.byteCount
+            }
+            return entries
+        }
+    }
+}
+
+/// The times at which a node applied the entries of its log.
+struct ApplyTimes: Sendable {
+    private static let resolution: Interval = .milliseconds(10)
+    private static let limit: Int = 100_000
+
+    /// The last index whose time is unknown.
+    var unknownUpTo: Raft.LogIndex = .zero
+    /// The last index that was applied at each time.
+    private var marks: [(upTo: Raft.LogIndex, time: Instant)] = []
+
+    mutating func noteApplied(upTo index: Raft.LogIndex, at time: Instant) {
+        guard index > marks.last?.upTo ?? unknownUpTo else { return }
+        if let last = marks.last, time >= last.time, time - last.time < Self.resolution {
+            return marks[marks.count - 1].upTo = index
+        }
+        if marks.count == Self.limit + Self.limit / 8 {
+            unknownUpTo = marks[Self.limit / 8 - 1].upTo
+            marks.removeFirst(Self.limit / 8)
+        }
+        marks.append((index, time))
+    }
+
+    /// - Complexity: O(log marks).
+    func time(of index: Raft.LogIndex) -> Instant? {
+        guard index > unknownUpTo else { return nil }
+        var (low, high) = (0, marks.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if marks[middle].upTo < index { low = middle + 1 } else { high = middle }
+        }
+        return low < marks.count ? marks[low].time : nil
+    }
+}
