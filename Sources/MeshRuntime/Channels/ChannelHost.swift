@@ -32,8 +32,6 @@ final class ChannelHost: Sendable {
     /// The total resource usage of the node's channels.
     struct Usage: Sendable {
         var channelCount = 0
-        /// The number of channels that have failed or are recovering.
-        var failedCount: Int = 0
         var entryCount = 0
         var byteCount = 0
     }

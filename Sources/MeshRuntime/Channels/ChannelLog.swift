@@ -32,8 +32,10 @@ final class ChannelLog {
     private let settings: Storage.Settings
     private var log: WriteAheadLog<Channel.Stable>
     private var folder: OpenFolder?
-    /// The segments and snapshots, each with the wall-clock time since which this log has not changed it.
+    /// The segments and snapshots, each with its `ctime` after this log last read or wrote it.
     private var files: [Storage.File: Instant] = [:]
+    /// Whether something else has changed a segment between two writes.
+    private var wasTouched: Bool = false
     /// The disk space of the files when they were read, plus the bytes written since.
     private var byteCount: Int = 0
 
@@ -94,11 +96,13 @@ final class ChannelLog {
 
     /// Whether the files are present and writable, and nobody else has changed them.
     var isUntouched: Bool {
-        guard unsafe access(path, R_OK | W_OK | X_OK) == 0 else { return false }
+        guard !wasTouched, unsafe access(path, R_OK | W_OK | X_OK) == 0 else { return false }
         return files.allSatisfy { file, time in
-            (try? Self.status(of: "\(path)/\(file)")).map { Self.changeTime($0) <= time } ?? false
+            (try? Self.status(of: "\(path)/\(file)")).map { Self.changeTime($0) == time } ?? false
         }
     }
+
+    var isOpen: Bool { folder != nil }
 
     /// Closes the descriptors and releases the lock until the next commit.
     func release() { folder = nil }
@@ -138,9 +142,13 @@ final class ChannelLog {
         try directory.dropPageCache()
         var settings = settings
         settings.segmentBytes = segmentBytes(isSmall: isSmall ?? (byteCount <= Self.smallLogBytes))
-        do { log = try WriteAheadLog.recover(from: directory, settings: settings).log } catch {
+        let found: WriteAheadLog<Channel.Stable>
+        do { found = try WriteAheadLog.recover(from: directory, settings: settings).log } catch {
             throw .storage(folder: path, error)
         }
+        // Keep the state in memory if the files have lost part of it.
+        guard found.durableSequence >= sequence else { throw .missing(path: path) }
+        log = found
     }
 
     private static func holdsRecords(_ file: Storage.File) -> Bool {
@@ -182,27 +190,30 @@ final class ChannelLog {
 
     private func perform(_ operation: Storage.Operation, in lane: Storage.Lane) throws(FileError) {
         let folder = try opened()
+        if case .write(let file, at: _, _) = operation, Self.holdsRecords(file) {
+            // The write is about to hide the time of any other change.
+            if try changeTime(ofCurrent: file, in: folder) != files[file] { wasTouched = true }
+        }
         if lane == .log { try folder.logLane.perform(operation) } else { try folder.snapshotLane.perform(operation) }
         switch operation {
         case .write(_, at: _, let bytes): byteCount += bytes.count
-        case .sync(let file) where Self.holdsRecords(file):
-            try checkName(of: file, in: folder)
-            files[file] = SystemClock.now.wall
-        case .rename(_, to: let file): files[file] = SystemClock.now.wall
+        case .sync(let file) where file == folder.segment?.file:
+            files[file] = try changeTime(ofCurrent: file, in: folder)
+        case .rename(_, to: let file): files[file] = Self.changeTime(try Self.status(of: "\(path)/\(file)"))
         case .delete(let file): files[file] = nil
         case .create, .sync, .syncDirectory: break
         }
         _ = log.completed(lane)
     }
 
-    /// Throws if a segment was deleted or replaced, because writing to its descriptor still succeeds.
-    private func checkName(of file: Storage.File, in folder: OpenFolder) throws(FileError) {
-        guard let segment = folder.segment, segment.file == file else {
-            let filePath = "\(path)/\(file)"
-            folder.segment = (file, filePath, try Self.status(of: filePath).st_ino)
-            return
-        }
-        guard try Self.status(of: segment.path).st_ino == segment.inode else { throw .missing(path: segment.path) }
+    /// Throws if the current segment was deleted or replaced, because writing to its descriptor still succeeds.
+    private func changeTime(ofCurrent file: Storage.File, in folder: OpenFolder) throws(FileError) -> Instant {
+        let known = folder.segment?.file == file ? folder.segment : nil
+        let filePath = known?.path ?? "\(path)/\(file)"
+        let status = try Self.status(of: filePath)
+        if let known, known.inode != status.st_ino { throw .missing(path: filePath) }
+        folder.segment = (file, filePath, status.st_ino)
+        return Self.changeTime(status)
     }
 
     /// Stops the log after an error, and removes its unfinished files, so that retries do not accumulate them.

@@ -9,6 +9,9 @@ struct ChannelLoop: ~Copyable {
     /// The maximum size of ``dormant``.
     private static let dormantLimit: Int = 1_024
 
+    /// The maximum number of channels with open files, each of which takes four descriptors.
+    private static let openLimit: Int = 64
+
     private struct Deadline: Comparable {
         let time: Instant
         let name: Bytes
@@ -26,6 +29,8 @@ struct ChannelLoop: ~Copyable {
     /// Why the stored channels cannot be listed, and when to try again.
     private(set) var listingFailure: (text: String, retryTime: Instant)?
     private var due: [HostedChannel] = []
+    /// The channels that may have open files, in the order of opening.
+    private var opened: [ChannelStorage] = []
     private var deadlines: MinHeap<Deadline> = MinHeap()
     private var usageTime: Instant?
 
@@ -123,11 +128,18 @@ struct ChannelLoop: ~Copyable {
                 dormant = dormant.suffix(Self.dormantLimit - 1) + [channel.name]
             } else {
                 schedule(channel, at: now.elapsed)
+                limitDescriptors(after: channel.storage)
             }
         }
         due.removeAll(keepingCapacity: true)
         host.send(peers.outgoing)
         peers.outgoing = []
+    }
+
+    private mutating func limitDescriptors(after storage: ChannelStorage) {
+        guard storage.isOpen, !opened.contains(where: { $0 === storage }) else { return }
+        opened = opened.filter(\.isOpen) + [storage]
+        if opened.count > Self.openLimit { opened.removeFirst().release() }
     }
 
     private mutating func schedule(_ channel: HostedChannel, at now: Instant) {
@@ -150,7 +162,6 @@ struct ChannelLoop: ~Copyable {
         for channel in channels.values where channel.isListed {
             let machine = channel.machine
             usage.channelCount += 1
-            usage.failedCount += channel.condition == .healthy ? 0 : 1
             usage.entryCount += machine.entryCount
             usage.byteCount += machine.uncompactedBytes + machine.snapshotBytes
         }

@@ -168,6 +168,9 @@ final class ChannelStorage: FileRecordStore {
         membership = new
     }
 
+    /// Whether descriptors are open.
+    var isOpen: Bool { log?.isOpen == true }
+
     /// Closes all descriptors if nothing was committed since the last call.
     func releaseIfIdle() {
         if !hasCommitted { release() }

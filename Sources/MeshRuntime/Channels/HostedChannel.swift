@@ -110,7 +110,7 @@ final class HostedChannel {
 
     private func makeMachine(_ stable: Channel.Stable?) -> Channel.Node {
         var machine = Channel.Node(
-            id: host.configuration.node.id, members: [], isOpen: true, settings: Channel.Settings(),
+            id: host.configuration.node.id, members: [], isOpen: true, settings: host.configuration.channels,
             random: Random(seed: .random(in: 0 ... .max)))
         if let stable { machine.restore(stable) }
         return machine

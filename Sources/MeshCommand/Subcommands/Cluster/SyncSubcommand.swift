@@ -8,17 +8,19 @@ enum SyncSubcommand {
         group: .cluster,
         summary: "wait until a running node has caught up, and report what it has",
         operands: "FOLDER",
-        options: [],
+        options: [Option(name: "--peer", value: "NODE", summary: "sync with this peer, such as n7, instead of all")],
         details: """
             Returns when the node has applied every previously committed entry of the replicated log, and its gossip
-            state and channels match those of a peer.
+            state and channels match those of its connected peers. The exchange starts at once. A channel that is
+            damaged or unwritable is a failure, and damage that the node has repaired is reported once.
             """,
         exitStatuses: [
             .success: "the node is up to date",
-            .failure: "the gossip state or a channel was still changing after the timeout (the setting \"patience\")",
+            .failure:
+                "a channel is or was damaged, or a peer did not match within the timeout (the setting \"patience\")",
             .usage: "invalid arguments, the node is not running, or the log has no majority",
         ],
-        examples: [("mesh sync c", "before you stop another node")],
+        examples: [("mesh sync c", "before you stop another node"), ("mesh sync c --peer n7", "with one peer")],
         operandKind: .wordAndFiles([]),
         run: { try await run($0) })
 
@@ -26,7 +28,8 @@ enum SyncSubcommand {
         guard arguments.operands.count == 1 else { throw UsageError("\"mesh sync\" needs one folder") }
         let folder = NodeFolder(arguments.operands[0])
         var client = try await folder.connect()
-        let report = try JSON(parsing: client.expect("POST", "/sync"))
+        let query = arguments.value("--peer").map { "?peer=\(ControlClient.encoded(Bytes($0)))" } ?? ""
+        let report = try JSON(parsing: client.expect("POST", "/sync" + query))
         let isSettled = report["settled"]?.bool == true
         let peer = report["peer"]?.string
         func count(_ value: JSON?) -> String { value?.literal ?? "0" }
@@ -42,10 +45,16 @@ enum SyncSubcommand {
             Terminal.print("\(peer) has the same gossip state")
         }
         guard let channels = report["channels"]?.int else {
-            Terminal.error("mesh: the channels are still changing: they have not matched any member's")
+            // Earlier releases give no reasons.
+            let problems = report["channelProblems"]?.strings ?? ["the channels have not matched any member's"]
+            for problem in problems { Terminal.error("mesh: \(problem)") }
             return .failure
         }
-        if channels > 0 { Terminal.print("another member has the same channels: \(channels)") }
+        let matched = report["channelsMatched"]?.int ?? channels
+        if matched > 0 { Terminal.print("another member has the same channels: \(matched)") }
+        if matched < channels {
+            Terminal.print("channels that are paused or have no other member online: \(channels - matched)")
+        }
         return isSettled ? .success : .failure
     }
 }
