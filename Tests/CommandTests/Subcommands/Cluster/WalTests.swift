@@ -82,7 +82,7 @@ struct WalTests {
         #expect(
             verified.output.contains(
                 "log-0000000000000001 is damaged at offset \(offset): record 8 was durable and cannot be read"))
-        #expect(verified.output.contains("restore a backup, or replace the node with a new member"))
+        #expect(verified.output.contains("has lost durable records: replace the node with a new member"))
         let shown = try MeshCommand.run("wal", "inspect", disks.segment)
         #expect(shown.status == 1 && shown.output.contains("\(offset)  broken: 512 bytes are not a record"))
         let repaired = try MeshCommand.run("wal", "repair", disks.node)

@@ -137,7 +137,7 @@ extension WalSubcommand {
         return hexadecimal(payload)
     }
 
-    private static func decoded<Stable: StableState>(_ payload: [UInt8], as content: Stable.Type) -> Stable.Record? {
+    static func decoded<Stable: StableState>(_ payload: [UInt8], as content: Stable.Type) -> Stable.Record? {
         guard content != Storage.OpaqueState.self else { return nil }
         var reader = WireReader(payload)
         guard let record = try? Stable.Record(from: &reader), (try? reader.finish()) != nil else { return nil }

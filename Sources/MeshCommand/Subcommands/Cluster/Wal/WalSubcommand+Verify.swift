@@ -9,12 +9,13 @@ extension WalSubcommand {
     static func verify<Stable: StableState>(
         _ folder: FileDirectory, _ options: Options, as content: Stable.Type
     ) throws -> ExitStatus {
-        warnIfInUse(folder)
+        if !options.isChannel { warnIfInUse(folder) }
         do throws(Storage.Failure) {
             let report = try WriteAheadLog<Storage.DiscardingState<Stable>>.recover(
                 from: folder, settings: options.settings
             )
             .report
+            if options.expectsRecords, report.lastSequence == 0 { return reportLoss(in: folder.path, options) }
             let isDamaged = report.skippedCount > 0 || report.leftovers.contains { $0.reason == .brokenImage }
             let verdict = isDamaged ? ("damaged", ExitStatus.failure) : ("whole", ExitStatus.success)
             print(verdict, folder.path, report, nil, options)
@@ -41,10 +42,12 @@ extension WalSubcommand {
         if options.isJSON { return Terminal.print("\(json(verdict.text, path, report, failure))") }
         let label = verdict.status == .success ? Terminal.green(verdict.text) : Terminal.red(verdict.text)
         guard let report else {
-            Terminal.print("\(label)  \(Terminal.bold(path))  a node would refuse to start from it")
+            let effect =
+                options.isChannel ? "a node cannot use this channel as it is" : "a node would refuse to start from it"
+            Terminal.print("\(label)  \(Terminal.bold(path))  \(effect)")
             if let failure {
                 Terminal.print("  \(failure)")
-                Terminal.print("  \(advice(of: failure, path))")
+                Terminal.print("  \(advice(of: failure, path, options))")
             }
             return
         }
@@ -84,17 +87,18 @@ extension WalSubcommand {
     }
 
     /// Advice on what to do with a log that recovery rejects.
-    static func advice(of failure: Storage.Failure, _ path: String) -> String {
+    static func advice(of failure: Storage.Failure, _ path: String, _ options: Options) -> String {
         guard case .damaged(_, _, let damage) = failure else {
             return "check the disk and the permissions of this user"
         }
         switch damage {
         case .header: return "\"mesh wal repair --dry-run \(path)\" shows whether it can rebuild the header"
         case .version, .record(.newer): return "read it with the mesh that wrote it, or a newer one"
+        case _ where options.isChannel: return channelAdvice
         case .record: return "if another program wrote this log, use \"--content any\" to check only its frames"
         case .rot, .gap, .image, .truncated:
-            return
-                "this disk has lost durable records: restore a backup, or replace the node with a new member"
+            return "this disk has lost durable records: replace the node with a new member; only if the whole cluster "
+                + "is lost, restore a backup"
         }
     }
 
@@ -143,8 +147,9 @@ extension WalSubcommand {
             plan = try WriteAheadLog<Storage.DiscardingState<Stable>>.repairPlan(
                 for: folder, settings: options.settings)
         } catch {
-            throw UsageError("\(path): \(error)", hint: advice(of: error, path))
+            throw UsageError("\(path): \(error)", hint: advice(of: error, path, options))
         }
+        if options.expectsRecords, plan.report?.lastSequence == 0 { return reportLoss(in: path, options) }
         var aside: String?
         if !options.isDryRun, plan.unrepairableDamage == nil {
             do { aside = try folder.apply(plan) } catch { throw UsageError(error.description) }
@@ -163,7 +168,7 @@ extension WalSubcommand {
         if let refusal = plan.unrepairableDamage {
             Terminal.print("\(Terminal.red("not repaired"))  \(Terminal.bold(path))  no changes made")
             Terminal.print("  \(refusal)")
-            Terminal.print("  \(advice(of: refusal, path))")
+            Terminal.print("  \(advice(of: refusal, path, options))")
         } else if let report = plan.report {
             let label = plan.steps.isEmpty ? "nothing to do" : options.isDryRun ? "can be repaired" : "repaired"
             Terminal.print("\(Terminal.green(label))  \(Terminal.bold(path))  \(summary(of: report))")

@@ -12,7 +12,8 @@ enum WalSubcommand {
         options: [
             Option(
                 name: "--content", value: "NAME",
-                summary: "the type of the records: mesh, raft, gossip or any (default: mesh)"),
+                summary:
+                    "the type of the records: mesh, channel, raft, gossip or any (default: mesh or channel, as found)"),
             Option(name: "--dry-run", value: nil, summary: "repair: only list the planned changes"),
             Option(
                 name: "--sector", value: "BYTES",
@@ -26,6 +27,8 @@ enum WalSubcommand {
             repair   moves unusable files aside, truncates a torn tail, and rewrites a header if the records after it
                      prove its content. Everything removed is kept in FOLDER/aside-N. If durable records are
                      unreadable, repair changes nothing and prints the reason.
+            FOLDER is a log, such as a/log or a/log/channels/chat, or the folder of a node. The channels below a node's
+            log are verified or repaired with it.
             Memory use is small, whatever the size of the log. The folder of a running node is never modified.
             """,
         exitStatuses: [
@@ -36,6 +39,7 @@ enum WalSubcommand {
         examples: [
             ("mesh replay scenarios/raft/leader-cut-off.mesh --disks disks", "write a log for every node"),
             ("mesh wal inspect disks/n1", "every record on the disk of node 1"),
+            ("mesh wal verify a", "the log of node a and all its channels"),
             ("mesh wal verify disks/n1 disks/n2 --json", "JSON output"),
             ("mesh wal repair --dry-run disks/n1", "list what would be cut, moved aside or kept"),
         ],
@@ -46,8 +50,20 @@ enum WalSubcommand {
         var settings = Storage.Settings()
         var isJSON: Bool
         var isDryRun: Bool
+        /// The type of the records; `nil` if it is to be detected.
+        var content: String?
+        /// Whether the current log is that of a channel, and whether its node has recorded that it is not empty.
+        var isChannel: Bool = false
+        var expectsRecords: Bool = false
 
         init(_ arguments: Arguments) throws {
+            content = arguments.value("--content")
+            let contents = ["mesh", "channel", "raft", "gossip", "any"]
+            if let content, !contents.contains(content) {
+                throw UsageError(
+                    "unknown content \"\(content)\"",
+                    hint: Suggestion.text(for: content, among: contents) ?? "choose mesh, channel, raft, gossip or any")
+            }
             isJSON = arguments.has("--json")
             isDryRun = arguments.has("--dry-run")
             if let sector = arguments.value("--sector") {
@@ -67,23 +83,6 @@ enum WalSubcommand {
                 "\"mesh wal\" needs one of the words inspect, verify and repair",
                 hint: given ?? "write \"mesh wal verify FOLDER\"")
         }
-        let content = arguments.value("--content") ?? "mesh"
-        switch content {
-        case "mesh": return try run(word, arguments, as: MeshNode.Stable.self)
-        case "raft": return try run(word, arguments, as: Raft.Stable.self)
-        case "gossip": return try run(word, arguments, as: Gossip.Stable.self)
-        case "any": return try run(word, arguments, as: Storage.OpaqueState.self)
-        case let other:
-            throw UsageError(
-                "unknown content \"\(other)\"",
-                hint: Suggestion.text(for: other, among: ["mesh", "raft", "gossip", "any"])
-                    ?? "choose mesh, raft, gossip or any")
-        }
-    }
-
-    private static func run<Stable: StableState>(
-        _ word: String, _ arguments: Arguments, as content: Stable.Type
-    ) throws -> ExitStatus {
         let options = try Options(arguments)
         let paths = Array(arguments.operands.dropFirst())
         guard !paths.isEmpty else {
@@ -92,19 +91,62 @@ enum WalSubcommand {
                 hint: "\"mesh replay FILE --disks FOLDER\" writes example logs")
         }
         guard word == "repair" || !options.isDryRun else { throw UsageError("--dry-run is for \"mesh wal repair\"") }
-        var worst = ExitStatus.success
-        switch word {
-        case "inspect":
-            for path in paths { worst = ReplaySubcommand.worse(worst, try inspect(path, options, as: content)) }
-        case "verify":
-            for path in paths {
-                worst = ReplaySubcommand.worse(worst, try verify(folder(path), options, as: content))
+        guard word != "repair" || paths.count == 1 else { throw UsageError("\"mesh wal repair\" takes one folder") }
+        return try paths.reduce(.success) { ReplaySubcommand.worse($0, try run(word, operand: $1, options)) }
+    }
+
+    /// Handles a file, a log, or the folder of a node, together with the channels in it.
+    private static func run(_ word: String, operand: String, _ options: Options) throws -> ExitStatus {
+        let node = NodeFolder(operand)
+        let path = Files.exists(node.keyPath) && Files.isFolder(node.logPath) == true ? node.logPath : node.path
+        let (root, channels) = try channels(at: path)
+        guard root != path, !channels.isEmpty else {
+            var status = ExitStatus.usage
+            do { status = try run(word, detecting: path, options) } catch let error as UsageError {
+                // The node's own log may be gone while its channels are not.
+                guard !channels.isEmpty, !hasLog(path) else { throw error }
+                Terminal.error("mesh: \(error.message)")
             }
-        case _:
-            guard paths.count == 1 else { throw UsageError("\"mesh wal repair\" takes one folder") }
-            worst = try repair(paths[0], options, as: content)
+            guard !channels.isEmpty else { return status }
+            return ReplaySubcommand.worse(
+                status, try run(word == "inspect" ? "verify" : word, on: channels, below: root, options))
         }
-        return worst
+        if word != "repair" || options.isDryRun { warnIfInUse(try folder(root)) }
+        return try run(word, on: channels, below: root, options)
+    }
+
+    private static func run(_ word: String, on channels: [ChannelFolder], below root: String, _ options: Options)
+        throws -> ExitStatus
+    {
+        // A running node releases the lock of an idle channel, so only that of its own log keeps it out.
+        var lock: FileDirectory?
+        if word == "repair", !options.isDryRun {
+            do { lock = try FileDirectory.locking(root) } catch { throw UsageError(error.description) }
+        }
+        defer { withExtendedLifetime(lock) {} }
+        return channels.reduce(.success) { ReplaySubcommand.worse($0, run(word, on: $1, options)) }
+    }
+
+    private static func run(_ word: String, detecting path: String, _ options: Options) throws -> ExitStatus {
+        var options = options
+        options.isChannel = options.content.map { $0 == "channel" } ?? isChannel(path, options)
+        switch options.content {
+        case _ where options.isChannel: return try run(word, path, options, as: Channel.Stable.self)
+        case "raft": return try run(word, path, options, as: Raft.Stable.self)
+        case "gossip": return try run(word, path, options, as: Gossip.Stable.self)
+        case "any": return try run(word, path, options, as: Storage.OpaqueState.self)
+        case _: return try run(word, path, options, as: MeshNode.Stable.self)
+        }
+    }
+
+    static func run<Stable: StableState>(
+        _ word: String, _ path: String, _ options: Options, as content: Stable.Type
+    ) throws -> ExitStatus {
+        switch word {
+        case "inspect": try inspect(path, options, as: content)
+        case "verify": try verify(folder(path), options, as: content)
+        case _: try repair(path, options, as: content)
+        }
     }
 
     // MARK: - Opening operands

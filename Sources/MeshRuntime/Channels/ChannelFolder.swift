@@ -1,0 +1,36 @@
+package import MeshCore
+
+/// The folder of a channel that a node has joined, for tools that read a node's files without changing them.
+package struct ChannelFolder {
+    package let name: Bytes
+    package var path: String
+    /// Whether the node has recorded that the channel has data, so that an empty or missing log is a loss.
+    package let expectsRecords: Bool
+    /// Whether the node has found a loss, and has not fetched the lost records from its peers yet.
+    package let isRecovering: Bool
+
+    /// Returns the channels below a node's log folder, in the order of their names.
+    package static func all(below root: String) throws(FileError) -> [ChannelFolder] {
+        var folders: [ChannelFolder] = []
+        for name in try ChannelStorage.names(in: root) {
+            let statePath = ChannelDirectory.path(of: name, in: "\(root)/channel-states") + ".state"
+            var phase: ChannelMembership.Phase?
+            if let content = try WholeFile.read(statePath) {
+                phase = try ChannelMembership.decoded(content, of: statePath)?.phase
+            }
+            guard phase != .left else { continue }
+            let path = ChannelDirectory.path(of: name, in: "\(root)/channels")
+            let hasFiles = (try? FileDirectory.reading(path).files())?.isEmpty == false
+            folders.append(
+                ChannelFolder(
+                    name: name, path: path, expectsRecords: phase == .stored || (phase == nil && !hasFiles),
+                    isRecovering: phase == .recovering))
+        }
+        return folders
+    }
+
+    /// Whether the folder exists and has no file of a log, or is missing.
+    package var hasNoLog: Bool {
+        (try? ChannelDirectory.entries(of: path))?.allSatisfy { Storage.File(name: Bytes($0)) == nil } ?? false
+    }
+}
