@@ -1,7 +1,128 @@
 import MeshCore
 
-enum BackupQuery {
+/// What a node that makes a backup asks of each member, including itself.
+enum BackupQuery: Sendable {
+    /// Asks which writes a node has, given the asker's ``bucketHashes(of:)``; the answer lists ``Holding`` values.
+    case survey(bucketHashes: [UInt64])
+    /// Asks for the items of a channel; the answer is empty unless the node has applied all the given batches.
+    case channel(Bytes, including: [Channel.BatchHash])
+
+    /// One item of the answer to a survey.
+    enum Holding: Sendable {
+        /// The latest write to a key of the gossip state, without its value.
+        case write(key: Bytes, Gossip.Version, isDeletion: Bool)
+        /// A channel and its latest batches; `nil` if the node cannot read its replica.
+        case channel(Bytes, heads: [Channel.BatchHash]?, batchCount: Int)
+    }
+
+    private static let bucketCount: Int = 4_096
+
+    /// Hashes the gossip state by groups of keys, so that a survey lists only the groups in which two nodes differ.
+    static func bucketHashes(of gossip: Gossip.Node?) -> [UInt64] {
+        var hashes = [UInt64](repeating: 0, count: bucketCount)
+        gossip?.forEachEntry { hashes[bucket(of: $0)] &+= $0.fingerprint }
+        return hashes
+    }
+
+    private static func bucket(of entry: Gossip.Entry) -> Int { Int(Checksum.crc32c(entry.key)) % bucketCount }
+
+    /// Answers an encoded query.
     static func answer(_ query: Bytes, about mesh: Mesh, _ emit: BackupExchange.ItemSink) async throws {
-        throw CancellationError()
+        var reader = WireReader(query)
+        switch try BackupQuery(from: &reader) {
+        case .survey(let theirs):
+            for holding in try await writes(of: mesh, differingFrom: theirs) { try await emit(holding.bytes) }
+            for channel in try await stored(nil, of: mesh) {
+                let holding = Holding.channel(
+                    channel.name, heads: channel.machine?.headHashes, batchCount: channel.machine?.batchCount ?? 0)
+                try await emit(holding.bytes)
+            }
+        case .channel(let name, let heads):
+            guard let channel = try await stored(name, of: mesh).first, let machine = channel.machine,
+                let stable = channel.stable, heads.allSatisfy({ machine.hasApplied($0) })
+            else { return }
+            for item in BackupItem.items(of: name, machine, stable) { try await emit(item.bytes) }
+        }
+    }
+
+    private static func writes(of mesh: Mesh, differingFrom theirs: [UInt64]) async throws -> [Holding] {
+        guard !theirs.isEmpty, let gossip = try await mesh.inspect({ $0.node.gossip }) else { return [] }
+        let own = bucketHashes(of: gossip)
+        guard own != theirs else { return [] }
+        var writes: [Holding] = []
+        gossip.forEachEntry { entry in
+            let bucket = bucket(of: entry)
+            guard own[bucket] != theirs[bucket] else { return }
+            writes.append(.write(key: entry.key, entry.version, isDeletion: entry.isTombstone))
+        }
+        return writes
+    }
+
+    private static func stored(_ name: Bytes?, of mesh: Mesh) async throws -> [StoredChannel] {
+        try await Mesh.awaitReply { mesh.channels.post(.stored(name, $0)) }
+    }
+
+    var bytes: Bytes {
+        var writer = WireWriter()
+        switch self {
+        case .survey(let hashes):
+            writer.byte(0)
+            writer.number(hashes.count)
+            for hash in hashes { writer.number(hash) }
+        case .channel(let name, let heads):
+            writer.byte(1)
+            writer.bytes(name)
+            writer.number(heads.count)
+            for head in heads { head.encode(into: &writer) }
+        }
+        return Bytes(writer.take())
+    }
+
+    private init(from reader: inout WireReader) throws(WireError) {
+        switch try reader.byte() {
+        case 0:
+            var hashes: [UInt64] = []
+            for _ in 0..<(try reader.count(limit: Self.bucketCount)) { hashes.append(try reader.number()) }
+            guard hashes.isEmpty || hashes.count == Self.bucketCount else { throw .invalid("another number of hashes") }
+            self = .survey(bucketHashes: hashes)
+        case 1:
+            self = .channel(try BackupItem.channelName(&reader), including: try reader.list(limit: Frame.byteLimit))
+        case let tag: throw .unknownTag(UInt64(tag))
+        }
+    }
+}
+
+extension BackupQuery.Holding {
+    var bytes: Bytes {
+        var writer = WireWriter()
+        switch self {
+        case .write(let key, let version, let isDeletion):
+            writer.byte(0)
+            writer.bytes(key)
+            version.encode(into: &writer)
+            writer.flag(isDeletion)
+        case .channel(let name, let heads, let batchCount):
+            writer.byte(1)
+            writer.bytes(name)
+            writer.flag(heads != nil)
+            writer.number(heads?.count ?? 0)
+            for head in heads ?? [] { head.encode(into: &writer) }
+            writer.number(batchCount)
+        }
+        return Bytes(writer.take())
+    }
+
+    init(_ bytes: Bytes) throws(WireError) {
+        var reader = WireReader(bytes)
+        switch try reader.byte() {
+        case 0:
+            let key = try reader.bytes(limit: Gossip.Entry.wireKeyLimit)
+            self = .write(key: key, try Gossip.Version(from: &reader), isDeletion: try reader.flag())
+        case 1:
+            let (name, isReadable) = (try BackupItem.channelName(&reader), try reader.flag())
+            let heads: [Channel.BatchHash] = try reader.list(limit: Frame.byteLimit)
+            self = .channel(name, heads: isReadable ? heads : nil, batchCount: Int(clamping: try reader.number()))
+        case let tag: throw .unknownTag(UInt64(tag))
+        }
     }
 }

@@ -1,0 +1,98 @@
+public import MeshCore
+
+/// The summary of a backup file, which holds the replicated state, the gossip state and all channels of a cluster.
+///
+/// ``Mesh/backUp(to:timeout:progress:)`` writes such a file, ``verify(_:progress:)`` checks it, and
+/// ``restore(from:into:voters:)`` creates the nodes of a new cluster from it. The file contains no private key.
+public struct Backup: Hashable, Sendable {
+    /// The wall-clock time at which the backup began.
+    public internal(set) var time: Instant = .zero
+    /// The node that made the backup.
+    public internal(set) var node: NodeID = NodeID(0)
+    /// The last index of the replicated log that the backup reflects.
+    public internal(set) var logIndex: Raft.LogIndex = .zero
+    /// The number of keys in the replicated store; `nil` if the node keeps no store.
+    public internal(set) var storeKeyCount: Int?
+    /// The number of keys in the gossip state.
+    public internal(set) var gossipKeyCount: Int = 0
+    /// The number of log entries in each channel, by the channel's name.
+    public internal(set) var channels: [Bytes: Int] = [:]
+    /// A sentence for each reason why a write that was acknowledged before ``time`` may be missing.
+    public internal(set) var gaps: [String] = []
+    /// The keys of the current and former members, which a restored cluster should revoke.
+    public internal(set) var memberKeys: [PublicKey] = []
+    /// The size of the file.
+    public internal(set) var byteCount: Int = 0
+    /// The path of the file.
+    public package(set) var path: String = ""
+    /// The ids of the current and former members, which no restored node may use.
+    var members: [NodeID] = []
+
+    /// Whether the backup certainly contains every write that was acknowledged before it began.
+    public var isComplete: Bool { gaps.isEmpty }
+
+    /// Reads a whole backup file and checks its checksums and records, without restoring it.
+    ///
+    /// - Parameters:
+    ///   - path: The file; a pipe works too.
+    ///   - progress: Called repeatedly with the number of bytes read so far.
+    /// - Throws: ``BackupError``, or ``FileError`` if the file cannot be read.
+    public static func verify(_ path: String, progress: (Int) -> Void = { _ in }) throws -> Backup {
+        try BackupReader.read(path, progress: progress) { _ in }
+    }
+
+    /// Creates the log folder of one node of a new cluster, with the content of a backup.
+    ///
+    /// Call it for every initial voter, with the same file and the same voters. The nodes need new identities: under an
+    /// old one, a node would sign new channel entries with numbers that it has used before, and surviving nodes of the
+    /// old cluster would accept it.
+    ///
+    /// - Parameters:
+    ///   - path: The backup file.
+    ///   - folder: The node's ``Mesh/Configuration/folder``, which must be missing or empty; it appears atomically.
+    ///   - voters: The initial voters of the new cluster.
+    /// - Throws: ``BackupError``, or ``FileError`` if the file cannot be read or the folder cannot be written.
+    @discardableResult
+    public static func restore(from path: String, into folder: String, voters: [NodeID]) throws -> Backup {
+        let contents = try BackupContents(reading: path) { _ in }
+        try contents.write(into: folder, voters: voters)
+        return contents.summary
+    }
+}
+
+/// The reason why a backup cannot be made, read or restored.
+public struct BackupError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// Whether the file is truncated, corrupted, or not a backup at all.
+    public let isDamage: Bool
+    /// What is wrong, and what to do about it.
+    public let description: String
+
+    init(_ description: String, isDamage: Bool = false) {
+        self.description = description
+        self.isDamage = isDamage
+    }
+}
+
+extension Mesh {
+    /// Saves the replicated state, the gossip state and all channels of the running cluster in one file.
+    ///
+    /// The node asks every member which writes it has, and fetches the channels that it has not joined. If it cannot
+    /// confirm that it has every write that was acknowledged before this call, it still writes the file, and says why
+    /// in ``Backup/gaps``. Such a backup never replaces an existing one: it is saved with the suffix `.unconfirmed`.
+    ///
+    /// - Parameters:
+    ///   - path: The file, which appears atomically and with mode 600. Only another backup is replaced.
+    ///   - timeout: How long to wait for other nodes in each step.
+    ///   - progress: Called repeatedly with the number of bytes written so far.
+    /// - Throws: ``BackupError``, ``FileError``, ``MeshError`` or `CancellationError`; no file is then changed.
+    public func backUp(
+        to path: String, timeout: Interval = .seconds(10), progress: (Int) -> Void = { _ in }
+    ) async throws -> Backup {
+        let file = try BackupFile(path)
+        let backup = try await OnlineBackup(self, timeout: timeout).write { bytes in
+            try file.append(bytes[...])
+            progress(file.byteCount)
+        }
+        return try file.commit(backup)
+    }
+}

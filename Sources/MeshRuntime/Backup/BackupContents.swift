@@ -1,0 +1,132 @@
+import Glibc
+package import MeshCore
+
+/// The verified content of a backup in memory, from which the folders of a new cluster are written.
+///
+/// It takes about as much memory as one node with that data.
+package struct BackupContents {
+    package private(set) var summary: Backup = Backup()
+    /// The position of the snapshot; `nil` if the cluster has no replicated log.
+    private var snapshot: (index: Raft.LogIndex, term: Raft.Term)?
+    private var state: [UInt8] = []
+    private var entries: [Raft.Entry] = []
+    private var gossip: [Gossip.Entry] = []
+    private var channels: [Bytes: [Channel.Stable.Record]] = [:]
+    private var channelName: Bytes = Bytes()
+    private var channelRecords: [Channel.Stable.Record] = []
+
+    /// Reads and verifies a whole backup file.
+    package init(reading path: String, progress: (Int) -> Void) throws {
+        let summary = try BackupReader.read(path, progress: progress) { add($0) }
+        self.summary = summary
+    }
+
+    /// Reads the folder of a stopped node.
+    package init(_ source: OfflineBackup) async throws {
+        var summarizer = BackupSummarizer()
+        try await source.emit { item in
+            try summarizer.add(item)
+            add(item)
+        }
+        summary = summarizer.summary
+    }
+
+    private mutating func add(_ item: BackupItem) {
+        switch item {
+        case .snapshot(let index, let term): snapshot = (index, term)
+        case .state(let part): state += part.slice
+        case .entry(let term, let command):
+            let index = (entries.last?.index ?? snapshot?.index ?? .zero).next
+            entries.append(Raft.Entry(term: term, index: index, payload: command.map { .command($0) } ?? .noOp))
+        case .gossip(let entry): gossip.append(entry)
+        case .channel(let name): (channelName, channelRecords) = (name, [])
+        case .channelRecord(let record): channelRecords.append(record)
+        case .channelEnd: channels[channelName] = channelRecords
+        case .origin, .gap, .end: break
+        }
+    }
+
+    /// Creates the log folder of one node; it appears atomically, and only if it is missing or empty.
+    package func write(into path: String, voters: [NodeID]) throws {
+        guard (1...Raft.Settings.memberLimit).contains(voters.count), Set(voters).count == voters.count else {
+            throw BackupError("a restored cluster needs 1 to \(Raft.Settings.memberLimit) different voters")
+        }
+        if let old = voters.first(where: summary.members.contains) {
+            throw BackupError("\(old) was a member of the old cluster; restored nodes need new identities")
+        }
+        let folder = path.count > 1 && path.hasSuffix("/") ? String(path.dropLast()) : path
+        guard (try? FileDirectory.reading(folder).names())?.isEmpty != false else {
+            throw BackupError("\(folder) is not empty; a restore never overwrites data, so choose a new folder")
+        }
+        let staging = "\(folder).partial-\(String(UInt32.random(in: 0 ... .max), radix: 16))"
+        guard unsafe mkdir(staging, 0o700) == 0 else { throw FileError(errno, at: folder) }
+        do throws(FileError) {
+            try Self.write(MeshNode.Stable.self, records(voters: voters), into: staging)
+            for (name, records) in channels {
+                try ChannelDirectory.make("\(staging)/channels")
+                try Self.write(
+                    Channel.Stable.self, records, into: ChannelDirectory.path(of: name, in: "\(staging)/channels"))
+            }
+            guard unsafe rename(staging, folder) == 0 else { throw FileError(errno, at: folder) }
+        } catch {
+            try? ChannelDirectory.remove(staging)
+            guard case .full = error else { throw error }
+            throw BackupError("\(folder) cannot be written: the disk or the quota is full")
+        }
+        try FileDirectory.syncName(of: folder)
+    }
+
+    /// Writes a trust file that revokes the old members.
+    ///
+    /// They then cannot be admitted by mistake, and channels do not wait for their acknowledgements.
+    package func writeTrust(to path: String, for own: PublicKey) throws {
+        var trust = Trust(own: own)
+        for key in summary.memberKeys { trust.revoke(key) }
+        try TrustFile(path: path).save(trust)
+    }
+
+    /// The records of the node's own log: the old content, followed by a change to the new voters in a new term.
+    private func records(voters: [NodeID]) -> [MeshNode.Stable.Record] {
+        var raft: [Raft.Stable.Record] = []
+        if let snapshot {
+            let group = Raft.Configuration(voters: voters)
+            let term = (entries.last?.term ?? snapshot.term).next
+            raft.append(.hardState(term: term, votedFor: nil))
+            if snapshot.index > .zero {
+                raft.append(
+                    .snapshot(index: snapshot.index, term: snapshot.term, configuration: group, state: Bytes(state)))
+            }
+            let change = Raft.Entry(term: term, index: summary.logIndex.next, payload: .configuration(group))
+            var (batch, byteCount): ([Raft.Entry], Int) = ([], 0)
+            for entry in entries + [change] {
+                batch.append(entry)
+                byteCount += entry.payload.byteCount
+                guard byteCount >= 1 << 20 || batch.count == 1_024 || entry.index == change.index else { continue }
+                raft.append(.append(from: batch[0].index, entries: Raft.Entries(batch)))
+                (batch, byteCount) = ([], 0)
+            }
+        }
+        // Without the ceiling first, the gaps between the entries' stamps would look like jumps of the clock.
+        let ceiling = gossip.lazy.map(\.version.stamp).max().map { [MeshNode.Stable.Record.gossip(.ceiling($0))] }
+        return raft.map { .raft($0) } + (ceiling ?? []) + gossip.map { .gossip(.put($0)) }
+    }
+
+    private static func write<Stable: StableState>(
+        _ type: Stable.Type, _ records: [Stable.Record], into folder: String
+    ) throws(FileError) {
+        var settings = Storage.Settings()
+        // Each batch gets a segment of its own size, so nothing is preallocated.
+        settings.segmentBytes = 4 << 10
+        settings.snapshotAfterBytes = .max
+        var log = try LogDriver<Stable>(opening: folder, settings: settings)
+        var size = WireWriter.counting()
+        for (number, record) in records.enumerated() {
+            log.append(record, Ticket(UInt64(number + 1)))
+            record.encode(into: &size)
+            guard size.count >= 16 << 20 else { continue }
+            _ = try log.commit()
+            size = WireWriter.counting()
+        }
+        try log.close()
+    }
+}

@@ -1,0 +1,87 @@
+import MeshCore
+
+/// Makes a backup from the folder of a stopped node, or from a copy of it, without changing the folder.
+package struct OfflineBackup {
+    private let folder: String
+    private let configuration: Mesh.Configuration
+    private let transport: TCPTransport.Configuration
+
+    /// The gap of every such backup.
+    package static let gap: String =
+        "it was made from the folder of a stopped node: writes that had not reached that node are missing"
+
+    /// - Parameter folder: The folder of the node's log.
+    package init(_ folder: String, _ configuration: Mesh.Configuration, _ transport: TCPTransport.Configuration) {
+        (self.folder, self.configuration, self.transport) = (folder, configuration, transport)
+    }
+
+    /// Passes on the bytes of the backup file.
+    package func write(to output: ([UInt8]) async throws -> Void) async throws -> Backup {
+        var writer = BackupWriter()
+        try await emit { try await writer.add($0, to: output) }
+        return writer.summary
+    }
+
+    func emit(to sink: BackupItem.Sink) async throws {
+        var node = MeshNode(configuration.node, random: Random(seed: 0))
+        node.restore(try recover(folder))
+        try BackupItem.checkIsNoWitness(node)
+        let own = transport.identity.publicKey
+        let trust = try transport.trustFile.map { try TrustFile(path: $0).load(for: own) } ?? Trust(own: own)
+        try await sink(.origin(of: node, at: SystemClock.now.wall, trust, transport.peers))
+        try await sink(.gap(Self.gap))
+        if let raft = node.raft {
+            if raft.isAmnesiac { try await sink(.gap("\(node.id) had lost a part of its log, and had not caught up")) }
+            // The commit index is not stored, and any entry may have been acknowledged.
+            try await BackupItem.emitLog(raft, upTo: raft.log.lastIndex, nil, to: sink)
+        }
+        try await BackupItem.emitGossip(node.gossip, to: sink)
+        for key in node.gossip.map(BackupItem.incompleteKeys) ?? [] { try await sink(.gap(incomplete: key)) }
+        for channel in try ChannelFolder.all(below: folder) {
+            for item in items(of: channel) { try await sink(item) }
+        }
+        let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
+        try await sink(.end(storeKeyCount: node.raft.flatMap(Self.storeKeyCount), gossipKeyCount: gossipKeyCount))
+    }
+
+    private func items(of channel: ChannelFolder) -> [BackupItem] {
+        let name = channel.name
+        do {
+            let stable: Channel.Stable = channel.hasNoLog ? Channel.Stable() : try recover(channel.path)
+            var machine = Channel.Node(
+                id: configuration.node.id, members: [], isOpen: true, settings: Channel.Settings(),
+                random: Random(seed: 0))
+            machine.restore(stable)
+            let hasLoss = channel.isRecovering || (channel.expectsRecords && stable.records.isEmpty)
+            return BackupItem.items(of: name, machine, stable)
+                + (hasLoss ? [.gap("channel \(name) had lost records on this node, which are missing")] : [])
+        } catch {
+            return [.gap("channel \(name) cannot be read, and is missing: \(error)")]
+        }
+    }
+
+    private func recover<Stable: StableState>(_ path: String) throws -> Stable {
+        let directory = try FileDirectory.reading(path)
+        if let process = directory.lockOwner { throw FileError.locked(folder: path, process: process) }
+        guard (try? directory.files())?.isEmpty != true else { throw BackupError("\(path) contains no log") }
+        do {
+            return try WriteAheadLog<Stable>.recover(from: directory, settings: configuration.storage).log.stable
+        } catch {
+            throw FileError.storage(folder: path, error)
+        }
+    }
+
+    /// The number of keys after all entries; `nil` if the snapshot is that of a custom state machine.
+    private static func storeKeyCount(_ raft: Raft.Node) -> Int? {
+        let log = raft.log
+        guard var store = log.snapshotIndex == .zero ? KeyValueStore() : try? .init(snapshot: raft.snapshotState) else {
+            return nil
+        }
+        for index in log.snapshotIndex.rawValue..<log.lastIndex.rawValue {
+            if case .command(let command)? = log.entry(at: Raft.LogIndex(index + 1))?.payload {
+                _ = store.apply(command)
+            }
+        }
+        return store.count
+    }
+}

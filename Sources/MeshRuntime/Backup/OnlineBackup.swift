@@ -1,0 +1,212 @@
+import MeshCore
+
+/// Makes a backup through one running node, and establishes that it has every write acknowledged before it began.
+///
+/// A linearizable read proves that for the replicated log. Gossip writes and channel edits are acknowledged by a single
+/// node, so every member is asked what it has. The backup then waits until this node has those gossip writes, and takes
+/// each channel from a node that has everybody's batches. Later writes never prolong the wait, so it ends under load.
+struct OnlineBackup: Sendable {
+    private let mesh: Mesh
+    private let timeout: Interval
+
+    /// A node's answer to a survey; `nil` holdings mean that there was none.
+    private typealias Survey = (node: NodeID, holdings: [BackupQuery.Holding]?)
+
+    /// One node's replica of a channel.
+    private struct Replica {
+        var node: NodeID
+        var heads: [Channel.BatchHash]?
+        var batchCount: Int
+    }
+
+    init(_ mesh: Mesh, timeout: Interval) { (self.mesh, self.timeout) = (mesh, timeout) }
+
+    /// Passes on the bytes of the backup file.
+    func write(to output: BackupWriter.Output) async throws -> Backup {
+        var writer = BackupWriter()
+        try await emit { try await writer.add($0, to: output) }
+        return writer.summary
+    }
+
+    private func emit(to sink: BackupItem.Sink) async throws {
+        let time = SystemClock.now.wall
+        try BackupItem.checkIsNoWitness(try await mesh.inspect { $0.node })
+        // The log comes first, because it lists the members.
+        let gaps = try await confirmLog()
+        let surveys = try await survey()
+        let silent = surveys.filter { $0.holdings == nil }.map { survey in
+            BackupItem.gap(
+                "\(survey.node) did not answer (it is down, unreachable or too old): gossip writes and channel edits "
+                    + "that only it has are missing")
+        }
+        let (node, gossipGaps) = try await awaitGossip(surveys)
+        let transport = mesh.channels.backups.transport
+        var trust = transport.map { Trust(own: $0.identity.publicKey) }
+        if let own = trust?.own, let path = transport?.trustFile { trust = try TrustFile(path: path).load(for: own) }
+        try await sink(.origin(of: node, at: time, trust, transport?.peers ?? []))
+        for gap in gaps + silent + gossipGaps { try await sink(gap) }
+        if let raft = node.raft { try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, node.store, to: sink) }
+        try await BackupItem.emitGossip(node.gossip, to: sink)
+        try await emitChannels(surveys, to: sink)
+        let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
+        try await sink(.end(storeKeyCount: node.store?.count, gossipKeyCount: gossipKeyCount))
+    }
+
+    private var deadline: Instant { SystemClock.now.elapsed + timeout }
+
+    /// Waits until this node has applied every committed entry, and returns a gap if no majority confirms that.
+    private func confirmLog() async throws -> [BackupItem] {
+        guard mesh.configuration.node.raft != nil else { return [] }
+        let isConfirmed = try await withThrowingTaskGroup(of: Bool.self) { group in
+            defer { group.cancelAll() }
+            group.addTask {
+                while true {
+                    do {
+                        _ = try await mesh.read("")
+                        return true
+                    } catch {
+                        try await Task.sleep(for: .milliseconds(100))
+                    }
+                }
+            }
+            group.addTask {
+                try await Task.sleep(for: .nanoseconds(timeout.nanoseconds))
+                return false
+            }
+            return try await group.next() == true
+        }
+        return isConfirmed
+            ? [] : [.gap("no majority confirmed the replicated log: the latest writes to the store may be missing")]
+    }
+
+    /// Asks every member, and every other node that shares data with this one, for the writes that this node lacks.
+    private func survey() async throws -> [Survey] {
+        let (node, linked) = try await mesh.inspect { ($0.node, $0.linked) }
+        var nodes = Set(linked + (node.raft?.configuration.members.map(\.id) ?? []) + [mesh.id])
+        // Without a Raft group, nothing distinguishes a member that is down from one that is gone.
+        node.swim?.forEachMember { id, status, _ in
+            if status.isLive || node.raft == nil && status != .left { nodes.insert(id) }
+        }
+        let gossip = node.gossip
+        let hashes = BackupQuery.bucketHashes(of: gossip)
+        return try await withThrowingTaskGroup(of: Survey.self) { group in
+            for peer in nodes {
+                group.addTask {
+                    var holdings: [BackupQuery.Holding] = []
+                    let isWhole = try await ask(peer, .survey(bucketHashes: peer == mesh.id ? [] : hashes)) { bytes in
+                        let holding = try BackupQuery.Holding(bytes)
+                        if case .write(let key, let version, _) = holding, let own = gossip?.version(of: key),
+                            own >= version
+                        {
+                            return
+                        }
+                        holdings.append(holding)
+                    }
+                    return (peer, isWhole ? holdings : nil)
+                }
+            }
+            var surveys: [Survey] = []
+            for try await survey in group { surveys.append(survey) }
+            return surveys.sorted { $0.node < $1.node }
+        }
+    }
+
+    /// Passes on the items of a node's answer, and returns whether it was whole and valid.
+    private func ask(_ node: NodeID, _ query: BackupQuery, _ sink: BackupExchange.ItemSink) async throws -> Bool {
+        guard node != mesh.id else {
+            try await BackupQuery.answer(query.bytes, about: mesh, sink)
+            return true
+        }
+        do {
+            return try await mesh.channels.backups.fetch(query.bytes, from: node, timeout: timeout, sink)
+        } catch is WireError {
+            return false
+        }
+    }
+
+    /// Returns the state of this node once it has the gossip writes of the surveys, or else with the gaps.
+    private func awaitGossip(_ surveys: [Survey]) async throws -> (MeshNode, [BackupItem]) {
+        let deadline = deadline
+        var pause = Duration.milliseconds(25)
+        while true {
+            let node = try await mesh.inspect { $0.node }
+            guard let gossip = node.gossip else { return (node, []) }
+            var gaps = BackupItem.incompleteKeys(in: gossip).map { BackupItem.gap(incomplete: $0) }
+            for survey in surveys {
+                let count = (survey.holdings ?? []).count { holding in
+                    guard case .write(let key, let version, let isDeletion) = holding else { return false }
+                    // This node may have compacted a deletion that the other still keeps.
+                    return gossip.version(of: key).map { $0 < version } ?? !isDeletion
+                }
+                if count > 0 { gaps.append(.gap("gossip writes of \(survey.node) did not arrive in time: \(count)")) }
+            }
+            if gaps.isEmpty || SystemClock.now.elapsed >= deadline { return (node, gaps) }
+            try await Task.sleep(for: pause)
+            pause = min(pause * 2, .seconds(1))
+        }
+    }
+}
+
+// MARK: - Channels
+
+extension OnlineBackup {
+    private func emitChannels(_ surveys: [Survey], to sink: BackupItem.Sink) async throws {
+        var channels: [Bytes: [Replica]] = [:]
+        for survey in surveys {
+            for case .channel(let name, let heads, let batchCount) in survey.holdings ?? [] {
+                channels[name, default: []].append(Replica(node: survey.node, heads: heads, batchCount: batchCount))
+            }
+        }
+        let deadline = deadline
+        // A node that has stopped answering would cost a timeout for each channel.
+        var silent: Set<NodeID> = []
+        for (name, replicas) in channels.sorted(by: { $0.key < $1.key }) {
+            for replica in replicas where replica.heads == nil {
+                try await sink(
+                    .gap("\(replica.node) cannot read channel \(name): edits that only it has are missing"))
+            }
+            let readable = replicas.filter { $0.heads != nil }.sorted { $0.batchCount > $1.batchCount }
+            let heads = Array(Set(readable.flatMap { $0.heads ?? [] }))
+            let nodes = readable.map(\.node)
+            let localFirst = nodes.filter { $0 == mesh.id } + nodes.filter { $0 != mesh.id }
+            var source = try await copy(name, including: heads, from: localFirst, &silent, to: sink)
+            while source == nil, !silent.isSuperset(of: nodes), SystemClock.now.elapsed < deadline {
+                try await Task.sleep(for: .milliseconds(100))
+                source = try await copy(name, including: heads, from: localFirst, &silent, to: sink)
+            }
+            guard source == nil else { continue }
+            if let source = try await copy(name, including: [], from: nodes, &silent, to: sink) {
+                try await sink(
+                    .gap(
+                        "channel \(name) is paused or has not converged: edits that \(source) lacks are missing"
+                    ))
+            } else {
+                try await sink(.gap("no node could provide a stored copy of channel \(name): it is missing"))
+            }
+        }
+    }
+
+    /// Emits a channel from the first node that has the given batches, and returns that node.
+    private func copy(
+        _ name: Bytes, including heads: [Channel.BatchHash], from nodes: [NodeID], _ silent: inout Set<NodeID>,
+        to sink: BackupItem.Sink
+    ) async throws -> NodeID? {
+        for node in nodes where !silent.contains(node) {
+            var (hasBegun, hasEnded) = (false, false)
+            let isWhole = try await ask(node, .channel(name, including: heads)) { bytes in
+                var reader = WireReader(bytes)
+                let item = try BackupItem(from: &reader)
+                switch item {
+                case .channel(name) where !hasBegun: hasBegun = true
+                case .channelRecord where hasBegun && !hasEnded: break
+                case .channelEnd where hasBegun && !hasEnded: hasEnded = true
+                case _: throw WireError.invalid("an item of something else")
+                }
+                try await sink(item)
+            }
+            if hasEnded { return node }
+            if !isWhole { silent.insert(node) }
+        }
+        return nil
+    }
+}
