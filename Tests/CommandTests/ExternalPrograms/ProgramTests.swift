@@ -406,6 +406,27 @@ struct MaelstromProgramTests {
         }
     }
 
+    @Test(
+        "A node that acknowledges writes and refuses reads does not pass",
+        arguments: ["g-set", "broadcast", "g-counter", "kafka"])
+    func refusedReads(workload: String) throws {
+        let program = """
+            #!/usr/bin/env python3
+            import json, sys
+            for count, line in enumerate(sys.stdin):
+                message = json.loads(line)
+                kind = message["body"]["type"]
+                reply = {"type": "error", "code": 11} if kind in ("read", "poll") else {"type": kind + "_ok"}
+                reply.update({"in_reply_to": message["body"]["msg_id"], "offset": count})
+                print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+
+            """
+        try withProgram(program) { path in
+            let result = try test(workload, "--node-count", "1", bin: path)
+            #expect(result.status == 3 && result.output.contains("the final read failed at n0"), "\(result.output)")
+        }
+    }
+
     @Test("A test too short for its first fault is refused")
     func short() throws {
         try withProgram("#!/bin/sh\ncat\n") { path in

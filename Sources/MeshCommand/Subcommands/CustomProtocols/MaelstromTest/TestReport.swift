@@ -80,7 +80,9 @@ struct TestReport {
                 Terminal.print("    its standard error: \(line)")
             }
         }
-        if status == .unknown, let missingEvidence { Terminal.print("  \(missingEvidence), so nothing was checked") }
+        if status == .unknown, let missingEvidence {
+            Terminal.print("  \(missingEvidence), so the test proves nothing")
+        }
         for finding in findings {
             Terminal.print("  \(finding.property): \(finding.text)")
             for line in finding.lines { Terminal.print("    \(line)") }

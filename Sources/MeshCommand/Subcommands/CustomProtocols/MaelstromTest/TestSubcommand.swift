@@ -52,7 +52,8 @@ enum TestSubcommand {
             .success: "every property held",
             .failure: "a property was broken",
             .usage: "invalid arguments",
-            .unknown: "the verdict is unknown: no write or no read succeeded, or the history is too long to check",
+            .unknown:
+                "the verdict is unknown: no write or read succeeded, a final read failed, or the history is too long",
             .contractViolation: "a program exited, did not respond, or wrote an invalid message",
             .interrupted: "interrupted by Ctrl-C",
         ],

@@ -30,7 +30,12 @@ extension TestWorkload {
         guard !succeeded.isEmpty else { return "no request succeeded" }
         guard succeeded.contains(where: { $0.writes || $0.reads }) else { return nil }
         guard succeeded.contains(where: \.writes) else { return "no write succeeded" }
-        return hasFinalRequests || succeeded.contains(where: \.reads) ? nil : "no read succeeded"
+        guard hasFinalRequests else { return succeeded.contains(where: \.reads) ? nil : "no read succeeded" }
+        var lastReads: [String: TestOperation] = [:]
+        for read in history where read.isFinal { lastReads[read.node] = read }
+        let refusing = lastReads.filter { $0.value.outcome != .succeeded }.keys.sorted()
+        if lastReads.isEmpty { return "no final read was made" }
+        return refusing.isEmpty ? nil : "the final read failed at \(refusing.joined(separator: ", "))"
     }
 }
 

@@ -59,6 +59,7 @@ struct SetTest: TestWorkload {
 
     /// For each value, the time from its acknowledgement or first read until the start of the last read that lacked it.
     func stableLatencies(_ history: [TestOperation]) -> [Interval] {
+        guard history.contains(where: { $0.kind == "read" && $0.outcome == .succeeded }) else { return [] }
         var known: [String: Instant] = [:]
         var lastAbsent: [String: Instant] = [:]
         for operation in history where operation.outcome == .succeeded {
