@@ -21,6 +21,7 @@ public struct RunRecorder: Sendable {
     @usableFromInline var isDirty = false
     /// Whether a node has adopted another Raft configuration since the last check.
     var hasNewVoters = false
+    var proposals: ProposalActivity = ProposalActivity()
     /// Why the last command was refused immediately, if it was.
     var refusal: Raft.Rejection?
     /// Whether a condition is awaited.

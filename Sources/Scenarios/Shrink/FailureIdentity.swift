@@ -7,10 +7,13 @@ import Simulator
 struct FailureIdentity: Equatable {
     private let property: Property
     private var site: Violation.Site
+    /// `all know "k"` also fails once the line that sets the key is gone, but that is another failure.
+    private let lacksInput: Bool
 
     /// Returns `nil` if the run has no violation.
-    init?(_ report: Report) {
+    init?(_ report: Report, lacksInput: Bool) {
         guard let violation = report.violation else { return nil }
+        self.lacksInput = lacksInput
         property = violation.property
         site = violation.site
         // The site of an expectation is its line in the scenario, whose nodes the shrinker may renumber.

@@ -43,7 +43,7 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         }
         let resolved = original.sampled(seed: seed)
         let (events, failure) = Self.outcome(of: resolved, events: UInt64.max, observer)
-        guard let (report, signature) = failure, let identity = FailureIdentity(report) else { return nil }
+        guard let (report, signature, identity) = failure else { return nil }
         self.original = original
         self.best = resolved
         self.length = resolved.text.count
@@ -173,12 +173,12 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         let (spent, failure) = Self.outcome(of: read, events: events, observer)
         if failure == nil, observer.wantsStop { isCutShort = true }
         eventCount += spent
-        let isKept = failure.map { FailureIdentity($0.report) == identity && isFair($0.report) } ?? false
+        let isKept = failure.map { $0.identity == identity && isFair($0.report) } ?? false
         known[digest.value] = isKept
         if isKept, let failure {
             best = read
             length = text.count
-            (report, signature) = failure
+            (report, signature) = (failure.report, failure.signature)
         }
         observer.didTry(
             ShrinkProgress(
@@ -197,12 +197,14 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
     /// - Returns: The number of its events, and its failure, if any.
     private static func outcome(
         of scenario: Scenario, events: UInt64, _ observer: Listener
-    ) -> (events: UInt64, failure: (report: Report, signature: FailureSignature)?) {
+    ) -> (events: UInt64, failure: (report: Report, signature: FailureSignature, identity: FailureIdentity)?) {
         var run = BasicRun<Tested>(scenario, seed: scenario.onlySeed)
         guard run.advance(events: events, shouldStop: { observer.wantsStop }) else { return (run.eventCount, nil) }
         let report = run.report
-        guard report.verdict == .broken, let signature = FailureSignature(report) else { return (run.eventCount, nil) }
-        return (run.eventCount, (report, signature))
+        guard report.verdict == .broken, let signature = FailureSignature(report),
+            let identity = FailureIdentity(report, lacksInput: run.failsForLackOfInput)
+        else { return (run.eventCount, nil) }
+        return (run.eventCount, (report, signature, identity))
     }
 
     /// Applies a change to the best scenario, and keeps the result if it still fails.

@@ -42,6 +42,41 @@ struct VacuousConditionTests {
     }
 
     @Test(
+        "Progress needs a proposal, and a new leader's no-op entry is none",
+        arguments: [
+            ("", "leader for 1s", "unknown: nothing was proposed"),
+            ("workload kv until 1s", "leader for 1s", "unknown: nothing was proposed"),
+            ("workload kv until 1s", "follower for 1s", "unknown: nothing was proposed"),
+            ("workload kv", "leader for 1s", "unknown: nothing was proposed"),
+            ("workload kv retry 200ms", "leader for 1s", "held"), ("workload kv", "n1, n2", "broken"),
+        ], ["within 2s after crash:", "at end:"])
+    func progress(_ run: (clients: String, crash: String, expected: String), claim: String) throws {
+        let scenario = "duration 6s\ncluster nodes 3 run raft\n\(run.clients)\ntimeline at 3s crash \(run.crash)\n"
+        #expect(try verdictAndReasons(scenario + "expect \(claim) progress").hasPrefix(run.expected))
+    }
+
+    @Test(
+        "Nodes that never took part are no evidence",
+        arguments: [
+            ("raft raft voters n1..n3", "workload kv until 5s", "at end: caught up among n4", "none of these nodes"),
+            ("raft", "timeline at 1s crash all", "never leader changes from 3s until 9s", "none of the nodes"),
+            ("raft", "timeline at 1s crash all", "never leader elected after crash", "none of the nodes"),
+            ("raft", "", "never progress", "nothing was proposed"),
+            ("swim", "network loss 100%", "never n1 dead", "no node ever heard of n1"),
+            ("swim", "network loss 100%", "at end: nobody suspects anyone", "no node ever heard of another"),
+            ("swim", "network loss 100%", "deaths == 0", "no node ever heard of another"),
+            ("swim", "timeline at 0s partition n1 | rest", "never n1 dead", "no node ever heard of n1"),
+            (
+                "gossip", "timeline\n at 1s partition n1, n2 | rest\n at 2s set \"k\" = \"v\" on n1",
+                "at end: converged among n3, n4", "no write reached"
+            ),
+        ])
+    func bystanders(run: String, body: String, expectation: String, reason: String) throws {
+        let scenario = "duration 40s\ncluster nodes 4 run \(run)\n\(body)\nexpect \(expectation)"
+        #expect(try verdictAndReasons(scenario).hasPrefix("unknown: \(reason)"))
+    }
+
+    @Test(
         "Progress in a window needs a proposal that was made in it",
         arguments: [
             ("never progress from 3s", "held"), ("never progress from 1500ms", "broken"),
@@ -125,7 +160,7 @@ struct VacuousConditionTests {
         arguments: [
             ("at 0s crash n2", "never n1 dead among n2", "unknown: none of the nodes"),
             ("at 1s pause n2", "never n1 dead among n2", "unknown: the nodes that it asks ran for only 1 s"),
-            ("at 0s crash n2, n3", "never n1 dead", "unknown: none of the nodes"),
+            ("at 0s crash n2, n3", "never n1 dead", "unknown: no node ever heard"),
             ("at 1s pause n2 for 100ms", "never n3 dead among n2", "held"),
             ("at 1s crash n2", "never n2 knows \"k\"", "unknown: none of the nodes"),
             ("at 1s isolate n2", "never n2 knows \"k\"", "held"),

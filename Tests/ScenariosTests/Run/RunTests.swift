@@ -126,7 +126,7 @@ struct RunTests {
                   at 2s  crash random 2 losing unsynced
                   at 4s  restart crashed
                 workload kv
-                  clients 2  rate 50/s
+                  clients 2  rate 50/s  retry 200ms
                 duration 8s
                 expect
                   always raft-safety

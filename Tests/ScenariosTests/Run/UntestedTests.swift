@@ -143,7 +143,7 @@ struct UntestedTests {
             ("at 0s crash leader", "within 2s after crash: one leader", .unknown),
             ("at 0s crash leader\n  at 3s crash n1 for 1s", "within 2s after crash: one leader", .unknown),
             ("at 2s crash leader", "never leader crashed", .broken),
-            ("at 3s crash n1, n2", "at end: progress", .broken),
+            ("at 3s crash n1, n2\n  at 4s propose \"x\" on n3", "at end: progress", .broken),
             ("at 3s partition n1 | n2 | n3", "within 1ns after partition: one leader", .broken),
             ("at 3s isolate leader", "within 50ms after isolate: one leader", .broken),
             ("at 2s pause leader for 1s", "never leader paused", .broken),

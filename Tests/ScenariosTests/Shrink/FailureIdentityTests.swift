@@ -62,4 +62,21 @@ struct FailureIdentityTests {
         #expect(shrunk.report.violation?.text == "crashes: x")
         #expect(shrunk.signature == FailureSignature(shrunk.report))
     }
+
+    @Test("An expectation that fails only because its write is gone is another failure")
+    func keepsTheWrite() throws {
+        let text = """
+            scenario "An isolated node"
+            duration 10s
+            cluster nodes 4 run gossip
+            timeline
+              at 1s  isolate n4
+              at 2s  set "k" = "v" on n1
+            expect at end: all know "k"
+            """
+        var counter = ShrinkTests.Counter()
+        let scenario = try Scenario.parse(Array(text.utf8))
+        let shrunk = try #require(MeshSubject.shrink(scenario, seed: 1, budget: 300, observing: &counter))
+        #expect(shrunk.scenario.description.contains("set \"k\"") && shrunk.scenario.description.contains("isolate"))
+    }
 }

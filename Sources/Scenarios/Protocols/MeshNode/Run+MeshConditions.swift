@@ -12,7 +12,7 @@ extension Run {
         switch condition {
         case .oneLeader: return hasOneLeader
         case .noLeader: return !upNodes.contains { simulation[$0].raft?.role == .leader }
-        case .progress: return checkers.raft.youngestCommit.map { $0 >= since } ?? false
+        case .progress: return checkers.raft.youngestProposal.map { $0 >= since } ?? false
         case .caughtUp: return laggards.allSatisfy { observers?.contains($0) == false }
         case .converged where scenario.cluster.protocols.gossip: return hasConverged(.gossip, among: observers)
         case .converged: return convergingProtocols.allSatisfy { hasConverged($0, among: observers) }

@@ -15,13 +15,47 @@ extension Run {
         case .protocolConverged(.gossip): return untestedGossipReason
         case .knows(_, let key, let value): return untestedGossipReason ?? untestedReason(forKey: key, value: value)
         case .protocolConverged: return noMessagesReason
-        case .among(let condition, _): return untestedReasonInProtocols(for: condition)
+        case .among(let condition, let target):
+            return untestedReasonInProtocols(for: condition) ?? untestedReason(for: condition, among: target)
         case .nobodyKnows(let key): return untestedGossipReason ?? untestedReason(forKey: key)
         case .caughtUp:
             guard checkers.raft.committedIndex.rawValue == 0 else { return nil }
             return UntestedReason("nothing was committed", "let a majority run, or write a longer \"duration\"")
-        case .membership, .nobodySuspects: return noMessagesReason
-        case .oneLeader, .noLeader, .leader, .progress, .voters, .compares, .asleep, .fact, .answered: return nil
+        case .nobodySuspects(let target), .membership(let target, .dead, _), .membership(let target, .suspected, _):
+            return noMessagesReason ?? unheardMemberReason(target)
+        case .membership: return noMessagesReason
+        case .progress:
+            return recorder.proposals.lastDue != nil || checkers.raft.youngestProposal != nil
+                ? nil : noProposalReason
+        case .oneLeader, .noLeader, .leader, .voters, .compares, .asleep, .fact, .answered: return nil
         }
+    }
+
+    /// Reports a subset of nodes that has no state of the protocol to compare.
+    private func untestedReason(for condition: Scenario.Condition, among target: Scenario.Target) -> UntestedReason? {
+        let nodes = candidates(of: target)
+        switch condition {
+        case .converged:
+            let reasons = convergingProtocols.map { untestedReason(for: .protocolConverged($0), among: target) }
+            return reasons.contains { $0 == nil } ? nil : reasons.first ?? nil
+        case .protocolConverged(.gossip) where !nodes.contains { checkers.gossip.hasHeldEntry($0) }:
+            return UntestedReason("no write reached the nodes that were compared", "write on one of them")
+        case .caughtUp, .protocolConverged(.raft):
+            guard !nodes.contains(where: { simulation[$0].raft.map { $0.commitIndex > .zero } == true }) else {
+                return nil
+            }
+            return UntestedReason("none of these nodes has followed the Raft group", "add one to it, or name others")
+        case _: return nil
+        }
+    }
+
+    private func unheardMemberReason(_ target: Scenario.Target) -> UntestedReason? {
+        let protocols = scenario.cluster.protocols
+        guard protocols.swim || protocols.heartbeat else { return nil }
+        let named = target.namedNodes
+        let subjects = named.isEmpty ? Array(simulation.nodes) : named.filter { simulation.hasNode($0) }
+        guard !subjects.contains(where: { checkers.membership.wasReported($0) }) else { return nil }
+        return UntestedReason(
+            "no node ever heard of \(named.isEmpty ? "another" : "\(target)")", "let the nodes reach each other first")
     }
 }

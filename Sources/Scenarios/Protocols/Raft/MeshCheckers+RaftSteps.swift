@@ -34,10 +34,12 @@ extension MeshCheckers {
                 recorder.states.isDue = true
             }
             raft.stepped(node, context) { Self.isDurable($0, $1, $2, simulation) }
+            recorder.proposals.youngestCommit = raft.youngestCommit
         }
         effects.forEach { effect in
             guard case .output(.raft(let output)) = effect else { return }
             raft.emitted(output, node, context) { Self.isDurable($0, $1, $2, simulation) }
+            recorder.proposals.youngestCommit = raft.youngestCommit
             handle(output, node, context, nodeIndex, &recorder)
         }
     }

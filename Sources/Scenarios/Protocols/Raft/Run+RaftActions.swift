@@ -6,6 +6,7 @@ extension Run {
     mutating func propose(_ text: Bytes, _ nodes: [NodeID]) {
         for node in nodes {
             recorder.metrics.proposals += 1
+            (recorder.proposals.lastDue, recorder.proposals.lastMade) = (simulation.now, simulation.now)
             command(.raft(.propose(text, id: nextProposal())), at: [node])
         }
     }

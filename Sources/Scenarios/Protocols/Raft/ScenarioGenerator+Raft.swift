@@ -66,11 +66,11 @@ extension ScenarioGenerator {
         expect.append("always raft-settles")
         guard kind != .changingMembers else { return }
         timeline.append("at \(last)ms  propose \"still at work\" on all")
-        // A deferred transfer to the preferred voter may reject that proposal.
-        if hasPriorities {
-            workloads.append("workload propose rate 10/s from \(last)ms until \(last + timeouts.high + 1_500)ms\n")
-        }
-        expect.append("within \(timeouts.high * 2 + 2_000)ms after propose: progress")
+        // That proposal is lost if it causes an election, or meets a deferred transfer to the preferred voter.
+        let (first, deadline) = (last + timeouts.high, timeouts.high * 6 + 2_000)
+        let rate = min(max(4_000 / timeouts.high, 2), 10)
+        workloads.append("workload propose clients 12 rate \(rate)/s from \(first)ms until \(last + deadline)ms\n")
+        expect.append("within \(deadline)ms after propose: progress")
     }
 
     /// Leaves a minority permanently faulty.

@@ -65,10 +65,12 @@ extension BasicRun {
         let steady: UInt64 = isSteady ? 1 : 0
         workloads[index].all.due += 1
         workloads[index].steady.due += steady
+        if workloads[index].awaitsAnswers { recorder.proposals.lastDue = simulation.now }
         if !wasClear, workloads[index].awaitsAnswers { clients.hasMetFault = true }
         guard let client = idleClient(index) else {
             workloads[index].all.skipped += 1
             workloads[index].steady.skipped += steady
+            if workloads[index].awaitsAnswers { recorder.proposals.lastSkipped = simulation.now }
             return
         }
         guard let node = node(for: index, bits(index, 1)) else { return }
@@ -211,6 +213,7 @@ extension BasicRun {
         else { return }
         recordRequest(client, node)
         recorder.metrics.proposals += 1
+        recorder.proposals.lastMade = simulation.now
         simulation.command(command, at: node, observing: &observers)
     }
 

@@ -21,10 +21,12 @@ extension BasicRun {
         case .among where !hasObserver(for: condition): return false
         case .oneLeader, .noLeader, .progress, .caughtUp, .converged, .knows, .nobodyKnows, .membership,
             .nobodySuspects, .voters, .asleep, .fact, .protocolConverged, .among:
-            let since = since ?? (requiresRecovery ? firstAction : nil) ?? .zero
-            return Tested.Dialect.isTrue(condition, since: since, in: self)
+            return Tested.Dialect.isTrue(condition, since: since ?? progressStart, in: self)
         }
     }
+
+    /// The time from which proposals count as `progress`, if no event or window gives one.
+    var progressStart: Instant { (requiresRecovery ? firstAction : nil) ?? .zero }
 
     /// Describes how the nodes of a custom protocol differ, or returns `nil` if they have converged.
     ///

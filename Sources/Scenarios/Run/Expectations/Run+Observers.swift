@@ -19,6 +19,8 @@ extension BasicRun {
             recorder.metrics.writes > 0 && holds(forRunning: target) { _ in true }
         case .becameTrue(.fact(let target, _, _, _)): holds(forRunning: target) { _ in true }
         case .becameTrue(let condition): hasObserver(for: condition)
+        case .leaderElected, .leaderChanges, .leaderLost:
+            simulation.nodes.contains { simulation.status(of: $0) == .running }
         case _: true
         }
     }
@@ -32,6 +34,7 @@ extension BasicRun {
             runningNodes(of: observers).count > 1
         case .among(_, let observers): !runningNodes(of: observers).isEmpty
         case .answered(let clients): unanswered(clients, since: since) != nil
+        case .progress: recorder.proposals.offeredWork(since: since ?? progressStart) || isTrue(.progress, since: since)
         case _: true
         }
     }
@@ -120,6 +123,7 @@ extension Scenario.Event {
     var needsObserver: Bool {
         switch self {
         case .node(_, let event): event == .suspected || event == .dead || event == .refuted || event == .left
+        case .leaderElected, .leaderChanges, .leaderLost: true
         case .reported, .becameTrue(.among), .becameTrue(.answered), .becameTrue(.knows), .becameTrue(.fact): true
         case _: false
         }

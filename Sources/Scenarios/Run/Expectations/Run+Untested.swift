@@ -38,6 +38,20 @@ extension BasicRun {
             advice: untestedReason.advice, index: index)
     }
 
+    /// Whether a broken expectation requires something that the scenario never brings about, such as a key that no
+    /// line sets.
+    var failsForLackOfInput: Bool {
+        for monitor in expectations {
+            guard case .broken = monitor.result else { continue }
+            switch monitor.expectation.claim {
+            case .atEnd(let condition), .within(_, _, let condition):
+                return untestedReason(for: condition, mustHold: true) != nil
+            case _: return false
+            }
+        }
+        return false
+    }
+
     /// Returns why an expectation was not tested, or `nil` if it was.
     private func untestedReason(for monitor: ExpectationMonitor) -> UntestedReason? {
         if let target = monitor.expectation.claim.uncountableTarget {
@@ -112,7 +126,9 @@ extension BasicRun {
     /// - Parameter mustHold: Whether the expectation requires the condition instead of forbidding it.
     private func untestedReason(for condition: Scenario.Condition, mustHold: Bool) -> UntestedReason? {
         switch condition {
-        case .among(let condition, _): return untestedReason(for: condition, mustHold: mustHold)
+        case .among(let inner, _):
+            if let reason = untestedReason(for: inner, mustHold: mustHold) { return reason }
+            if scenario.cluster.custom != nil { return nil }
         case .compares(let comparison): return untestedReason(for: comparison, mustHold: mustHold)
         case .converged where scenario.cluster.custom != nil: return customConvergenceReason
         case .membership(_, let status, let extent) where (extent == .nowhere) == mustHold:
@@ -179,7 +195,8 @@ extension BasicRun {
         case .stopped:
             guard diskFaultCount == 0, scenario.disk.capacity == nil else { return nil }
             return UntestedReason("no disk did anything wrong", "add a fault, such as \"at 2s failed fsync on n1\"")
-        case .suspected, .dead: return noMessagesReason ?? tooShortReason(isDeath: event == .dead)
+        case .suspected, .dead:
+            return noMessagesReason ?? tooShortReason(isDeath: event == .dead) ?? unknownMemberReason(target)
         case .refuted, .left: return noMessagesReason
         }
     }
@@ -198,6 +215,11 @@ extension BasicRun {
 
     // MARK: - Preconditions
 
+    /// Reports members that no failure detector has heard of, and therefore none can suspect.
+    func unknownMemberReason(_ target: Scenario.Target) -> UntestedReason? {
+        Tested.Dialect.obstacle(to: .nobodySuspects(target), in: self)
+    }
+
     private var hasStoppedNode: Bool { recorder.metrics.crashes + recorder.metrics.storageFailures > 0 }
 
     private var noElectionReason: UntestedReason? {
@@ -213,8 +235,17 @@ extension BasicRun {
     private func noObserverReason(for condition: Scenario.Condition) -> UntestedReason {
         switch condition {
         case .among(.converged, _), .among(.protocolConverged, _): noComparisonReason
+        case .progress: noProposalReason
         case _: noObserverReason
         }
+    }
+
+    var noProposalReason: UntestedReason {
+        UntestedReason(
+            "nothing was proposed to a leader in the time that counts",
+            recorder.proposals.lastSkipped == nil
+                ? "let a \"workload kv\" or a \"propose\" reach a running node at that time"
+                : "let the clients \"retry\", so that they do not wait for lost requests")
     }
 
     /// Reports a convergence of gossip or broadcast in a run that ends with a single running node.

@@ -10,8 +10,8 @@ extension BasicRun {
             return nil
         }
         if let reason = missingProtocolReason(name) { return reason }
-        if name == "deaths" { return tooShortReason(isDeath: true) }
-        return name == "suspicions" || name == "false suspicions" ? tooShortReason(isDeath: false) : nil
+        guard name == "deaths" || name == "suspicions" || name == "false suspicions" else { return nil }
+        return tooShortReason(isDeath: name == "deaths") ?? unknownMemberReason(.all)
     }
 
     /// Returns why a metric has no value.

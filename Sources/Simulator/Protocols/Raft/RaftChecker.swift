@@ -18,6 +18,8 @@ public struct RaftChecker: Sendable {
     public var committedIndex: Raft.LogIndex { Raft.LogIndex(UInt64(UInt(bitPattern: committed.count))) }
     /// The latest time at which any committed entry was first written, or `nil` before the first commit.
     public private(set) var youngestCommit: Instant?
+    /// Like ``youngestCommit``, but without the no-op entries of new leaders.
+    package private(set) var youngestProposal: Instant?
     /// The number of elections won.
     public private(set) var electionCount = 0
     package var leadership: LeadershipHistory = LeadershipHistory()
@@ -365,10 +367,9 @@ extension RaftChecker {
         committed.append(
             Committed(term: entry.term, knownIn: raft.term, fingerprint: fingerprint, context: context))
         if case .configuration(let configuration) = entry.payload { lastConfiguration = (entry.index, configuration) }
-        if let firstWriteTime = entryTracker.firstWriteTime(of: entry),
-            youngestCommit.map({ $0 < firstWriteTime }) ?? true
-        {
-            youngestCommit = firstWriteTime
+        if let written = entryTracker.firstWriteTime(of: entry) {
+            youngestCommit = max(youngestCommit ?? written, written)
+            if entry.payload != .noOp { youngestProposal = max(youngestProposal ?? written, written) }
         }
         checkQuorum(of: entry, raft, context, isDurable: isDurable)
     }
