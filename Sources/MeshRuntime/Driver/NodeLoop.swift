@@ -96,7 +96,7 @@ where Log.Stable == MeshNode.Stable {
         // The first wait may have consumed a request's wakeup.
         let isDue =
             restartIfNeeded(at: now) || hasNewTopology || !arrived.isEmpty || !handler.commands.isEmpty
-            || mailbox.hasRequests
+            || mailbox.hasRequests || handler.isFinished
         transport.wait(until: isDue ? .zero : nextDeadline, into: &arrived)
     }
 
