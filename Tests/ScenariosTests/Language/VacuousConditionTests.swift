@@ -62,9 +62,16 @@ struct VacuousConditionTests {
             ("raft", "timeline at 1s crash all", "never leader changes from 3s until 9s", "none of the nodes"),
             ("raft", "timeline at 1s crash all", "never leader elected after crash", "none of the nodes"),
             ("raft", "", "never progress", "nothing was proposed"),
-            ("swim", "network loss 100%", "never n1 dead", "no node ever heard of n1"),
-            ("swim", "network loss 100%", "at end: nobody suspects anyone", "no node ever heard of another"),
-            ("swim", "network loss 100%", "deaths == 0", "no node ever heard of another"),
+            ("swim", "network loss 100%", "never n1 dead", "no message arrived"),
+            ("swim", "network loss 100%", "at end: nobody suspects anyone", "no message arrived"),
+            ("heartbeat", "network loss 100%", "within 5s: n1 dead nowhere", "no message arrived"),
+            ("raft", "network loss 100%", "leader changes == 0", "no node was elected"),
+            ("broadcast", "network loss 100%\nworkload broadcast", "max last delivery time < 1s", "no message arrived"),
+            (
+                "gossip", "timeline\n at 1s isolate n1\n at 2s set \"k\" = \"v\" on n1\n at 3s crash all",
+                "within 5s after set: converged", "none of the nodes"
+            ),
+            ("swim", "network loss 100%", "deaths == 0", "no message arrived"),
             ("swim", "timeline at 0s partition n1 | rest", "never n1 dead", "no node ever heard of n1"),
             (
                 "gossip", "timeline\n at 1s partition n1, n2 | rest\n at 2s set \"k\" = \"v\" on n1",
@@ -74,6 +81,13 @@ struct VacuousConditionTests {
     func bystanders(run: String, body: String, expectation: String, reason: String) throws {
         let scenario = "duration 40s\ncluster nodes 4 run \(run)\n\(body)\nexpect \(expectation)"
         #expect(try verdictAndReasons(scenario).hasPrefix("unknown: \(reason)"))
+    }
+
+    @Test("Nodes that start with empty states have not yet met a deadline")
+    func emptyStart() throws {
+        let timeline = "timeline\n at 1s isolate n1\n at 2s set \"k\" = \"v\" on n1\n"
+        let scenario = "duration 9s\ncluster nodes 3 run gossip\n\(timeline)expect within 5s: converged among n1, n2"
+        #expect(try verdictAndReasons(scenario).hasPrefix("broken"))
     }
 
     @Test(

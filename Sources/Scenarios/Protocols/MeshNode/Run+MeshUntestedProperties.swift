@@ -142,11 +142,8 @@ extension Run {
         return groups.isEmpty ? untestedComparisonReason : untestedReason(comparing: groups)
     }
 
-    private var noDeliveryReason: UntestedReason? {
-        // The messages of recorded nodes do not pass through the simulated network.
-        guard recorded == nil, simulation.network.statistics.delivered == 0 else { return nil }
-        return UntestedReason("no message arrived at any node", "let at least two nodes run and reach each other")
-    }
+    /// Unlike ``noMessagesReason``, it accepts the recording of a single node.
+    private var noDeliveryReason: UntestedReason? { recorded == nil ? noMessagesReason : nil }
 
     private func hasAction(_ matches: (Scenario.Action) -> Bool) -> Bool {
         for case .event(let event) in scenario.timeline where matches(event.action) { return true }

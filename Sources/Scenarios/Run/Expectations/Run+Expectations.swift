@@ -88,7 +88,8 @@ extension BasicRun {
         guard case .within(let length, _, let condition) = expectations[index].expectation.claim else { return }
         expectations[index].occurrences += 1
         let deadline = simulation.now + length.value
-        let holds = isTrue(condition, since: simulation.now)
+        // Without this, nodes that start with equal, empty states would meet the deadline at once.
+        let holds = lacksNodes(for: condition) || isTrue(condition, since: simulation.now)
         if holds && !requiresRecovery {
             expectations[index].hadObserver = true
             expectations[index].decided += 1
@@ -225,6 +226,7 @@ extension BasicRun {
 
     /// Updates the open deadlines of a `within` according to whether its condition holds now.
     private mutating func updateDeadlines(_ index: Int, _ length: Interval, _ condition: Scenario.Condition) {
+        guard !lacksNodes(for: condition) else { return }
         let holds = condition.countsFromEvent ? nil : isTrue(condition)
         var open: [ExpectationMonitor.Deadline] = []
         for var deadline in expectations[index].open {
@@ -253,7 +255,7 @@ extension BasicRun {
         updateDeadlines(index, length.value, condition)
         for deadline in expectations[index].open where deadline.time <= simulation.now {
             expectations[index].decided += 1
-            guard hasObserver(for: condition, since: deadline.armed) else { continue }
+            guard hasObserver(for: condition, since: deadline.armed), !lacksNodes(for: condition) else { continue }
             expectations[index].hadObserver = true
             if deadline.hasHeldThroughout || expectations[index].result != nil { continue }
             let end = EventContext(event: simulation.eventCount, time: simulation.now, node: NodeID(0))

@@ -19,8 +19,7 @@ extension BasicRun {
             recorder.metrics.writes > 0 && holds(forRunning: target) { _ in true }
         case .becameTrue(.fact(let target, _, _, _)): holds(forRunning: target) { _ in true }
         case .becameTrue(let condition): hasObserver(for: condition)
-        case .leaderElected, .leaderChanges, .leaderLost:
-            simulation.nodes.contains { simulation.status(of: $0) == .running }
+        case .leaderElected, .leaderChanges, .leaderLost: isAnyNodeRunning
         case _: true
         }
     }
@@ -38,6 +37,14 @@ extension BasicRun {
         case _: true
         }
     }
+
+    /// Whether a condition is about running nodes and lacks them, so that it is neither true nor false for now.
+    func lacksNodes(for condition: Scenario.Condition) -> Bool {
+        guard requiresRecovery, condition.concernsRunningNodes else { return false }
+        return !isAnyNodeRunning || !hasObserver(for: condition)
+    }
+
+    private var isAnyNodeRunning: Bool { simulation.nodes.contains { simulation.status(of: $0) == .running } }
 
     /// A node has no view of itself.
     private func hasObserver(of member: Scenario.Target, among observers: Scenario.Target) -> Bool {

@@ -222,7 +222,7 @@ extension BasicRun {
 
     private var hasStoppedNode: Bool { recorder.metrics.crashes + recorder.metrics.storageFailures > 0 }
 
-    private var noElectionReason: UntestedReason? {
+    var noElectionReason: UntestedReason? {
         guard recorder.metrics.elections == 0 else { return nil }
         return UntestedReason("no node was elected", "let a majority run, or write a longer \"duration\"")
     }
@@ -264,14 +264,14 @@ extension BasicRun {
     var noMessagesReason: UntestedReason? {
         // The messages of recorded nodes do not pass through the simulated network.
         if recorded != nil, simulation.nodeCount > 1 { return nil }
-        guard simulation.network.statistics.sent == 0 else { return nil }
-        return UntestedReason("no node sent anything", "let at least two nodes run")
+        guard simulation.network.statistics.delivered == 0 else { return nil }
+        return UntestedReason("no message arrived at any node", "let at least two nodes run and reach each other")
     }
 }
 
 extension Scenario.Condition {
     /// Whether the condition quantifies over the running nodes, and so holds vacuously if there are none.
-    fileprivate var concernsRunningNodes: Bool {
+    var concernsRunningNodes: Bool {
         switch self {
         case .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects, .protocolConverged, .among: true
         case .oneLeader, .noLeader, .leader, .progress, .compares, .knows, .voters, .asleep, .fact, .answered: false

@@ -6,10 +6,12 @@ extension BasicRun {
     /// Returns why a comparison could not have had another result.
     func untestedReason(for comparison: Scenario.Comparison, mustHold: Bool) -> UntestedReason? {
         guard let value = value(of: comparison.metric) else { return missingValueReason(comparison.metric) }
-        guard value == 0, compares(comparison) == mustHold, case .named(let name, _, _) = comparison.metric else {
-            return nil
-        }
+        guard compares(comparison) == mustHold, case .named(let name, _, _) = comparison.metric else { return nil }
+        // These have a sample for each broadcast, even if it reached nobody.
+        if name == "duplicates" || name == "last hop" || name == "last delivery time" { return noMessagesReason }
+        guard value == 0 else { return nil }
         if let reason = missingProtocolReason(name) { return reason }
+        if name == "leader changes" { return noElectionReason }
         guard name == "deaths" || name == "suspicions" || name == "false suspicions" else { return nil }
         return tooShortReason(isDeath: name == "deaths") ?? unknownMemberReason(.all)
     }
