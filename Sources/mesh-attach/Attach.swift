@@ -15,6 +15,8 @@ enum Attach {
     ]
 
     static func main() {
+        // A database that this program creates is private to its owner; an existing one keeps its mode.
+        _ = umask(0o077)
         var operands: [String] = []
         var options: [String: String] = [:]
         var rest = CommandLine.arguments.dropFirst()
@@ -117,7 +119,7 @@ enum Attach {
     }
 
     private static func fail(_ text: String, status: Int32) -> Never {
-        Console.print("mesh: \(text)", to: STDERR_FILENO)
+        for line in "mesh: \(text)".split(separator: "\n") { Console.print(line, to: STDERR_FILENO) }
         exit(status)
     }
 }

@@ -37,6 +37,17 @@ enum Files {
         return values[.type] as? FileAttributeType == .typeDirectory
     }
 
+    /// Whether a path is a regular file that only its owner may read, so that files made from it should be too.
+    static func isPrivate(_ path: String) -> Bool {
+        let mode = (try? FileManager.default.attributesOfItem(atPath: resolved(path)))?[.posixPermissions] as? NSNumber
+        return isRegularFile(path) && mode.map { $0.intValue & 0o077 == 0 } == true
+    }
+
+    private static func isRegularFile(_ path: String) -> Bool {
+        let values = try? FileManager.default.attributesOfItem(atPath: resolved(path))
+        return values?[.type] as? FileAttributeType == .typeRegular
+    }
+
     /// Resolves the symbolic links in a path.
     private static func resolved(_ path: String) -> String {
         URL(fileURLWithPath: path).resolvingSymlinksInPath().path
@@ -107,9 +118,10 @@ enum Files {
     /// Opens and truncates a file for writing; `-` is standard output.
     ///
     /// - Throws: `UsageError` when it cannot be written.
-    static func writer(_ path: String) throws -> FileHandle {
+    static func writer(_ path: String, isPrivate: Bool = false) throws -> FileHandle {
         if path == "-" { return .standardOutput }
         do {
+            if isPrivate { return try Platform.openFile(path, for: .replacing, isPrivate: true) }
             try Data().write(to: URL(fileURLWithPath: path))
             return try FileHandle(forWritingTo: URL(fileURLWithPath: path))
         } catch {
@@ -129,8 +141,11 @@ enum Files {
     /// Replaces a file's content; `-` is standard output.
     ///
     /// - Throws: `UsageError` when it cannot be written.
-    static func write(_ bytes: [UInt8], to path: String) throws {
+    static func write(_ bytes: [UInt8], to path: String, isPrivate: Bool = false) throws {
         if path == "-" { return Terminal.write(Data(bytes), to: .standardOutput) }
+        if isPrivate, !exists(path) || isRegularFile(path) {
+            return try replace(resolved(path), with: bytes, isPrivate: true)
+        }
         do { try Data(bytes).write(to: URL(fileURLWithPath: resolved(path)), options: .atomic) } catch {
             throw UsageError("\(path): cannot be written: \(reason(error))")
         }
@@ -141,10 +156,10 @@ enum Files {
     /// The content is first written to `PATH.new`, so only one process at a time may replace a given file.
     ///
     /// - Throws: `UsageError` if it cannot be written; the old content is then unchanged.
-    static func replace(_ path: String, with bytes: [UInt8]) throws {
+    static func replace(_ path: String, with bytes: [UInt8], isPrivate: Bool = false) throws {
         let temporary = path + ".new"
         do {
-            let file = try Platform.openFile(temporary, for: .replacing)
+            let file = try Platform.openFile(temporary, for: .replacing, isPrivate: isPrivate)
             try file.write(contentsOf: Data(bytes))
             try Platform.synchronize(file)
             try file.close()

@@ -62,8 +62,8 @@ enum Terminal {
 
 /// A colour or weight of terminal text.
 ///
-/// Until the text is written, a style is represented by a Unicode noncharacter, so that an escape sequence in untrusted
-/// input is never mistaken for one of ours.
+/// Until the text is written, a style is represented by a placeholder that untrusted input cannot guess, so that such
+/// input never selects a style.
 private enum TextStyle: UInt32, CaseIterable {
     case plain = 0xfdd0
     case green, red, yellow, faint, bold
@@ -79,7 +79,14 @@ private enum TextStyle: UInt32, CaseIterable {
         }
     }
 
-    private var placeholder: Character { Unicode.Scalar(rawValue).map { Character($0) } ?? " " }
+    /// Random variation selectors, which form one character with the noncharacter before them.
+    private static let secret: [Unicode.Scalar] = (0..<8).compactMap { _ in
+        Unicode.Scalar(UInt32.random(in: 0xe0100...0xe01ef))
+    }
+
+    private var placeholder: String {
+        String(String.UnicodeScalarView([Unicode.Scalar(rawValue) ?? " "] + Self.secret))
+    }
 
     func styled(_ text: String) -> String {
         Terminal.hasColours ? "\(placeholder)\(text)\(Self.plain.placeholder)" : text
@@ -89,8 +96,10 @@ private enum TextStyle: UInt32, CaseIterable {
     static func applied(to text: String) -> String {
         guard Terminal.hasColours else { return text }
         var styled = String.UnicodeScalarView()
-        for scalar in text.unicodeScalars {
-            if let style = TextStyle(rawValue: scalar.value) {
+        var rest = text.unicodeScalars[...]
+        while let scalar = rest.popFirst() {
+            if let style = TextStyle(rawValue: scalar.value), rest.starts(with: secret) {
+                rest.removeFirst(secret.count)
                 styled.append(contentsOf: "\u{1B}[\(style.code)m".unicodeScalars)
             } else {
                 styled.append(scalar)

@@ -74,10 +74,19 @@ enum Platform {
     }
 
     /// Opens a file that child processes do not inherit.
-    static func openFile(_ path: String, for purpose: Purpose) throws(SystemError) -> FileHandle {
-        let descriptor = unsafe open(path, purpose.flags | O_CLOEXEC, 0o644)
+    ///
+    /// - Parameter isPrivate: Whether only the owner may read the file, even if it exists with another mode.
+    static func openFile(
+        _ path: String, for purpose: Purpose, isPrivate: Bool = false
+    ) throws(SystemError) -> FileHandle {
+        let descriptor = unsafe open(path, purpose.flags | O_CLOEXEC, isPrivate ? 0o600 : 0o644)
         guard descriptor >= 0 else { throw SystemError(code: errno) }
-        return FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        var status = stat()
+        guard isPrivate, unsafe fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return file }
+        // The owner fails only on a file system without modes.
+        guard fchmod(descriptor, 0o600) == 0 || status.st_uid == geteuid() else { throw SystemError(code: EPERM) }
+        return file
     }
 
     /// Flushes a file so that its content survives a power failure, as far as the file system can guarantee.

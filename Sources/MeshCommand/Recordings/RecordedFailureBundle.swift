@@ -5,6 +5,8 @@ import Scenarios
 import Simulator
 
 /// A failure bundle for a property that recorded nodes broke, with the same layout as those of `mesh fuzz`.
+///
+/// Its files contain real values, so they are private to their owner.
 struct RecordedFailureBundle {
     let folder: String
     let recorded: Recordings.Cluster
@@ -17,9 +19,9 @@ struct RecordedFailureBundle {
     /// - Throws: `UsageError` when one cannot be written.
     func write() throws {
         try copyRecordings()
-        try Files.replace(path("report.txt"), with: Array(text.utf8))
-        try Files.replace(path("trace.jsonl"), with: trace)
-        try Files.replace(path("run.html"), with: ViewPage(recorded.cluster.run(until: until)).bytes)
+        try Files.replace(path("report.txt"), with: Array(text.utf8), isPrivate: true)
+        try Files.replace(path("trace.jsonl"), with: trace, isPrivate: true)
+        try Files.replace(path("run.html"), with: ViewPage(recorded.cluster.run(until: until)).bytes, isPrivate: true)
     }
 
     private func path(_ name: String) -> String { folder.hasSuffix("/") ? folder + name : "\(folder)/\(name)" }
@@ -30,7 +32,7 @@ struct RecordedFailureBundle {
     func copyRecordings() throws {
         try Files.makeFolder(folder)
         let copies = try recorded.members.map { (path: copy($0), bytes: try $0.bytes ?? Files.bytes($0.path)) }
-        for (path, bytes) in copies { try Files.replace(path, with: bytes) }
+        for (path, bytes) in copies { try Files.replace(path, with: bytes, isPrivate: true) }
     }
 
     /// The command that reproduces the failure.

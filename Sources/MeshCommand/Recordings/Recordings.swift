@@ -128,7 +128,7 @@ enum Recordings {
         let recorded = stripsPayloads ? try withoutPayloads(read(paths)) : try read(paths)
         let until = try arguments.value("--until").map { try OptionValueParser.instant($0) }
         let trace = arguments.value("--trace")
-        let handle = try trace.map { try Files.writer($0) }
+        let handle = try trace.map { try Files.writer($0, isPrivate: true) }
         var run = recorded.cluster.run(trace: trace == nil ? nil : .jsonLines, until: until)
         let start = ContinuousClock.now
         while !run.advance(events: 20_000) {

@@ -12,7 +12,7 @@ extension FileDirectory {
         invariant(isLocked, "a folder is locked before it is written")
         guard !plan.steps.isEmpty else { return nil }
         var number = 1
-        while unsafe mkdirat(descriptor, "aside-\(number)", 0o755) != 0 {
+        while unsafe mkdirat(descriptor, "aside-\(number)", 0o700) != 0 {
             guard errno == EEXIST else { throw FileError(errno, at: path) }
             number += 1
         }
@@ -42,7 +42,7 @@ extension FileDirectory {
         _ file: Storage.File, from offset: Int64, count: Int64, to name: String, in backupFolder: Int32
     ) throws(FileError) {
         let filePath = "\(path)/\(file)"
-        let target = unsafe openat(backupFolder, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
+        let target = unsafe openat(backupFolder, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard target >= 0 else { throw FileError(errno, at: filePath) }
         defer { _ = close(target) }
         var done: Int64 = 0

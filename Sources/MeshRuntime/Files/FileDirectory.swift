@@ -43,10 +43,12 @@ public final class FileDirectory: StorageDirectory, Sendable {
 
     /// Opens and locks a folder for writing; creates it if necessary.
     ///
+    /// The files of the log become private to their owner. An existing folder keeps its mode, because it may be shared.
+    ///
     /// - Throws: ``FileError/locked(folder:process:)`` if another process, or another instance of this type, holds the
     ///   lock.
     public static func locking(_ path: String) throws(FileError) -> FileDirectory {
-        if unsafe mkdir(path, 0o755) == 0 {
+        if unsafe mkdir(path, 0o700) == 0 {
             // The name of a new folder must be durable as well.
             let parent = try openFolder(path + "/..")
             defer { _ = close(parent) }
@@ -56,10 +58,22 @@ public final class FileDirectory: StorageDirectory, Sendable {
         }
         let folder = try openFolder(path)
         do {
-            return FileDirectory(path: path, descriptor: folder, lock: try takeLock(in: folder, path))
+            let directory = FileDirectory(path: path, descriptor: folder, lock: try takeLock(in: folder, path))
+            directory.makeContentPrivate()
+            return directory
         } catch {
             _ = close(folder)
             throw error
+        }
+    }
+
+    /// Removes other users' access to the log, its channels and its repaired parts, as far as this user can.
+    private func makeContentPrivate() {
+        for name in (try? names()) ?? []
+        where Storage.File(name: Bytes(name)) != nil || name == "channels" || name.hasPrefix("aside-") {
+            var status = stat()
+            guard unsafe fstatat(descriptor, name, &status, 0) == 0, status.st_mode & 0o077 != 0 else { continue }
+            _ = unsafe fchmodat(descriptor, name, status.st_mode & 0o7700, 0)
         }
     }
 
@@ -78,7 +92,7 @@ public final class FileDirectory: StorageDirectory, Sendable {
     }
 
     private static func takeLock(in folder: Int32, _ path: String) throws(FileError) -> Int32 {
-        let file = unsafe openat(folder, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
+        let file = unsafe openat(folder, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw FileError(errno, at: path) }
         guard flock(file, LOCK_EX | LOCK_NB) == 0 else {
             let reason = errno

@@ -129,7 +129,7 @@ extension FileLane {
             return try recycle(spare, as: file, byteCount)
         }
         let flags = O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC
-        let descriptor = unsafe openat(folder.descriptor, file.description, flags, 0o644)
+        let descriptor = unsafe openat(folder.descriptor, file.description, flags, 0o600)
         guard descriptor >= 0 else { throw FileError(errno, at: path(of: file)) }
         open.append(OpenFile(file: file, descriptor: descriptor))
         guard byteCount > 0, try reserve(byteCount, in: descriptor, of: file) else { return }

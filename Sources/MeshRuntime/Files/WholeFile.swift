@@ -24,7 +24,7 @@ enum WholeFile {
     /// Replaces a file durably, so that a crash leaves the old content or the new one.
     static func replace(_ path: String, with content: [UInt8]) throws(FileError) {
         let new = path + ".new"
-        let file = unsafe open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        let file = unsafe open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw FileError(errno, at: new) }
         defer { _ = close(file) }
         try FileLane.writeAll(content, to: file, at: 0, new)

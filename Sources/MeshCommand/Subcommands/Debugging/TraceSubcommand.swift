@@ -60,7 +60,8 @@ enum TraceSubcommand {
         guard let written else {
             throw UsageError("a trace contains no history of clients", hint: "use the scenario and its seed instead")
         }
-        try Files.write(written, to: arguments.value("--out") ?? "-")
+        let isPrivate = !Traces.isScenario(path) && Files.isPrivate(path)
+        try Files.write(written, to: arguments.value("--out") ?? "-", isPrivate: isPrivate)
         return .success
     }
 

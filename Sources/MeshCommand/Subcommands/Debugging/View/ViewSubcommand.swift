@@ -65,14 +65,19 @@ enum ViewSubcommand {
             if let seed = arguments.value("--seed") {
                 throw UsageError("\(path) has a fixed seed", hint: "omit --seed \(seed)")
             }
+            // Recordings, and the traces made from them, contain real values.
+            let isPrivate = isRecorded || Files.isPrivate(path)
             if isRecorded {
                 let cluster = try Recordings.read(arguments.operands).cluster
-                if isSVG { return try write(StaticDiagram(from: from, to: to) { cluster.run(until: $0) }, to: out) }
-                return try write(ViewPage(cluster.run(until: to), from: from), to: out)
+                if isSVG {
+                    return try write(
+                        StaticDiagram(from: from, to: to) { cluster.run(until: $0) }, to: out, isPrivate: isPrivate)
+                }
+                return try write(ViewPage(cluster.run(until: to), from: from), to: out, isPrivate: isPrivate)
             }
             let part = try Traces.graph(of: Files.bytes(path), path, from: from, to: to)
-            if isSVG { return try write(StaticDiagram(part.diagram(title: path)), to: out) }
-            return try write(ViewPage(part, title: path), to: out)
+            if isSVG { return try write(StaticDiagram(part.diagram(title: path)), to: out, isPrivate: isPrivate) }
+            return try write(ViewPage(part, title: path), to: out, isPrivate: isPrivate)
         }
         let file = try Files.read(path)
         let seed = try arguments.value("--seed").map { try OptionValueParser.seed($0) } ?? file.scenario.seeds[0]
@@ -89,13 +94,13 @@ enum ViewSubcommand {
         return Files.exists(inside) ? inside : nil
     }
 
-    private static func write(_ diagram: StaticDiagram, to out: String) throws -> ExitStatus {
-        try Files.write(Array(diagram.svg.utf8), to: out)
+    private static func write(_ diagram: StaticDiagram, to out: String, isPrivate: Bool = false) throws -> ExitStatus {
+        try Files.write(Array(diagram.svg.utf8), to: out, isPrivate: isPrivate)
         return .success
     }
 
-    private static func write(_ page: ViewPage, to out: String) throws -> ExitStatus {
-        try Files.write(page.bytes, to: out)
+    private static func write(_ page: ViewPage, to out: String, isPrivate: Bool = false) throws -> ExitStatus {
+        try Files.write(page.bytes, to: out, isPrivate: isPrivate)
         if out == "-" { return .success }
         let events = Units.counted(Int(page.events), "event", "events")
         Terminal.print("\(out): \(events), \(page.bytes.count / 1_024) KB; open it in a browser")
