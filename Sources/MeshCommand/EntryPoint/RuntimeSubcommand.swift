@@ -2,8 +2,9 @@
 /// them.
 enum RuntimeSubcommand: String, CaseIterable {
     case test, maelstrom
-    case `init`, node, status, token, join, keys, leave, remove, sync, recover, wal
-    case propose, set, get, watch, channel, attach
+    case `init`, node, status, peers, token, join, keys, leave, remove, sync, pause, resume
+    case recover, backup, restore, wal
+    case propose, entries, set, get, watch, send, events, channel, attach
 
     var definition: Subcommand {
         switch self {
@@ -27,7 +28,15 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .leave: LeaveSubcommand.definition
         case .remove: RemoveSubcommand.definition
         case .recover: RecoverSubcommand.definition
+        case .backup: BackupSubcommand.definition
+        case .restore: RestoreSubcommand.definition
         case .sync: SyncSubcommand.definition
+        case .peers: PeersSubcommand.definition
+        case .pause: PauseSubcommand.pause
+        case .resume: PauseSubcommand.resume
+        case .send: SendSubcommand.definition
+        case .events: EventsSubcommand.definition
+        case .entries: EntriesSubcommand.definition
         case .channel: ChannelSubcommand.definition
         case .attach: AttachSubcommand.definition
         #endif
@@ -49,7 +58,8 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .test: .customProtocols
         case .maelstrom: .builtInProtocols
         case .`init`, .node, .status, .token, .join, .keys, .leave, .remove, .sync, .recover, .wal: .cluster
-        case .propose, .set, .get, .watch, .channel, .attach: .data
+        case .peers, .pause, .resume, .backup, .restore: .cluster
+        case .propose, .entries, .set, .get, .watch, .send, .events, .channel, .attach: .data
         }
     }
 }

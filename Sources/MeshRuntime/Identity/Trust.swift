@@ -3,8 +3,8 @@ public import MeshCore
 /// The set of trusted and revoked keys, which makes every trust decision of a node.
 ///
 /// It does no I/O. A key is trusted because it was configured, because its node presented a valid token, or because a
-/// trusted peer introduced it. Revocation by any trusted node is permanent. All members therefore have equal authority:
-/// each can admit and revoke others.
+/// trusted peer introduced it. Revocation is permanent. Every member can admit and revoke others, unless
+/// ``TCPTransport/Configuration/admins`` limits that right.
 public struct Trust: Hashable, Sendable {
     /// This node's key.
     public let own: PublicKey
@@ -14,9 +14,16 @@ public struct Trust: Hashable, Sendable {
     /// Used tokens, until they expire.
     private var usedTokens: [UInt64: UsedToken] = [:]
 
+    /// The keys that may admit and revoke members; if empty, every member may.
+    private(set) var admins: Set<PublicKey> = []
+    /// The keys that were admitted earlier and are not trusted while introductions are off; they stay in the file.
+    private var suspended: [NodeID: Entry] = [:]
+
     private struct Entry: Hashable {
         var contact: Contact
         var isRevoked = false
+        /// The proof of the admission, or of the revocation.
+        var certificate: TrustCertificate?
     }
 
     private struct UsedToken: Hashable {
@@ -108,21 +115,76 @@ public struct Trust: Hashable, Sendable {
     }
 }
 
-extension Trust: CustomStringConvertible {
-    /// A line for each node: its contact, `revoked KEY`, or `spent SERIAL EXPIRY KEY` for a used token.
-    public var description: String {
-        let tokens = usedTokens.sorted { $0.key < $1.key }.map { "spent \($0.key) \($0.value.expiry) \($0.value.key)" }
-        return (contacts.map(\.description) + revoked.map { "revoked \($0)" } + tokens).map { $0 + "\n" }.joined()
+// MARK: - Admins
+
+extension Trust {
+    /// Applies the settings that limit whom the node trusts, and who may change that.
+    mutating func restrict(by configuration: TCPTransport.Configuration) {
+        admins = configuration.admins
+        guard !configuration.isOpen else { return }
+        let configured = Set(configuration.peers.map(\.key))
+        suspended = entries.filter { !$0.value.isRevoked && !configured.contains($0.value.contact.key) }
+        for id in suspended.keys { entries[id] = nil }
     }
 
-    /// Parses the format of ``description``, ignoring empty lines and lines that start with `#`.
+    /// Whether a key is one of the admins, and not revoked.
+    func isAdmin(_ key: PublicKey) -> Bool { admins.contains(key) && entry(of: key)?.isRevoked != true }
+
+    func isRevoked(_ key: PublicKey) -> Bool { entry(of: key)?.isRevoked == true }
+
+    func certificate(of key: PublicKey) -> TrustCertificate? { entry(of: key)?.certificate }
+
+    /// Whether a certificate has an issuer with the right to make it, and says something new.
+    ///
+    /// A member may revoke its own key. An unknown key may not, because anyone could fill the table that way.
+    func needs(_ certificate: TrustCertificate) -> Bool {
+        let isByAdmin = isAdmin(certificate.issuer)
+        guard let entry = entry(of: certificate.subject) else { return isByAdmin && certificate.subject != own }
+        guard entry.isRevoked == certificate.isRevocation else {
+            return certificate.isRevocation && (isByAdmin || certificate.issuer == certificate.subject)
+        }
+        return isByAdmin && !(entry.certificate.map { isAdmin($0.issuer) } ?? false)
+    }
+
+    /// Keeps a certificate for other members, if it matches what this node knows about its subject.
+    mutating func store(_ certificate: TrustCertificate) {
+        guard entry(of: certificate.subject)?.isRevoked == certificate.isRevocation else { return }
+        entries[certificate.subject.id]?.certificate = certificate
+    }
+
+    private func entry(of key: PublicKey) -> Entry? { entries[key.id].flatMap { $0.contact.key == key ? $0 : nil } }
+}
+
+extension Trust: CustomStringConvertible {
+    /// Starts a line with a certificate, which is a comment for builds without admins.
+    private static var certificatePrefix: String { "# certificate " }
+
+    /// A line for each node: its contact, `revoked KEY`, or `spent SERIAL EXPIRY KEY` for a used token.
+    ///
+    /// Comments with the signatures of admins follow.
+    public var description: String {
+        let tokens = usedTokens.sorted { $0.key < $1.key }.map { "spent \($0.key) \($0.value.expiry) \($0.value.key)" }
+        let all = entries.merging(suspended) { entry, _ in entry }.sorted { $0.key < $1.key }.map(\.value)
+        let keys = all.filter { !$0.isRevoked }.map(\.contact.description) + revoked.map { "revoked \($0)" }
+        let certificates = all.compactMap(\.certificate).map { Self.certificatePrefix + Base32.text($0.bytes) }
+        return (keys + tokens + certificates).map { $0 + "\n" }.joined()
+    }
+
+    /// Parses the format of ``description``, ignoring empty lines and other lines that start with `#`.
     ///
     /// - Throws: ``TransportError/notAContact(text:)`` with the first invalid line.
     public init(own: PublicKey, text: some StringProtocol) throws(TransportError) {
         self.init(own: own)
-        for line in text.split(whereSeparator: \.isNewline) where !line.hasPrefix("#") {
+        for line in text.split(whereSeparator: \.isNewline) {
             let words = line.split(separator: " ")
-            if words.count == 2, words[0] == "revoked", let key = try? PublicKey(words[1]) {
+            if line.hasPrefix("#") {
+                guard words.count == 3, line.hasPrefix(Self.certificatePrefix), let bytes = Base32.bytes(words[2]),
+                    bytes.count > 64
+                else { continue }
+                guard let certificate = TrustCertificate(bytes: bytes) else { throw .notAContact(text: String(line)) }
+                // Peers close the link on a forged certificate.
+                if certificate.isGenuine { store(certificate) }
+            } else if words.count == 2, words[0] == "revoked", let key = try? PublicKey(words[1]) {
                 revoke(key)
             } else if words.count == 4, words[0] == "spent", let serial = UInt64(words[1]),
                 let expiry = UInt64(words[2]), let key = try? PublicKey(words[3])

@@ -11,8 +11,10 @@ struct RemovalTracker: Sendable {
     private struct Removal: Sendable {
         let node: NodeID
         let deadline: Instant
-        /// The key to revoke even if the removal fails; `nil` if the node then keeps its key.
+        /// The key to revoke; `nil` revokes whichever key has the node's id.
         let key: PublicKey?
+        /// Whether the key is revoked even if the removal fails.
+        let isForced: Bool
         let reply: Reply<Bool>
         var wasMember = false
         /// The requests that may have taken effect.
@@ -23,12 +25,13 @@ struct RemovalTracker: Sendable {
 
         /// How long a removal must be blocked before it fails, because a busy machine may be suspected briefly.
         ///
-        /// A revocation waits little longer than the replies to a ``VoterProbe`` take.
-        var blockedTimeout: Interval { key == nil ? .seconds(3) : .milliseconds(500) }
+        /// A forced revocation waits little longer than the replies to a ``VoterProbe`` take.
+        var blockedTimeout: Interval { isForced ? .milliseconds(500) : .seconds(3) }
 
         var error: MeshError {
             guard open.isEmpty else { return .outcomeUnknown }
-            return blocker.map { .configuration($0.text) } ?? .unavailable(rejection)
+            let advice = key == nil ? "" : "; nothing was revoked: to revoke the key anyway, add --force"
+            return blocker.map { .configuration($0.text + advice) } ?? .unavailable(rejection)
         }
     }
 
@@ -37,7 +40,7 @@ struct RemovalTracker: Sendable {
 
     private var removals: [Removal] = []
     /// The nodes with a revoked key, which any leader removes as soon as the quorum allows.
-    private var revoked: Set<NodeID> = []
+    private(set) var revoked: Set<NodeID> = []
     private(set) var nextDeadline: Instant?
     /// The trust changes that result from removals; the caller drains it.
     var trustChanges: [TrustChange] = []
@@ -47,12 +50,15 @@ struct RemovalTracker: Sendable {
 
     /// Starts to remove a node.
     ///
-    /// - Parameter key: The node's key, to revoke it even if the node cannot be removed yet.
+    /// - Parameters:
+    ///   - key: The node's key, to revoke it.
+    ///   - isForced: Whether to revoke that key even if the node cannot be removed yet.
     mutating func add(
-        _ node: NodeID, revoking key: PublicKey? = nil, at now: Instant, until deadline: Instant,
-        _ reply: @escaping Reply<Bool>
+        _ node: NodeID, revoking key: PublicKey? = nil, isForced: Bool = true, at now: Instant,
+        until deadline: Instant, _ reply: @escaping Reply<Bool>
     ) {
-        removals.append(Removal(node: node, deadline: deadline, key: key, reply: reply))
+        let isForced = isForced && key != nil
+        removals.append(Removal(node: node, deadline: deadline, key: key, isForced: isForced, reply: reply))
         voterProbe.reset()
         nextDeadline = now
     }
@@ -126,7 +132,8 @@ struct RemovalTracker: Sendable {
         if removal.node == ownID {
             ownOutcome = result
         } else if let key = removal.key {
-            // A leader removes the revoked node later.
+            if case .failure = result, !removal.isForced { return removal.reply(result) }
+            // If the node is still a member, a leader removes it later.
             trustChanges.append(.revoke(key))
             return removal.reply(.success(true))
         } else if case .success = result {

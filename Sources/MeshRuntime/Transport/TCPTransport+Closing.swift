@@ -67,7 +67,11 @@ extension TCPTransport {
         if !wasOpen, link.isSearch { searchCandidates.end(at: link.remote, pause: nil, now) }
         // The failure counts for the expected peer, not for the one that answered: an address may have a new owner.
         guard let id = (link.target ?? link.key)?.id, let peer = peers[id] else { return }
-        if case .refused(.revoked) = closeReason { events.append(.shutOut(by: id)) }
+        if peer.link == nil || peer.link === link { peer.lastFailure = closeReason.text }
+        // Only a peer that may revoke this node can make it stop.
+        if case .refused(.revoked) = closeReason, link.key == peer.contact.key, mayRevoke(peer.contact.key) {
+            events.append(.shutOut(by: id))
+        }
         if case .refused(.idTaken) = closeReason { noteRefusal(by: id, into: &events) }
         if peer.successor != nil { nextCheck = .zero }
         #if MUTANTS
@@ -125,6 +129,7 @@ extension TCPTransport {
         next = min(next, resolveSuccessors(at: now, into: &events))
         var dialCount = handshakes.count { $0.isInitiator }
         for peer in peers.values where peer.link == nil && peer.dial == nil && peer.contact.address != nil {
+            if suspension.contains(peer.contact.key.id) { continue }
             if isSparse {
                 counters.lostWithoutLink += peer.pendingMessages.expire(at: now, after: limits.handshakeTime)
                 guard !peer.pendingMessages.isEmpty else { continue }
@@ -140,7 +145,7 @@ extension TCPTransport {
             }
             if peer.dial == nil { next = min(next, peer.nextDial) }
         }
-        next = min(next, searchMembers(at: now, dialCount: dialCount))
+        if !suspension.isTotal { next = min(next, searchMembers(at: now, dialCount: dialCount)) }
         // These attempts may have set an earlier time.
         nextCheck = min(nextCheck, next)
     }

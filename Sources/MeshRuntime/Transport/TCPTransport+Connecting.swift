@@ -156,8 +156,9 @@ extension TCPTransport {
     private mutating func sendHello(_ link: Link) {
         var hello = LinkFrame.Hello(instance: instance)
         hello.fingerprint = trust.fingerprint
+        hello.trustFlags = link.key.map { trustFlags(for: $0).rawValue } ?? 0
         hello.wireVersion = wireVersion
-        hello.starts = history?.starts
+        addHistory(to: &hello, for: link)
         if let advertised {
             // For a wildcard or link-local listener, the peer uses the connection's source address. A zone index means
             // nothing on another machine.
@@ -181,6 +182,12 @@ extension TCPTransport {
         do { token = try JoinToken(bytes: hello.token) } catch {
             return error == .notAToken ? .malformedToken : .unknownVersion
         }
+        let admission = TrustChange.trust(Contact(key: key, address: nil))
+        if token.issuer == identity.publicKey, !trust.isRevoked(key),
+            objection(to: admission, by: token.issuer.id) != nil
+        {
+            return .unauthorizedToken
+        }
         if let refusal = trust.verify(key, token: token, at: SystemClock.now.wall) { return refusal }
         announce(key.id)
         return nil
@@ -192,6 +199,7 @@ extension TCPTransport {
     ) {
         guard let key = link.key else { return }
         if let refusal = verify(key, hello) { return disconnect(link, refusal, at: now, into: &events) }
+        guard !suspension.contains(key.id) else { return disconnect(link, .suspended, at: now, into: &events) }
         guard let peer = peers[key.id], admits(link, hello, as: peer, at: now, into: &events) else { return }
         updateAddress(key.id, hello, seenAt: link.remote)
         link.instance = hello.instance

@@ -43,12 +43,16 @@ extension TCPTransport {
     private mutating func exclude(_ id: NodeID) -> Bool {
         guard id == identity.publicKey.id else { return trust[id].map { revoke($0.key) } ?? false }
         propagate([.revoked(identity.publicKey)], from: nil)
-        return isOpen
+        return exchangesTrust
     }
 
+    /// Whether any member may change whom this node trusts.
+    private var exchangesTrust: Bool { isOpen || !trust.admins.isEmpty }
+
     @discardableResult
-    private mutating func applyRevocation(_ key: PublicKey, from source: Link?) -> Bool {
+    mutating func applyRevocation(_ key: PublicKey, from source: Link?, certificate: TrustCertificate? = nil) -> Bool {
         guard trust.revoke(key) else { return false }
+        if let certificate { trust.store(certificate) }
         propagate([.revoked(key)], from: source)
         hasNewTrust = true
         revoked.append(key.id)
@@ -75,15 +79,21 @@ extension TCPTransport {
 
     /// Sends the trusted keys to a new link, unless the fingerprints are equal.
     mutating func sendTrust(to link: Link, _ hello: LinkFrame.Hello) {
-        guard isOpen, hello.fingerprint != trust.fingerprint else { return }
-        let updates = trust.contacts.map { LinkFrame.TrustUpdate.trusted($0) } + trust.revoked.map { .revoked($0) }
-        send(updates, to: link)
+        link.trustFlags = hello.trustFlags
+        guard exchangesTrust, hello.fingerprint != trust.fingerprint else { return }
+        // A peer ignores an admin's certificates once it knows that the admin is revoked, or has left.
+        func rank(_ key: PublicKey) -> Int {
+            trust.certificate(of: key)?.issuer == key ? 2 : (trust.admins.contains(key) ? 1 : 0)
+        }
+        let revocations = trust.revoked.sorted { rank($0) < rank($1) }.map { LinkFrame.TrustUpdate.revoked($0) }
+        send(trust.contacts.map { .trusted($0) } + revocations, to: link)
     }
 
     private mutating func send(_ updates: [LinkFrame.TrustUpdate], to link: Link) {
-        let updates = updates.map { $0.sanitized(for: link) }
+        let updates = updates.filter { if case .trusted = $0 { isOpen } else { true } }.map { $0.sanitized(for: link) }
         for start in stride(from: 0, to: updates.count, by: LinkFrame.TrustUpdate.countLimit) {
             let part = updates[start..<min(start + LinkFrame.TrustUpdate.countLimit, updates.count)]
+            sendCertificates(for: part, to: link)
             LinkFrame.append(.trustUpdates, to: &link.outgoing) { writer in
                 writer.number(part.count)
                 for item in part { item.encode(into: &writer) }
@@ -93,7 +103,7 @@ extension TCPTransport {
     }
 
     private mutating func propagate(_ updates: [LinkFrame.TrustUpdate], from source: Link?) {
-        guard isOpen, !updates.isEmpty else { return }
+        guard exchangesTrust, !updates.isEmpty else { return }
         for peer in peers.values {
             guard let link = peer.link, link !== source, link.phase == .open else { continue }
             send(updates, to: link)
@@ -101,21 +111,33 @@ extension TCPTransport {
     }
 
     /// Applies the trust updates from a trusted peer, and propagates those that are new.
+    ///
+    /// An update does not say who decided it, so with admins only certificates admit or revoke another node.
     mutating func receiveTrustUpdates(_ updates: [LinkFrame.TrustUpdate], from link: Link) {
-        guard isOpen else { return }
+        guard let sender = link.key, trust[sender.id] != nil || trust.admins.isEmpty else { return }
+        let isUnrestricted = isOpen && trust.admins.isEmpty
         var fresh: [LinkFrame.TrustUpdate] = []
         for item in updates.map({ $0.sanitized(for: link) }) {
             switch item {
-            case .revoked(let key): applyRevocation(key, from: link)
+            case .revoked(let key) where isUnrestricted || exchangesTrust && key == sender:
+                applyRevocation(key, from: link)
+            case .revoked(let key):
+                if trust[key.id] != nil { reportIgnored("the revocation of \(key.id)", from: sender.id) }
             case .trusted(let contact):
                 if let known = trust[contact.key.id] {
                     // Use a second-hand address only if the known one keeps failing.
-                    guard known.key == contact.key, contact.address != nil, !configured.contains(contact.key.id),
+                    guard isOpen, known.key == contact.key, contact.address != nil,
+                        !configured.contains(contact.key.id),
                         let peer = peers[contact.key.id], peer.link == nil,
                         known.address == nil || peer.failures > 3
                     else { continue }
-                } else {
+                } else if isUnrestricted {
                     fresh.append(item)
+                } else {
+                    if contact.key != identity.publicKey, !trust.isRevoked(contact.key) {
+                        reportIgnored("the admission of \(contact.key.id)", from: sender.id)
+                    }
+                    continue
                 }
                 guard trust.learn(contact) else { continue }
                 syncPeer(contact.key.id)
@@ -126,10 +148,10 @@ extension TCPTransport {
     }
 
     /// Informs all peers about an admitted node.
-    mutating func announce(_ id: NodeID) {
+    mutating func announce(_ id: NodeID, except source: Link? = nil) {
         guard let contact = trust[id] else { return }
         syncPeer(id)
-        propagate([.trusted(contact)], from: nil)
+        propagate([.trusted(contact)], from: source)
         hasNewTrust = true
     }
 

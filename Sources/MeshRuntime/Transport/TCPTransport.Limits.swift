@@ -72,10 +72,23 @@ extension TCPTransport {
         public var advertised: Address?
         /// Whether members may introduce and revoke others; otherwise only the peers above are trusted.
         public var isOpen = true
+        /// The only keys that may admit, revoke and remove members; if empty, the default, every member may.
+        ///
+        /// Every node needs the same keys. If ``isOpen`` is `false`, these keys may revoke and remove, but not admit.
+        public var admins: Set<PublicKey> = []
         /// The file with the trusted keys; without it a restarted node only knows the peers above.
         public var trustFile: String?
         /// The incarnations of the node and of its peers; without it a copied folder is not detected.
         package var history: IncarnationHistory?
+        /// Whether a voter with an empty log folder counts as new unless a peer remembers it; `true` by default.
+        ///
+        /// With `false`, it votes only after a leader has repaired it, or after all other initial voters have confirmed
+        /// that the cluster is new. That is safer, but the first start then needs every initial voter.
+        public var presumesFirstStart: Bool = true
+        /// Replaces the time for which a node waits for its peers before it votes, in tests.
+        package var peerWaitTime: Interval?
+        /// A file that marks the node as one that has never run; the first start removes it.
+        package var firstStartMarker: String?
         /// Whether probes and small gossip travel over UDP where it gets through.
         public var usesDatagrams = true
         /// Replaces the system's resolver in tests.

@@ -12,15 +12,18 @@ enum KeysSubcommand {
         options: [
             Option(name: "--trust", value: "KEY[@HOST:PORT]", summary: "trust this key from now on"),
             Option(name: "--revoke", value: "KEY", summary: "never trust this key again, on this node and all members"),
+            Option(name: "--force", value: nil, summary: "--revoke: even if no majority of the voters would be left"),
         ],
         details: """
             The folder's "key" file holds the private key, and its "trusted" file lists the trusted keys. --trust
-            and --revoke need a running node. A revoked node also loses its vote in the replicated log.
+            and --revoke need a running node. A revoked node also loses its vote in the replicated log, so --revoke
+            refuses unless a majority of the remaining voters is up. The setting "admins" limits both options to
+            certain nodes. Trust does not merge two clusters: each keeps its own replicated log.
             """,
         exitStatuses: [
             .success: "the key was printed, trusted or revoked",
             .failure: "nothing changed: the key is already revoked, or belongs to the node itself",
-            .usage: "invalid arguments, the node is not running, or the request failed",
+            .usage: "invalid arguments, the node is not running, or the request was refused or failed",
         ],
         examples: [
             ("mesh keys a", "KEY@HOST:PORT, for the settings of another node"),
@@ -32,10 +35,10 @@ enum KeysSubcommand {
             guard !folders.isEmpty else {
                 throw UsageError("\"mesh keys\" needs a folder", hint: "write \"mesh keys a\" for the node in folder a")
             }
-            let changes = [("PUT", "--trust"), ("DELETE", "--revoke")].compactMap { method, option in
-                arguments.value(option).map { (method, $0) }
+            guard arguments.has("--revoke") || !arguments.has("--force") else {
+                throw UsageError("--force applies only to --revoke")
             }
-            guard changes.isEmpty else { return try await change(folders, changes) }
+            if arguments.has("--trust") || arguments.has("--revoke") { return try await change(folders, arguments) }
             for folder in folders {
                 let identity = try folder.identity()
                 let settings = try NodeSettings(folder, arguments)
@@ -46,24 +49,46 @@ enum KeysSubcommand {
         })
 
     /// Changes the trusted keys of running nodes.
-    private static func change(_ folders: [NodeFolder], _ changes: [(method: String, key: String)]) async throws
-        -> ExitStatus
-    {
+    private static func change(_ folders: [NodeFolder], _ arguments: Arguments) async throws -> ExitStatus {
         var isDone = true
         for folder in folders {
             var client = try await folder.connect()
-            for change in changes {
-                let answer = try client.expect(change.method, ControlClient.path("trust", Bytes(change.key)))
-                if String(decoding: answer, as: UTF8.self).contains("false") {
+            for (method, option) in [("PUT", "--trust"), ("DELETE", "--revoke")] {
+                guard let text = arguments.value(option) else { continue }
+                let query = method == "DELETE" && arguments.has("--force") ? "?force" : ""
+                let answer = try client.expect(method, ControlClient.path("trust", Bytes(text)) + query)
+                let node = try Contact(text).key.id
+                if try JSON(parsing: answer)["changed"]?.bool == false {
                     Terminal.error(
                         "mesh: \(folder.path): no change: the key is already revoked, or belongs to this node")
                     isDone = false
-                } else if change.method == "DELETE" {
-                    try warnIfStillVoter(of: try Contact(change.key).key.id, &client)
+                } else if method == "DELETE" {
+                    try warnIfStillVoter(of: node, &client)
+                } else {
+                    try await warnIfSeparateLog(of: node, &client)
                 }
             }
         }
         return isDone ? .success : .failure
+    }
+
+    /// Waits briefly for a link with a newly trusted node, and says if trust does not give the two a common log.
+    private static func warnIfSeparateLog(of node: NodeID, _ client: inout ControlClient) async throws {
+        let start = ContinuousClock.now
+        while true {
+            let status = try JSON(parsing: client.expect("GET", "/status"))
+            guard status["voters"]?.strings.contains("\(node)") != true else { return }
+            let problem = status["problems"]?.array?.first { $0["kind"]?.string == "separate-logs" }
+            if let text = problem?["text"]?.displayText { return Terminal.error("mesh: warning: \(text)") }
+            let isLinked = status["peers"]?.strings.contains("\(node)") == true
+            guard ContinuousClock.now - start < .milliseconds(isLinked ? 5_000 : 1_500) else { break }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+        Terminal.error(
+            """
+            mesh: \(node) is trusted, but is not a voter of this cluster
+            trust shares gossip state and channels; clusters keep separate logs, and "mesh join" adds a voter
+            """)
     }
 
     /// Warns if a revoked node still counts towards the majority because too few other voters are running.

@@ -15,6 +15,7 @@ enum RemoveSubcommand {
             needs a running majority both before and after the removal.
             "mesh status" shows the node ids. If NODE is still running or comes back, it exits with an error; to
             reuse the machine, run "mesh join" with a new folder. To remove a running node, use "mesh leave".
+            With the setting "admins" or "introductions off", FOLDER must be one of the admins.
             """,
         exitStatuses: [
             .success: "NODE was removed",

@@ -17,10 +17,11 @@ enum TokenSubcommand {
             Prints the address and the token for "mesh join". The new node joins through the node in FOLDER, which
             must be running by then. The token admits one node, unless it is --reusable. Keep it secret: every
             member trusts the node that presents it.
+            With the setting "admins", only those nodes issue tokens, and the output passes the setting on.
             """,
         exitStatuses: [
             .success: "the token was printed",
-            .usage: "invalid arguments, or the folder contains no node with a fixed port",
+            .usage: "invalid arguments, the folder contains no node with a fixed port, or it may not admit nodes",
         ],
         examples: [("mesh join d $(mesh token a)", "a fourth node, on the same machine")],
         operandKind: .wordAndFiles([]),
@@ -29,6 +30,16 @@ enum TokenSubcommand {
             let folder = NodeFolder(arguments.operands[0])
             let identity = try folder.identity()
             let settings = try NodeSettings(folder, arguments)
+            guard settings.isOpen else {
+                throw UsageError(
+                    "\(folder.path): this node may not admit members: introductions are off",
+                    hint: "add the new node's key to \"peers\" in the settings of every node")
+            }
+            guard settings.admins.isEmpty || settings.admins.contains(identity.publicKey) else {
+                throw UsageError(
+                    "\(folder.path): this node may not admit members: it is not one of the admins",
+                    hint: "use \(settings.admins.map(\.id.description).joined(separator: " or "))")
+            }
             let address = settings.contact
             guard address.port != 0 else {
                 throw UsageError(
@@ -37,7 +48,8 @@ enum TokenSubcommand {
             let lifetime = try OptionValueParser.interval(arguments.value("--life") ?? "1h")
             let token = JoinToken(
                 by: identity, for: lifetime, at: SystemClock.now.wall, isReusable: arguments.has("--reusable"))
-            Terminal.print("\(address) \(token)")
+            let admins = settings.admins.map(\.description).joined(separator: ",")
+            Terminal.print("\(address) \(token)" + (admins.isEmpty ? "" : " --admins \(admins)"))
             return .success
         })
 }

@@ -41,7 +41,7 @@ struct NodeFolder {
     func write(_ settings: [(name: String, value: String)]) throws {
         let about = "# \"mesh node --help\" lists the settings. The environment and options override this file.\n"
         let text = about + settings.map { "\($0.name) \($0.value)\n" }.joined()
-        try Files.replace(settingsPath, with: Array(text.utf8))
+        try Files.replace(settingsPath, with: Array(text.utf8), isPrivate: true)
     }
 
     /// Replaces the join settings of a node that has not joined yet, and keeps its other settings.
@@ -50,14 +50,46 @@ struct NodeFolder {
     func renewToken(_ settings: [(name: String, value: String)]) throws -> Bool {
         let lines = String(decoding: try Files.bytes(settingsPath), as: UTF8.self).split(separator: "\n")
         guard lines.contains(where: { $0.hasPrefix("token ") }) else { return false }
-        let names = ["token", "peers", "discover"]
+        let names = ["token", "peers", "discover"] + settings.map(\.name)
         let kept = lines.filter { line in !names.contains { line.hasPrefix($0 + " ") } }.map(String.init)
         let text = (kept + settings.map { "\($0.name) \($0.value)" }).map { $0 + "\n" }.joined()
-        try Files.replace(settingsPath, with: Array(text.utf8))
+        try Files.replace(settingsPath, with: Array(text.utf8), isPrivate: true)
         return true
     }
 
+    /// Removes other users' access to the node's files, whichever build or tool created them.
+    ///
+    /// The folder itself keeps its mode, because it may be a mount point or hold other files.
+    ///
+    /// - Parameter others: The node's files outside the folder.
+    /// - Returns: The first file with values that every user can still read, because it has another owner.
+    func makePrivate(and others: [String]) -> String? {
+        let isClosed = !Self.isOpenToAll(afterRestricting: logPath)
+        let content = ((try? FileManager.default.subpathsOfDirectory(atPath: logPath + "/.")) ?? [])
+            .map { "\(logPath)/\($0)" }
+            .filter { (try? FileManager.default.destinationOfSymbolicLink(atPath: $0)) == nil }
+        // The settings may be a read-only mount, and contain no values.
+        for path in [settingsPath, trustPath] { _ = Self.isOpenToAll(afterRestricting: path) }
+        let exposed = content.filter { Self.isOpenToAll(afterRestricting: $0) && !isClosed }
+        return (exposed + others.filter { Self.isOpenToAll(afterRestricting: $0) }).first
+    }
+
+    private static func isOpenToAll(afterRestricting path: String) -> Bool {
+        var status = stat()
+        guard unsafe stat(path, &status) == 0, [S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT),
+            status.st_mode & 0o077 != 0
+        else { return false }
+        return unsafe chmod(path, status.st_mode & 0o7700) != 0 && status.st_mode & 0o007 != 0
+    }
+
+    /// Throws if this user may not look into the folder, which would otherwise seem to be empty.
+    private func checkAccess() throws {
+        guard unsafe access(keyPath, F_OK) != 0, errno == EACCES else { return }
+        throw UsageError("\(path): permission denied", hint: "run the command as the owner of the folder")
+    }
+
     func identity() throws -> Identity {
+        try checkAccess()
         do { return try Identity.load(from: keyPath) } catch {
             guard case .missing = error else { throw UsageError("\(error)") }
             throw UsageError("\(path): there is no node here", hint: "create one with \"mesh init \(path)\"")
@@ -66,6 +98,7 @@ struct NodeFolder {
 
     /// Connects to the running node, waiting briefly if it is still starting.
     func connect() async throws -> ControlClient {
+        try checkAccess()
         let clock = ContinuousClock()
         let start = clock.now
         while true {
@@ -92,6 +125,6 @@ extension ControlClient {
 
     /// The error message in a node's response.
     static func reason(_ answer: Response) -> String {
-        (try? JSON(parsing: answer.body))?["error"]?.string ?? "the node answered with status \(answer.status)"
+        (try? JSON(parsing: answer.body))?["error"]?.displayText ?? "the node answered with status \(answer.status)"
     }
 }

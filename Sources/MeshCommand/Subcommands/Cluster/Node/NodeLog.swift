@@ -16,7 +16,7 @@ enum NodeLog {
 
     /// Writes a message for the operator, regardless of the log levels.
     static func announce(_ text: String, of node: NodeID, isJSON: Bool) {
-        guard isJSON else { return write { "mesh: \(text)" } }
+        guard isJSON else { return write { "mesh: \(Bytes(text))" } }
         let now = SystemClock.now.wall
         writer(isJSON: true)(Mesh.Logging.Line(time: now, node: node, part: .transport, level: .info, text: text))
     }
@@ -30,7 +30,7 @@ enum NodeLog {
         let seconds = Double(line.time.nanoseconds) / 1e9
         let time = Date(timeIntervalSince1970: seconds).ISO8601Format(
             Date.ISO8601FormatStyle(includingFractionalSeconds: true))
-        guard isJSON else { return "\(time) \(line.part.rawValue) \(line.node): \(line.text)" }
+        guard isJSON else { return "\(time) \(line.part.rawValue) \(line.node): \(Bytes(line.text))" }
         let object: JSON = [
             "time": .text(time), "level": .text("\(line.level)"), "part": .text(line.part.rawValue),
             "node": .node(line.node), "text": .text(line.text),

@@ -16,6 +16,10 @@ struct NodeSettings: Sendable {
     var peers: [Contact] = []
     var advertise: Address?
     var isOpen = true
+    /// The keys that may admit and revoke members; if empty, every member may.
+    var admins: [PublicKey] = []
+    var failureDetection: FailureDetectionSettings = FailureDetectionSettings()
+    var channels: Channel.Settings = Channel.Settings()
     /// Where to look for members whose address is unknown.
     var search = TCPTransport.Search()
     var token: JoinToken?
@@ -45,7 +49,9 @@ struct NodeSetting: Sendable {
 
     var option: Option { Option(name: "--\(name)", value: value, summary: summary) }
 
-    static let all: [NodeSetting] = [
+    static let all: [NodeSetting] = general + FailureDetectionSettings.definitions + channels
+
+    private static let general: [NodeSetting] = [
         NodeSetting(
             name: "listen", value: "HOST:PORT",
             summary: "the address on which peers connect (default: 127.0.0.1, a free port)",
@@ -67,6 +73,14 @@ struct NodeSetting: Sendable {
             apply: { settings, text in
                 guard ["on", "off"].contains(text) else { throw UsageError("introductions must be on or off") }
                 settings.isOpen = text == "on"
+            }),
+        NodeSetting(
+            name: "admins", value: "KEY,...",
+            summary: "the only keys that may admit, revoke and remove members (default: every member)",
+            apply: { settings, text in
+                settings.admins = try contacts(text).map(\.key)
+                // An unset variable in a script must not lift the restriction.
+                guard !settings.admins.isEmpty else { throw UsageError("admins needs at least one key") }
             }),
         NodeSetting(
             name: "discover", value: "lan|HOST:PORT,...",
@@ -173,6 +187,7 @@ extension NodeSettings {
             if let text = environment[setting.variable] { try set(setting, text, "\(setting.variable)=\(text)") }
             if let text = arguments.value("--\(setting.name)") { try set(setting, text, "--\(setting.name) \(text)") }
         }
+        try failureDetection.check()
     }
 
     private mutating func readFile(_ path: String) throws {
@@ -206,7 +221,11 @@ extension NodeSettings {
         configuration.advertised = advertise
         configuration.token = token
         configuration.isOpen = isOpen
+        configuration.admins = Set(admins)
         configuration.search = search
+        configuration.presumesFirstStart = false
+        // "mesh init" and "mesh join" create this file.
+        configuration.firstStartMarker = "\(folder.path)/new"
         configuration.trustFile = folder.trustPath
         return configuration
     }
@@ -241,6 +260,9 @@ extension NodeSettings {
         configuration.recordingByteLimit = recordingByteLimit
         configuration.storage.segmentBytes = segmentBytes ?? Self.segmentBytes(onDiskOf: folder.path)
         if !levels.isEmpty { configuration.logging = Mesh.Logging(levels, write: NodeLog.writer(isJSON: isJSON)) }
+        configuration.channels = channels
+        configuration.node.swim = failureDetection.swim
+        configuration.node.heartbeat = failureDetection.heartbeat
         configuration.node.raft?.electionTimeoutMin = electionTimeout
         configuration.node.raft?.electionTimeoutMax = electionTimeout * 2
         configuration.node.raft?.heartbeatInterval = electionTimeout / 5

@@ -39,10 +39,16 @@ enum NodeSubcommand {
         signal(SIGXFSZ, SIG_IGN)
         signal(SIGPIPE, SIG_IGN)
         raiseDescriptorLimit()
+        _ = umask(0o077)
         let folder = NodeFolder(arguments.operands[1])
         let identity = try folder.identity()
         let settings = try NodeSettings(folder, arguments)
         let mesh = Mesh(settings.configuration(identity, folder), over: settings.transport(identity, folder))
+        mesh.problems.log { [id = mesh.id] in NodeLog.announce($0, of: id, isJSON: settings.isJSON) }
+        if let path = folder.makePrivate(and: settings.recording.map { [$0, $0 + ".old"] } ?? []) {
+            let text = "\(path) can be read by every user; let its owner run \"chmod -R go= \(path.shellWord)\""
+            mesh.problems.raise(.readableFiles, severity: .warning, text)
+        }
         let refusals = mesh.events { if case .refused = $0 { true } else { false } }
         // A signal during startup is remembered until the node can shut down cleanly.
         let isStopping = Atomic(false)
@@ -76,26 +82,34 @@ enum NodeSubcommand {
             }
         }
         defer { watch.cancel() }
-        mesh.describe(settings.metadata)
-        let listeners: [ControlListener]
-        do {
-            listeners =
-                try [ControlListener(folder: folder.path)]
-                + (settings.http.map { [try ControlListener(address: $0)] } ?? [])
-                + (settings.clients.map { [try ControlListener(address: $0, mayWrite: true)] } ?? [])
-        } catch {
+        var monitor = SeparateLogMonitor(mesh, settings)
+        await monitor.check()
+        let monitoring = Task { await monitor.run() }
+        defer { monitoring.cancel() }
+        let control: ControlServer
+        do { control = try serve(mesh, folder, settings) } catch {
             await mesh.stop()
             throw UsageError("\(error)")
         }
-        let control = ControlServer(mesh, listeners, build: Version.build)
-        let http = listeners.compactMap { $0.address }.first.map { "; health and metrics at http://\($0)" }
-        Terminal.print("\(mesh.id) runs in \(folder.path)\(http ?? "")")
         let error = await mesh.waitUntilStopped()
         control.stop()
         signals.cancel()
         let reason = fatalReason.withLock { $0 } ?? error?.description
         NodeLog.end(reason)
         return reason == nil ? .success : .failure
+    }
+
+    /// Starts the HTTP API, and prints the line that names its addresses.
+    private static func serve(_ mesh: Mesh, _ folder: NodeFolder, _ settings: NodeSettings) throws -> ControlServer {
+        let socket = try ControlListener(folder: folder.path)
+        let http = try settings.http.map { try ControlListener(address: $0) }
+        let clients = try settings.clients.map { try ControlListener(address: $0, mayWrite: true) }
+        let server = ControlServer(mesh, [socket, http, clients].compactMap { $0 }, build: Version.build)
+        var line = "\(mesh.id) runs in \(folder.path)"
+        if let address = http?.address { line += "; health and metrics at http://\(address)" }
+        if let address = clients?.address { line += "; clients at http://\(address)" }
+        Terminal.print(line)
+        return server
     }
 
     /// Raises the file descriptor limit, whose default of 1,024 exists for select(2) and may be too low for peers and
@@ -107,6 +121,11 @@ enum NodeSubcommand {
         limit.rlim_cur = limit.rlim_max
         _ = unsafe setrlimit(kind, &limit)
     }
+}
+
+extension Mesh.Problem.Kind {
+    /// Other users can read a file with values.
+    static let readableFiles: Self = Self("readable-files")
 }
 
 /// Stops a node on the first SIGINT or SIGTERM.

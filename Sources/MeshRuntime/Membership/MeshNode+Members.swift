@@ -1,0 +1,58 @@
+package import MeshCore
+
+// Which of the nodes that the failure detector knows belong to this cluster.
+//
+// Nodes that trust each other share their member lists even if they were founded apart. Each therefore names, in its
+// metadata, one voter of its replicated log, or the member through which it joins until it has a log.
+extension MeshNode {
+    private static var logPrefix: String { "log:" }
+    private static var sponsorPrefix: String { "joins:" }
+
+    /// The capability by which other nodes recognise this node's replicated log; `nil` if it has none.
+    ///
+    /// - Parameter sponsor: The issuer of the node's join token.
+    package func logCapability(sponsor: NodeID?) -> Bytes? {
+        if let voter = raft?.configuration.voters.first { return Bytes("\(Self.logPrefix)\(voter)") }
+        return sponsor.map { Bytes("\(Self.sponsorPrefix)\($0)") }
+    }
+
+    /// The members that belong to another replicated log than this node, sorted.
+    package var separateLogMembers: [NodeID] {
+        guard let swim, let group = raft?.configuration.members.map(\.id), !group.isEmpty else { return [] }
+        var outsiders: [NodeID] = []
+        var own = Set(group + [id])
+        swim.forEachMember { member, _, _ in if !own.contains(member) { outsiders.append(member) } }
+        guard !outsiders.isEmpty else { return [] }
+        // This node's configuration may be out of date, so the voters that its members name count as well.
+        own.formUnion(group.compactMap { node(after: Self.logPrefix, in: swim.metadata(of: $0)) })
+        func isSeparate(_ member: NodeID) -> Bool {
+            guard !own.contains(member), let voter = node(after: Self.logPrefix, in: swim.metadata(of: member))
+            else { return false }
+            return !own.contains(voter)
+        }
+        return outsiders.filter { isSeparate(node(after: Self.sponsorPrefix, in: swim.metadata(of: $0)) ?? $0) }
+            .sorted()
+    }
+
+    /// The running members that belong to another replicated log than this node, sorted.
+    package var liveSeparateLogMembers: [NodeID] { separateLogMembers.filter { swim?.status(of: $0)?.isLive == true } }
+
+    private func node(after prefix: String, in metadata: Swim.Metadata?) -> NodeID? {
+        guard let capability = metadata?.capabilities.first(where: { $0.slice.starts(with: prefix.utf8) }) else {
+            return nil
+        }
+        return NodeID(text: String(decoding: capability.slice.dropFirst(prefix.utf8.count), as: UTF8.self))
+    }
+
+    /// Whether another node has left, was removed or is revoked.
+    ///
+    /// A node that is merely stopped also announces that it has left, but stays in the Raft group.
+    func hasDeparted(_ member: NodeID, revoked: Set<NodeID>) -> Bool {
+        guard member != id else { return false }
+        guard !revoked.contains(member) else { return true }
+        guard swim?.status(of: member) == .left, let group = raft?.configuration.members, !group.isEmpty else {
+            return false
+        }
+        return !group.contains { $0.id == member }
+    }
+}
