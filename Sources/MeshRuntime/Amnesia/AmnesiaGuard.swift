@@ -59,8 +59,8 @@ final class AmnesiaGuard: @unchecked Sendable {
         self.settings = settings
         exchange = LogExchange()
         history.exchange = exchange
-        presumesFirstStart = /*P*/ history.isNew
-        waitTime = /*W*/ transport.limits.dialDelay + .milliseconds(1_500)
+        presumesFirstStart = transport.presumesFirstStart || history.isNew
+        waitTime = transport.peerWaitTime ?? transport.limits.dialDelay + .milliseconds(1_500)
         joined = Set(trusted.map(\.key.id)).subtracting(transport.peers.map(\.key.id))
     }
 

@@ -7,17 +7,30 @@ extension Mesh {
     ///   - configuration: The node's configuration, whose id must match the transport's identity.
     ///   - transport: The node's identity, its listener and its trusted peers.
     public convenience init(_ configuration: Configuration, over transport: TCPTransport.Configuration) {
-        self.init(configuration) { () throws(MeshError) in
+        var guarded = configuration
+        let slot = AmnesiaGuard.Slot()
+        guarded.amnesiaGuard = slot
+        self.init(guarded) { () throws(MeshError) in
             guard transport.identity.publicKey.id == configuration.node.id else {
                 throw .configuration("the id of the node must match its key: \(transport.identity.publicKey.id)")
             }
             var transport = transport
             if let folder = configuration.folder {
-                transport.history = try IncarnationHistory(startingIn: folder, as: configuration.node.id)
+                transport.history = try IncarnationHistory(
+                    startingIn: folder, as: configuration.node.id, marker: transport.firstStartMarker)
             }
-            do throws(TransportError) { return try TCPTransport(transport) } catch { throw .transport(error) }
+            let links = try Self.listen(transport)
+            if let history = transport.history, let raft = configuration.node.raft {
+                slot.value = AmnesiaGuard(history, raft, transport, trusted: links.trust.contacts)
+            }
+            return links
         }
         channels.sign(as: transport.identity)
+        channels.backups.transport = transport
+    }
+
+    private static func listen(_ transport: TCPTransport.Configuration) throws(MeshError) -> TCPTransport {
+        do { return try TCPTransport(transport) } catch { throw .transport(error) }
     }
 
     /// The capability that a member advertises to become a Raft voter; the leader promotes it once it has caught up.

@@ -160,6 +160,8 @@ extension TCPTransport {
                 return disconnect(link, .malformedFrame, at: now, into: &events)
             }
             receiveTrustUpdates(updates, from: link)
+        case (.certificates, .open):
+            if !receiveCertificates(body, from: link) { disconnect(link, .malformedFrame, at: now, into: &events) }
         case (.logReport, .open):
             var reader = WireReader(body)
             guard let report = try? LogReport(from: &reader) else {
