@@ -16,6 +16,7 @@ package struct NodeInspection: Sendable {
     package let duplicateCommands: DuplicateCommandIndices
     package let metrics: NodeMetrics
     let peers: PeerTable
+    let revoked: Set<NodeID>
     let overview: TransportOverview
     let lastSyncs: [NodeID: Instant]
     let applyTimes: ApplyTimes

@@ -77,6 +77,9 @@ where Log.Stable == MeshNode.Stable {
         if !revoked.isEmpty {
             handler.note(revoked: revoked, at: now.elapsed)
             channels.update(revoked: revoked)
+            for peer in revoked where driver.machine.heartbeat?.status(of: peer) != nil {
+                step(.heartbeat(.removePeer(peer)), at: now)
+            }
         }
         let running = RunningNodes(linked: peers.linked, isSparse: transport.isSparse)
         handler.advance(driver.machine, running, at: now.elapsed)
@@ -221,33 +224,24 @@ where Log.Stable == MeshNode.Stable {
                 request.refuse(.configuration(text))
                 continue
             }
-            if case .trust(let change, let reply) = request {
-                if case .revoke(let key) = change, isOtherMember(key.id) {
-                    handler.revoke(key, at: now.elapsed, reply)
-                } else {
-                    reply(.success(transport.apply(change)))
-                }
-                continue
-            }
-            if case .sendEnvelopes(let envelopes) = request {
+            switch request {
+            case .trust(.revoke(let key), let reply) where isOtherMember(key.id):
+                handler.revoke(key, isForced: true, at: now.elapsed, reply)
+            case .revokeUnlessNeeded(let key, let reply) where isOtherMember(key.id):
+                handler.revoke(key, isForced: false, at: now.elapsed, reply)
+            case .trust(let change, let reply): reply(.success(transport.apply(change)))
+            case .revokeUnlessNeeded(let key, let reply): reply(.success(transport.apply(.revoke(key))))
+            case .sendEnvelopes(let envelopes):
                 for envelope in envelopes where !peers.suspension.contains(envelope.peer) {
                     transport.send(own: envelope.content, to: envelope.peer)
                 }
-                continue
+            case .setPaused(let isPaused, let reply): setPaused(isPaused, at: now, reply)
+            case .suspend(let peer, let isSuspended, let reply): reply(setSuspended(isSuspended, peer, at: now))
+            case .inspect(let body): body(.success(inspection(at: now)))
+            case _:
+                let timed = metrics.timed(request, at: now.elapsed)
+                handler.take(timed, at: now.elapsed, driver.machine, linked: peers.linked)
             }
-            if case .setPaused(let isPaused, let reply) = request {
-                setPaused(isPaused, at: now, reply)
-                continue
-            }
-            if case .suspend(let peer, let isSuspended, let reply) = request {
-                reply(setSuspended(isSuspended, peer, at: now))
-                continue
-            }
-            if case .inspect(let body) = request {
-                body(.success(inspection(at: now)))
-                continue
-            }
-            handler.take(metrics.timed(request, at: now.elapsed), at: now.elapsed, driver.machine, linked: peers.linked)
         }
         requests.removeAll(keepingCapacity: true)
     }
@@ -259,7 +253,8 @@ where Log.Stable == MeshNode.Stable {
             node: driver.machine, linked: peers.linked, uptime: now.elapsed - startTime, timerCount: driver.timerCount,
             problems: handler.notifier.problems.current, problemCounts: handler.notifier.problems.counts,
             counters: counters, transport: transport.counters, duplicateCommands: handler.duplicateCommands,
-            metrics: metrics, peers: peers, overview: transport.overview, lastSyncs: handler.gossipSyncs.lastSyncs,
+            metrics: metrics, peers: peers, revoked: handler.revoked, overview: transport.overview,
+            lastSyncs: handler.gossipSyncs.lastSyncs,
             applyTimes: handler.applyTimes)
     }
 
@@ -267,6 +262,7 @@ where Log.Stable == MeshNode.Stable {
     private func objection(to request: Request) -> String? {
         switch request {
         case .trust(let change, _): transport.objection(to: change, by: driver.machine.id)
+        case .revokeUnlessNeeded(let key, _): transport.objection(to: .revoke(key), by: driver.machine.id)
         case .remove(let node, _): transport.objection(to: .shutOut(node), by: driver.machine.id)
         case _: nil
         }

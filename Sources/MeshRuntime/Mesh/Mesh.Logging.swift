@@ -59,7 +59,7 @@ extension Mesh.Logging {
     /// Logs an output of a protocol, if its level is enabled.
     func log(_ output: MeshNode.Output, _ node: NodeID, at now: Instant) {
         let category = output.logCategory
-        log(Self.part(category.topic), category.isNotable ? .info : .debug, node, at: now, "\(output)")
+        log(Self.part(category.topic), category.isNotable ? .info : .debug, node, at: now, output.redactedDescription)
     }
 
     /// Logs a line, if its level is enabled.

@@ -99,7 +99,7 @@ extension Mesh.Status {
 }
 
 extension NodeInspection {
-    /// The members according to SWIM or, without it, to the heartbeats, sorted by id.
+    /// The members according to SWIM or, without it, to the heartbeats, except the departed and revoked ones.
     var members: [Mesh.Member] {
         var members: [Mesh.Member] = []
         if let swim = node.swim {
@@ -113,6 +113,6 @@ extension NodeInspection {
                 if let status = statuses[status] { members.append(Mesh.Member(id: id, status: status, metadata: nil)) }
             }
         }
-        return members.sorted { $0.id < $1.id }
+        return members.filter { !node.hasDeparted($0.id, revoked: revoked) }.sorted { $0.id < $1.id }
     }
 }

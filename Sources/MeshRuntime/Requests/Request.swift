@@ -31,6 +31,8 @@ package enum Request: Sendable {
     case remove(NodeID, Reply<Bool>)
     /// Changes the trusted keys, and replies whether that was possible.
     case trust(TrustChange, Reply<Bool>)
+    /// Revokes a key, unless the Raft group needs the vote of its node.
+    case revokeUnlessNeeded(PublicKey, Reply<Bool>)
     /// Inspects the node, if it is running.
     case inspect(@Sendable (Result<NodeInspection, MeshError>) -> Void)
     /// A command whose result is an event.
@@ -55,7 +57,8 @@ package enum Request: Sendable {
         case .set(_, _, timeToLive: _, let reply): reply(.failure(error))
         case .send(_, to: _, awaitsReceipt: _, let reply): reply(.failure(error))
         case .syncGossip(_, let reply): reply(.failure(error))
-        case .setPaused(_, let reply), .suspend(_, _, let reply): reply(.failure(error))
+        case .setPaused(_, let reply), .suspend(_, _, let reply), .revokeUnlessNeeded(_, let reply):
+            reply(.failure(error))
         case .remove(_, let reply), .trust(_, let reply), .leave(let reply): reply(.failure(error))
         case .inspect(let body): body(.failure(error))
         case .subscribe(let subscription): subscription.end()
@@ -126,7 +129,7 @@ extension Request {
         switch self {
         case .propose, .proposeCommand, .read, .set, .send: true
         case .get, .awaitGossipSync, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
-            .sendEnvelopes, .syncGossip, .setPaused, .suspend:
+            .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded:
             false
         }
     }

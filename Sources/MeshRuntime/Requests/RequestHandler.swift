@@ -67,9 +67,13 @@ struct RequestHandler {
     /// Records nodes whose keys are revoked, so that they are removed from the group.
     mutating func note(revoked nodes: [NodeID], at now: Instant) { removals.note(revoked: nodes, at: now) }
 
-    /// Removes a member from the group and revokes its key, even if the group still needs its vote.
-    mutating func revoke(_ key: PublicKey, at now: Instant, _ reply: @escaping Reply<Bool>) {
-        removals.add(key.id, revoking: key, at: now, until: now + .seconds(3), reply)
+    /// The nodes whose keys are revoked.
+    var revoked: Set<NodeID> { removals.revoked }
+
+    /// Removes a member from the group and revokes its key; if `isForced`, even if the group still needs its vote.
+    mutating func revoke(_ key: PublicKey, isForced: Bool, at now: Instant, _ reply: @escaping Reply<Bool>) {
+        let deadline = now + (isForced ? .seconds(3) : operationTimeout)
+        removals.add(key.id, revoking: key, isForced: isForced, at: now, until: deadline, reply)
     }
 
     /// Records that a peer is running, if a removal may depend on it.
@@ -141,7 +145,7 @@ struct RequestHandler {
             }
             commands.append(command)
         // The loop handles these itself, because it owns the transport and the node.
-        case .trust, .sendEnvelopes, .inspect, .setPaused, .suspend: break
+        case .trust, .revokeUnlessNeeded, .sendEnvelopes, .inspect, .setPaused, .suspend: break
         case .subscribe(let subscription):
             subscriptions.append(subscription)
             if let pattern = subscription.pattern { commands.append(.gossip(.subscribe(pattern))) }
@@ -188,7 +192,9 @@ struct RequestHandler {
     mutating func advance(_ node: borrowing MeshNode, _ running: RunningNodes, at now: Instant) {
         // Reading the Raft state copies it, so do that only when a deadline is due.
         if let due = admission.nextDeadline, due <= now {
-            commands += admission.advance(node.raft, at: now) { removals.isRevoked($0) }
+            // The members of another cluster that this one trusts must not be added to this group.
+            let separate = node.raft?.leader == id ? node.separateLogMembers : []
+            commands += admission.advance(node.raft, at: now) { removals.isRevoked($0) || separate.contains($0) }
         }
         if let due = removals.nextDeadline, due <= now { commands += removals.advance(node, running, at: now) }
         if let outcome = removals.ownOutcome {

@@ -175,6 +175,7 @@ public struct TCPTransport: ~Copyable, Transport {
         poller.add(alarm.descriptor, tag: Self.wakeupTag)
         if listener >= 0 { poller.add(listener, tag: Self.listenerTag) }
         if datagramSocket >= 0 { poller.add(datagramSocket, tag: Self.datagramTag) }
+        self.trust.restrict(by: configuration)
         for contact in self.trust.contacts { syncPeer(contact.key.id) }
         newlyRevoked = self.trust.revoked.map(\.id)
         // The member that signed the token is trusted, wherever it is found.
