@@ -1,7 +1,7 @@
 /// The request line and header fields of an HTTP/1 request.
 ///
-/// The parser checks syntax and size, and does no I/O. Each server decides which methods, targets, hosts and transfer
-/// codings it accepts.
+/// The parser checks syntax and size, and does no I/O. Each server decides which methods, targets and hosts it accepts;
+/// ``host()`` and ``BodyReader`` apply the remaining rules of the RFC.
 ///
 /// Source: RFC 9112.
 package struct RequestHead {
@@ -25,12 +25,25 @@ package struct RequestHead {
     package private(set) var hasTransferEncoding = false
     /// Whether the client waits for `100 Continue` before it sends the body (RFC 9110, 10.1.1).
     package private(set) var expectsContinue = false
+    /// Whether there is an `Expect` other than `100-continue`.
+    package private(set) var hasUnknownExpectation: Bool = false
+    /// Whether the version is HTTP/1.0, which has neither chunks nor interim responses.
+    package private(set) var isVersion10: Bool = false
+    /// The value of `Content-Length`.
+    package private(set) var contentLength: Int?
+    /// The name of a field that makes a write conditional or partial, such as `If-Match`.
+    package private(set) var conditionalField: String?
+    /// The number of transfer codings, and whether the last one is `chunked`.
+    private(set) var codings: (count: Int, endsWithChunked: Bool) = (0, false)
 
     /// The bytes of the head, which share the input's storage; the ranges below are offsets into them.
     private let bytes: ArraySlice<UInt8>
     private var targetRange = 0..<0
     private var fieldsStart = 0
-    private var contentLength: Int?
+    private var hostRange: Range<Int>?
+    private var originRange: Range<Int>?
+    private var authorizationRange: Range<Int>?
+    private var fetchSiteRange: Range<Int>?
     private var isPersistent = false
     private var asksToClose = false
 
@@ -43,12 +56,40 @@ package struct RequestHead {
     /// The request target, still percent-encoded.
     package var target: ArraySlice<UInt8> { slice(targetRange) }
 
-    /// The path and query of the target, which proxies send in absolute form; `nil` if it has no path.
+    /// The value of `Origin`.
+    package var origin: String? { originRange.map { String(decoding: slice($0), as: UTF8.self) } }
+    /// The value of `Sec-Fetch-Site`.
+    package var fetchSite: String? { fetchSiteRange.map { String(decoding: slice($0), as: UTF8.self) } }
+    /// The value of `Authorization`.
+    package var authorization: ArraySlice<UInt8>? { authorizationRange.map(slice) }
+
+    /// The path and query of the target; `nil` if it is neither in origin form nor in absolute form.
+    ///
+    /// In absolute form, which proxies send, the path may be empty.
     package var pathAndQuery: ArraySlice<UInt8>? {
         let target = target
         if target.first == UInt8(ascii: "/") { return target }
-        guard target.starts(with: "http://".utf8) else { return nil }
-        return target.dropFirst(7).firstIndex(of: UInt8(ascii: "/")).map { target[$0...] }
+        return targetAuthority.map { target[$0.endIndex...] }
+    }
+
+    /// The host and port to which the request is addressed; `nil` if an HTTP/1.0 request names none (3.2).
+    package func host() throws(RequestError) -> Authority? {
+        guard let hostRange else {
+            guard isVersion10 else { throw RequestError("the request has no Host header") }
+            return try targetAuthority.map(Authority.init)
+        }
+        let field = try Authority(slice(hostRange))
+        // The target takes precedence (3.2.2).
+        return try targetAuthority.map(Authority.init) ?? field
+    }
+
+    private var targetAuthority: ArraySlice<UInt8>? {
+        let text = bytes.span
+        guard text[targetRange.lowerBound] != UInt8(ascii: "/") else { return nil }
+        for scheme in ["http://", "https://"] where text.matches(targetRange.prefix(scheme.utf8.count), scheme) {
+            return target.dropFirst(scheme.utf8.count).prefix { $0 != UInt8(ascii: "/") && $0 != UInt8(ascii: "?") }
+        }
+        return nil
     }
 
     /// Parses the head at the front of the input; `nil` if it is still incomplete.
@@ -67,10 +108,7 @@ package struct RequestHead {
         try head.readRequestLine(text.takeLine(at: &position) ?? 0..<0, in: text)
         head.fieldsStart = position
         while let line = text.takeLine(at: &position), !line.isEmpty { try head.readField(line, in: text) }
-        guard head.bodyLength <= limits.body else {
-            let limit = limits.body.isMultiple(of: 1 << 20) ? "\(limits.body >> 20) MiB" : "\(limits.body) bytes"
-            throw RequestError(status: 413, "the body is over \(limit)")
-        }
+        guard head.bodyLength <= limits.body else { throw .body(over: limits.body) }
         return head
     }
 
@@ -102,7 +140,8 @@ package struct RequestHead {
         }
         method = String(decoding: slice(name), as: UTF8.self)
         targetRange = target
-        isPersistent = minorVersion > 0
+        isVersion10 = minorVersion == 0
+        isPersistent = !isVersion10
     }
 
     private mutating func readField(_ line: Range<Int>, in text: Span<UInt8>) throws(RequestError) {
@@ -118,11 +157,40 @@ package struct RequestHead {
             contentLength = length
         } else if text.matches(name, "transfer-encoding") {
             hasTransferEncoding = true
+            var rest = value
+            while let coding = text.takeElement(of: &rest) {
+                codings = (codings.count + 1, text.matches(coding, "chunked"))
+            }
         } else if text.matches(name, "expect") {
-            if text.list(value, contains: "100-continue") { expectsContinue = true }
+            var rest = value
+            while let expectation = text.takeElement(of: &rest) {
+                if text.matches(expectation, "100-continue") {
+                    expectsContinue = !isVersion10
+                } else {
+                    hasUnknownExpectation = true
+                }
+            }
         } else if text.matches(name, "connection") {
             if text.list(value, contains: "close") { asksToClose = true }
             if text.list(value, contains: "keep-alive") { isPersistent = true }
+        } else if text.matches(name, "host") {
+            try Self.setOnce(&hostRange, to: value, "Host")
+        } else if text.matches(name, "origin") {
+            try Self.setOnce(&originRange, to: value, "Origin")
+        } else if text.matches(name, "authorization") {
+            try Self.setOnce(&authorizationRange, to: value, "Authorization")
+        } else if text.matches(name, "sec-fetch-site") {
+            try Self.setOnce(&fetchSiteRange, to: value, "Sec-Fetch-Site")
+        } else if text.matches(name, "if-match") || text.matches(name, "if-none-match")
+            || text.matches(name, "if-unmodified-since") || text.matches(name, "content-range")
+        {
+            conditionalField = String(decoding: slice(name), as: UTF8.self)
         }
+    }
+
+    /// Refuses a repeated field, because a proxy might check one value and the server use the other.
+    private static func setOnce(_ field: inout Range<Int>?, to value: Range<Int>, _ name: String) throws(RequestError) {
+        guard field == nil else { throw RequestError("the request has two \(name) headers") }
+        field = value
     }
 }

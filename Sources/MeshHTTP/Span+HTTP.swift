@@ -50,10 +50,19 @@ extension Span<UInt8> {
     /// Whether a comma-separated list contains a lower-case word, ignoring case (RFC 9110, 5.6.1).
     func list(_ range: Range<Int>, contains word: String) -> Bool {
         var rest = range
-        while let element = takePart(of: &rest, until: ",") {
-            if matches(trimmed(element), word) { return true }
+        while let element = takeElement(of: &rest) {
+            if matches(element, word) { return true }
         }
         return false
+    }
+
+    /// Removes and returns the next non-empty element of a comma-separated list.
+    func takeElement(of range: inout Range<Int>) -> Range<Int>? {
+        while let part = takePart(of: &range, until: ",") {
+            let element = trimmed(part)
+            if !element.isEmpty { return element }
+        }
+        return nil
     }
 
     /// Whether the range is a valid method or field name (RFC 9110, 5.6.2).

@@ -2,147 +2,299 @@ import Glibc
 import MeshCore
 import MeshHTTP
 
-/// The server's side of one control API connection: buffered input, pending requests and buffered output.
-struct ControlConnection {
-    /// The maximum number of pending requests, 128; further requests wait in the socket.
-    static let requestLimit = 128
-    /// The maximum output buffered for a slow client, 4 MiB; beyond it the server stops reading from the client.
-    static let outputLimit = 4 << 20
+/// The server's side of one control API connection.
+///
+/// It starts a request only after the socket has taken the previous response. Pipelined requests thus take effect in
+/// order (RFC 9112, 9.3.2), and a client that does not read holds one response at most.
+final class ControlConnection {
+    /// The time for which input is discarded after the last response.
+    private static let lingerTime: Interval = .seconds(5)
+    /// The number of steps after which other connections get their turn.
+    private static let stepLimit: Int = 16
+
+    private enum Phase {
+        case reading
+        /// The route has not replied yet.
+        case serving(requestByteCount: Int)
+        case streaming(any BodySource, isChunked: Bool)
+        /// The output holds the end of the last response.
+        case closing
+        /// Closing with unread input would reset the connection, and could destroy the response (RFC 9112, 9.6).
+        case lingering
+        case closed
+    }
 
     let descriptor: Int32
-    /// Distinguishes this connection from an earlier one with the same descriptor.
-    let serial: UInt64
-    /// Whether the client may send requests that change state.
-    let mayWrite: Bool
-    private var input: ArraySlice<UInt8> = []
-    private var output: [UInt8] = []
-    private var written = 0
-    /// The responses in request order; `nil` for a pending request.
-    private var responses: [HTTPResponse?] = []
-    private var firstResponse: UInt64 = 0
-    private var lastRequest: UInt64 = 0
-    private var keepsAlive = true
-    private var hasEnded = false
-    /// Whether `100 Continue` was sent for the current request.
-    private var hasSentContinue = false
-    /// Whether anything changed since the last attempt to write.
-    private var hasPendingUpdate = false
+    let pool: ClientPool
     /// The events for which the descriptor is registered with the poller.
-    var polledEvents = (forReading: true, forWriting: false)
-    /// The client's subscription, if it requested one.
-    var subscription: KeySubscription?
+    var polledEvents: (forReading: Bool, forWriting: Bool) = (true, false)
+    /// Identifies the request in progress among those of all connections; 0 before the first.
+    var requestNumber: UInt64 = 0
+    /// When bytes last moved, or the current head, body, response or pause began.
+    private(set) var lastProgress: Instant
+    /// Whether the stream waits for other clients to release memory.
+    private(set) var awaitsMemory: Bool = false
+    private var phase: Phase = .reading
+    private var reader: RequestReader = RequestReader()
+    private var output: [UInt8] = []
+    private var writtenCount: Int = 0
+    private var hasInputEnded: Bool = false
+    private var hasMoreSteps: Bool = false
+    /// When the current head, body, response or pause began, and the bytes that have moved since.
+    private var transfer: (start: Instant, byteCount: Int)
+    private var usage: ClientPool.Usage = ClientPool.Usage()
+    private var now: Instant
 
-    init(_ descriptor: Int32, serial: UInt64, mayWrite: Bool) {
+    init(_ descriptor: Int32, in pool: ClientPool, at now: Instant) {
         self.descriptor = descriptor
-        self.serial = serial
-        self.mayWrite = mayWrite
+        self.pool = pool
+        self.now = now
+        lastProgress = now
+        transfer = (now, 0)
+        pool.connectionCount += 1
     }
 
-    var wantsToWrite: Bool { written < output.count }
-    var wantsToRead: Bool {
-        !hasEnded && responses.count < Self.requestLimit && output.count < Self.outputLimit
-            && input.count <= HTTPRequest.headByteLimit + HTTPRequest.bodyByteLimit
+    var wantedEvents: (forReading: Bool, forWriting: Bool) { (wantsToRead, !output.isEmpty || hasMoreSteps) }
+    var isClosed: Bool { if case .closed = phase { true } else { false } }
+    /// Whether the node is working for the client, as opposed to waiting for it.
+    var hasRequestInProgress: Bool { usage.requests > 0 }
+    /// Whether the client still expects a response that will end.
+    var isWaiting: Bool {
+        if case .streaming(let source, _) = phase, source.isEndless { return !output.isEmpty }
+        return hasRequestInProgress || !output.isEmpty
     }
-    /// Whether the client still expects output.
-    var isWaiting: Bool { wantsToWrite || !responses.isEmpty }
-    /// Whether the connection can be closed.
-    var isFinished: Bool { !wantsToWrite && responses.isEmpty && subscription == nil && (hasEnded || !keepsAlive) }
+    var acceptsChunks: Bool { reader.acceptsChunks }
+
+    private var wantsToRead: Bool {
+        guard !hasInputEnded else { return false }
+        if case .reading = phase, output.isEmpty, !hasMoreSteps { return true }
+        return reader.byteCount < 16 << 10
+    }
 
     /// Reads the available input.
     ///
     /// - Parameter buffer: A scratch buffer shared by all clients.
-    /// - Returns: `false` if the connection is broken.
-    mutating func read(by buffer: inout [UInt8]) -> Bool {
-        guard wantsToRead else { return true }
+    func read(by buffer: inout [UInt8], at now: Instant) {
+        guard wantsToRead else { return }
+        self.now = now
         let state = Sockets.read(descriptor, by: &buffer) { bytes in
-            if input.isEmpty { input = Array(bytes)[...] } else { input += bytes }
-            return wantsToRead
-        }
-        if state == .closed {
-            hasEnded = true
-            subscription = nil
-        }
-        return state == .open || state == .closed
-    }
-
-    /// Removes the next complete request, and returns it with the sequence number for its response.
-    mutating func nextRequest() -> (request: HTTPRequest, number: UInt64)? {
-        guard keepsAlive, subscription == nil, responses.count < Self.requestLimit, !input.isEmpty else { return nil }
-        do throws(RequestError) {
-            var isAwaitingContinue = false
-            guard let request = try HTTPRequest.take(from: &input, isAwaitingContinue: &isAwaitingContinue) else {
-                if isAwaitingContinue, !hasSentContinue, responses.isEmpty {
-                    hasSentContinue = true
-                    output += "HTTP/1.1 100 Continue\r\n\r\n".utf8
-                }
-                return nil
+            switch phase {
+            case .closing, .lingering, .closed: break
+            case .streaming(let source, _) where source.isEndless: break
+            case .reading, .serving, .streaming:
+                reader.append(bytes)
+                if output.isEmpty { noteProgress(bytes.count) }
             }
-            hasSentContinue = false
-            keepsAlive = request.keepsAlive
-            lastRequest += 1
-            responses.append(nil)
-            return (request, lastRequest)
-        } catch {
-            // The start of the next request is unknown.
-            keepsAlive = false
-            input = []
-            lastRequest += 1
-            responses.append(HTTPResponse(error.status, error.reason))
-            writeResponses()
-            return nil
+            return false
+        }
+        if case .failed = state { return close() }
+        if state == .closed { hasInputEnded = true }
+    }
+
+    /// Writes output, starts requests and takes from a stream, as far as possible without blocking.
+    func advance(at now: Instant, start: (HTTPRequest, Route) -> Void) {
+        self.now = now
+        var stepCount = 0
+        while stepCount < Self.stepLimit, flush(), step(start) { stepCount += 1 }
+        hasMoreSteps = stepCount == Self.stepLimit
+        updateUsage()
+    }
+
+    /// Accepts the response to the request in progress.
+    func respond(_ response: HTTPResponse, at now: Instant) {
+        self.now = now
+        guard case .serving = phase else { return response.source?.cancel() ?? () }
+        guard response.source == nil || pool.streamCount < pool.limits.streams else {
+            response.source?.cancel()
+            return overload(.streams, "the limit of \(pool.limits.streams) streamed responses is reached")
+        }
+        send(response)
+        updateUsage()
+    }
+
+    func isOverdue(at now: Instant) -> Bool { deadline.map { $0 <= now } ?? false }
+
+    /// Ends the connection if the client has been too slow.
+    func expire(at now: Instant) {
+        self.now = now
+        guard isOverdue(at: now) else { return }
+        if !output.isEmpty {
+            pool.report(.timeout, "closed a connection whose client did not read its response in time")
+        } else if case .reading = phase, reader.isInHead || reader.isInBody, !reader.isSkipping {
+            let reason = "the \(reader.isInHead ? "head" : "body") of a request did not arrive in time"
+            pool.report(.timeout, reason)
+            reader.format.keepsAlive = false
+            return send(HTTPResponse(408, reason))
+        }
+        close()
+    }
+
+    /// Releases everything but the descriptor.
+    func close() {
+        guard !isClosed else { return }
+        enter(.closed)
+        output = []
+        pool.connectionCount -= 1
+        updateUsage()
+    }
+
+    private var deadline: Instant? {
+        let (limits, isOwner) = (pool.limits, pool.listener.access == .owner)
+        let allowance = Interval.seconds(Int64(transfer.byteCount / ClientLimits.minimumRate))
+        let transferEnd = min(lastProgress, transfer.start + allowance) + limits.stallTime
+        switch phase {
+        case .serving, .closed: return nil
+        case .lingering: return transfer.start + Self.lingerTime
+        case .streaming:
+            // The operator may pipe a stream into a pager.
+            return output.isEmpty || isOwner && !pool.memory.isExceeded ? nil : lastProgress + limits.stallTime
+        case .closing: return transferEnd
+        case .reading:
+            if !output.isEmpty || reader.isInBody { return transferEnd }
+            if reader.isInHead { return transfer.start + limits.headTime }
+            // A command connects before it reads standard input.
+            return isOwner ? nil : transfer.start + (requestNumber == 0 ? limits.stallTime : limits.idleTime)
         }
     }
 
-    /// Stores the response to a request, to be sent after the responses to all earlier requests.
-    ///
-    /// - Parameter response: `nil` only signals that the subscription has updates.
-    /// - Returns: Whether the response is for this connection and is the first update since ``write()``.
-    mutating func addResponse(_ response: HTTPResponse?, to number: UInt64, of serial: UInt64) -> Bool {
-        guard serial == self.serial else { return false }
-        if let response, number > firstResponse, number <= lastRequest {
-            responses[Int(number - firstResponse) - 1] = response
-            writeResponses()
-        }
-        defer { hasPendingUpdate = true }
-        return !hasPendingUpdate
+    private func beginTransfer() { (transfer, lastProgress) = ((now, 0), now) }
+
+    private func noteProgress(_ byteCount: Int) {
+        transfer.byteCount += byteCount
+        lastProgress = now
     }
 
-    private mutating func writeResponses() {
-        while case .some(.some) = responses.first, let response = responses.removeFirst() {
-            firstResponse += 1
-            if response.isOpenEnded { keepsAlive = false }
-            response.write(to: &output, keepsAlive: keepsAlive || !responses.isEmpty)
+    private func enter(_ next: Phase) {
+        if case .streaming(let source, _) = phase { source.cancel() }
+        phase = next
+        awaitsMemory = false
+        switch next {
+        case .closing, .closed: reader = RequestReader()
+        case .reading, .serving, .streaming, .lingering: break
         }
     }
 
-    /// Writes the subscription's updates as lines, until the output buffer is full.
-    mutating func writeChanges() {
-        // The node may report changes before the response header is written.
-        guard let subscription, responses.isEmpty else { return }
-        while output.count - written < Self.outputLimit, let change = subscription.take() {
-            let value: JSON = change.value.map { .bytes($0) } ?? .null
-            output += "\(["key": .bytes(change.key), "value": value] as JSON)\n".utf8
+    private func updateUsage() {
+        var new = ClientPool.Usage(bytes: reader.byteCount + output.count)
+        if case .serving(let byteCount) = phase { (new.bytes, new.requests) = (new.bytes + byteCount, 1) }
+        if case .streaming = phase { (new.requests, new.streams) = (1, 1) }
+        pool.replace(usage, with: new)
+        usage = new
+    }
+}
+
+// MARK: - Steps
+
+extension ControlConnection {
+    /// Sends as much output as the socket accepts, and returns whether that was all.
+    private func flush() -> Bool {
+        guard !output.isEmpty else { return true }
+        let before = writtenCount
+        guard Sockets.write(output, from: &writtenCount, to: descriptor) == .open else {
+            close()
+            return false
         }
-        while output.count - written < Self.outputLimit, let (envelope, isToAll) = subscription.takeMessage() {
-            let line: JSON = [
-                "from": .node(envelope.id.origin), "id": .text("\(envelope.id)"), "toAll": .flag(isToAll),
-                "path": .list(envelope.path.map { .node($0) }), "text": .bytes(envelope.payload),
-            ]
-            output += "\(line)\n".utf8
-        }
-        while output.count - written < Self.outputLimit, let line = subscription.takeLine() { output += line }
-        if subscription.hasEnded, output.count - written < Self.outputLimit { self.subscription = nil }
+        if writtenCount > before { noteProgress(writtenCount - before) }
+        guard writtenCount == output.count else { return false }
+        output.removeAll(keepingCapacity: output.capacity <= 16 << 10)
+        writtenCount = 0
+        beginTransfer()
+        return true
     }
 
-    /// Sends as much buffered output as the socket accepts.
-    ///
-    /// - Returns: `false` if the connection is broken.
-    mutating func write() -> Bool {
-        hasPendingUpdate = false
-        guard Sockets.write(output, from: &written, to: descriptor) == .open else { return false }
-        guard written == output.count else { return true }
-        output.removeAll(keepingCapacity: output.capacity <= 64 << 10)
-        written = 0
+    /// Does the next thing once the output is empty, and returns whether more may follow at once.
+    private func step(_ start: (HTTPRequest, Route) -> Void) -> Bool {
+        switch phase {
+        case .reading: return readRequest(start)
+        case .streaming(let source, let isChunked): return take(from: source, isChunked: isChunked)
+        case .closing:
+            _ = shutdown(descriptor, Int32(SHUT_WR))
+            enter(.lingering)
+            beginTransfer()
+            return true
+        case .lingering: if hasInputEnded { close() }
+        case .serving, .closed: break
+        }
+        return false
+    }
+
+    private func readRequest(_ start: (HTTPRequest, Route) -> Void) -> Bool {
+        let before = (reader.isInHead, reader.isInBody)
+        let event = reader.next(admittedBy: pool)
+        if before != (reader.isInHead, reader.isInBody) { beginTransfer() }
+        switch event {
+        case .awaitsContinue: output += "HTTP/1.1 100 Continue\r\n\r\n".utf8
+        case .refusal(let error): send(HTTPResponse(error: error))
+        case .request(let request, let route):
+            guard route.access == .probe || pool.requestCount - usage.requests < pool.limits.requests else {
+                overload(.requests, "the limit of \(pool.limits.requests) requests in progress is reached")
+                return true
+            }
+            enter(.serving(requestByteCount: request.query.reduce(request.body.count) { $0 + ($1.value?.count ?? 0) }))
+            start(request, route)
+            return false
+        case nil:
+            guard !hasInputEnded else {
+                close()
+                return false
+            }
+            guard reader.incompleteByteCount >= ClientLimits.smallByteCount else { return false }
+            updateUsage()
+            guard pool.memory.isExceeded else { return false }
+            reader.format.keepsAlive = false
+            overload(.memory, pool.memoryReason)
+        }
+        return true
+    }
+
+    private func overload(_ incident: ClientPool.Incident, _ reason: String) {
+        pool.report(incident, "refused a request: \(reason)")
+        send(.overloaded(reason))
+    }
+
+    private func send(_ response: HTTPResponse) {
+        beginTransfer()
+        guard let source = response.source, !reader.format.isHead else {
+            response.source?.cancel()
+            response.write(to: &output, reader.format)
+            return enter(reader.format.keepsAlive ? .reading : .closing)
+        }
+        // Clients of earlier releases read an endless body as plain lines.
+        let isChunked = !source.isEndless && !reader.format.isVersion10
+        if !isChunked { reader.format.keepsAlive = false }
+        response.write(to: &output, reader.format, isChunked: isChunked)
+        if source.isEndless { reader = RequestReader() }
+        enter(.streaming(source, isChunked: isChunked))
+    }
+
+    private func take(from source: any BodySource, isChunked: Bool) -> Bool {
+        guard !source.isEndless || !hasInputEnded else {
+            close()
+            return false
+        }
+        // One line may hold a large value, and every follower has its own copy.
+        updateUsage()
+        awaitsMemory = pool.memory.isExceeded
+        guard !awaitsMemory else {
+            pool.report(.memory, "paused a stream: \(pool.memoryReason)")
+            return false
+        }
+        switch source.take() {
+        case .pending: return false
+        case .bytes(let bytes) where isChunked:
+            output += "\(String(bytes.count, radix: 16))\r\n".utf8
+            output += bytes
+            output += "\r\n".utf8
+        case .bytes(let bytes): output = bytes
+        case .end:
+            if isChunked { output += "0\r\n\r\n".utf8 }
+            enter(reader.format.keepsAlive ? .reading : .closing)
+        case .failure(let reason):
+            if source.isEndless { output = HTTPResponse(500, reason).body }
+            pool.report(.brokenStream, "a response ended early: \(reason)")
+            enter(.closing)
+        }
+        beginTransfer()
         return true
     }
 }

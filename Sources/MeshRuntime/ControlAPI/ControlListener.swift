@@ -8,8 +8,12 @@ package struct ControlListener: Sendable {
     let descriptor: Int32
     /// The bound address, including the port that the system chose; `nil` for a Unix domain socket.
     package let address: Address?
-    /// Whether its clients may make changes.
-    let mayWrite: Bool
+    /// The narrowest kind of route that it serves.
+    let access: Route.Access
+    /// `nil` for a Unix domain socket, which its file mode protects.
+    let policy: AccessPolicy?
+    /// Whether other machines can reach it.
+    package var isBeyondLoopback: Bool = false
 
     /// Listens on a Unix domain socket in a folder, accessible only to the user that owns it.
     ///
@@ -31,15 +35,19 @@ package struct ControlListener: Sendable {
         }
         self.descriptor = socket
         self.address = nil
-        self.mayWrite = true
+        self.access = .owner
+        self.policy = nil
     }
 
     /// Listens on a TCP address.
     ///
     /// - Parameter mayWrite: Whether clients may make changes.
-    package init(address: Address, mayWrite: Bool = false) throws(TransportError) {
+    package init(address: Address, mayWrite: Bool = false, policy: AccessPolicy = AccessPolicy()) throws(TransportError)
+    {
         (descriptor, self.address) = try Sockets.listen(on: address)
-        self.mayWrite = mayWrite
+        self.access = mayWrite ? .client : .monitor
+        self.policy = policy
+        isBeyondLoopback = !address.isLoopback
     }
 }
 

@@ -1,74 +1,100 @@
 import MeshCore
 import MeshHTTP
 
-/// A minimal HTTP/1.1 request: a method, a path with its query, and a body of known length.
-///
-/// `RequestHead` checks the syntax and the limits. Chunked bodies are rejected.
-struct HTTPRequest {
+/// The decoded method, target and body of a request.
+struct HTTPRequest: Sendable {
     /// The maximum size of the request line and headers, 1 MiB.
     ///
     /// It is this large because a compare-and-swap sends the expected value, percent-encoded, in the query.
-    static let headByteLimit = 1 << 20
+    static let headByteLimit: Int = 1 << 20
     /// The maximum size of a body, which is that of a value, 8 MiB.
-    static let bodyByteLimit = KeyValueStore.longValueByteLimit
+    static let bodyByteLimit: Int = KeyValueStore.longValueByteLimit
+    /// The maximum number of query parameters.
+    private static let parameterLimit: Int = 32
+    /// The maximum number of segments in a path; a key of 1 KiB has at most half as many.
+    private static let segmentLimit: Int = 1_024
 
-    var method = ""
+    /// The method; `GET` for a `HEAD` request.
+    let method: String
     /// The decoded segments of the path.
-    var path: [[UInt8]] = []
+    private(set) var path: [[UInt8]] = []
     /// The decoded path after its first segment, because a key may contain slashes.
-    var key: [UInt8] = []
-    /// Whether this is a `HEAD` request, in which case `method` is `GET`.
-    var isHead = false
-    /// The decoded query parameters.
-    var query: [(name: String, value: [UInt8])] = []
+    private(set) var key: [UInt8] = []
+    /// The decoded query parameters; the value is `nil` if there is no `=`.
+    private(set) var query: [(name: String, value: [UInt8]?)] = []
     var body: [UInt8] = []
-    /// Whether the connection stays open for the next request.
-    var keepsAlive = true
 
-    /// Removes a complete request from the front of the input; `nil` if it is still incomplete.
-    ///
-    /// - Complexity: O(size of the headers).
-    ///
-    /// - Parameter isAwaitingContinue: Set if the client waits for `100 Continue` before it sends the body (RFC 9110,
-    ///   10.1.1).
-    static func take(from input: inout ArraySlice<UInt8>, isAwaitingContinue: inout Bool) throws(RequestError)
-        -> HTTPRequest?
-    {
-        let limits = RequestHead.Limits(head: headByteLimit, body: bodyByteLimit)
-        guard let head = try RequestHead.parse(input, limits: limits) else { return nil }
-        guard let target = head.pathAndQuery else { throw RequestError("the target is not a path") }
-        guard !head.hasTransferEncoding else {
-            throw RequestError(status: 411, "send the length of the body in Content-Length")
-        }
-        let end = head.bodyStart + head.bodyLength
-        guard end <= input.endIndex else {
-            isAwaitingContinue = head.expectsContinue && input.endIndex == head.bodyStart
-            return nil
-        }
-        var request = HTTPRequest(head, target)
-        request.body = Array(input[head.bodyStart..<end])
-        input = input[end...]
-        return request
-    }
-
-    private init(_ head: RequestHead, _ target: ArraySlice<UInt8>) {
-        method = head.method
-        keepsAlive = head.keepsAlive
-        isHead = method == "HEAD"
-        if isHead { method = "GET" }
+    /// Decodes a target, which consists of a path and a query.
+    init(method: String, target: ArraySlice<UInt8>) throws(RequestError) {
+        self.method = method == "HEAD" ? "GET" : method
         let end = target.firstIndex(of: UInt8(ascii: "?")) ?? target.endIndex
         var rest = target[..<end]
-        let slash = rest.dropFirst().firstIndex(of: UInt8(ascii: "/"))
+        let slash = rest.drop { $0 == UInt8(ascii: "/") }.firstIndex(of: UInt8(ascii: "/"))
         if let slash { key = PercentEncoding.decoded(rest[(slash + 1)...]) }
         path.reserveCapacity(2)
         while let part = Self.takePart(from: &rest, "/") {
+            guard path.count < Self.segmentLimit else { throw RequestError(status: 414, "the path is too long") }
             // Most keys have no slash.
             path.append(part.startIndex - 1 == slash && part.endIndex == end ? key : PercentEncoding.decoded(part))
         }
-        guard end < target.endIndex else { return }
-        query = Self.fields(target[(end + 1)...]).map { (String(decoding: $0.name, as: UTF8.self), $0.value ?? []) }
-        // `HEAD` does not start a stream.
-        if isHead { query.removeAll { $0.name == "follow" } }
+        rest = target[end...].dropFirst()
+        while let part = Self.takePart(from: &rest, "&") {
+            guard query.count < Self.parameterLimit else { throw RequestError("the query has too many parameters") }
+            let (name, value) = Self.field(part)
+            query.append((String(decoding: name, as: UTF8.self), value))
+        }
+    }
+
+    /// Whether the query has a parameter.
+    func has(_ name: String) -> Bool { query.contains { $0.name == name } }
+
+    /// The value of a parameter.
+    func value(_ name: String) -> [UInt8]? { query.first { $0.name == name }?.value }
+
+    /// The value of a parameter as text.
+    func text(_ name: String) -> String? { value(name).map { String(decoding: $0, as: UTF8.self) } }
+
+    /// The value of a numeric parameter.
+    func number(_ name: String, in range: ClosedRange<Int>) throws(RequestError) -> Int? {
+        guard let text = text(name) else { return nil }
+        guard let number = Int(text), range.contains(number) else {
+            let end = range.upperBound == .max ? "up" : "to \(range.upperBound)"
+            throw RequestError("\(name) must be a number from \(range.lowerBound) \(end)")
+        }
+        return number
+    }
+
+    /// The node that a segment of the path names.
+    func node(at index: Int) throws(RequestError) -> NodeID {
+        guard let node = NodeID(text: String(decoding: path[index], as: UTF8.self)) else {
+            throw RequestError("write the node as n7")
+        }
+        return node
+    }
+
+    /// The decoded names and values of a body such as `a=1&b`.
+    ///
+    /// - Parameter limit: The maximum number of fields, each of which takes far more memory than its bytes.
+    static func fields(
+        _ text: ArraySlice<UInt8>, limit: Int
+    ) throws(RequestError) -> [(name: [UInt8], value: [UInt8]?)] {
+        // JSON would otherwise count as the name of a key to delete.
+        if let first = text.first(where: { $0 > 0x20 }), let last = text.last(where: { $0 > 0x20 }),
+            ["{}", "[]"].contains(String(decoding: [first, last], as: UTF8.self))
+        {
+            throw RequestError("write the body as a=1&b=2, not as JSON; percent-encode a bracket that starts a key")
+        }
+        var (rest, count) = (text, 0)
+        while takePart(from: &rest, "&") != nil {
+            count += 1
+            guard count <= limit else { throw RequestError(status: 413, "the body has over \(limit) fields") }
+        }
+        return text.split(separator: UInt8(ascii: "&")).map(field)
+    }
+
+    private static func field(_ pair: ArraySlice<UInt8>) -> (name: [UInt8], value: [UInt8]?) {
+        guard let sign = pair.firstIndex(of: UInt8(ascii: "=")) else { return (PercentEncoding.decoded(pair), nil) }
+        return (PercentEncoding.decoded(pair[..<sign]), PercentEncoding.decoded(pair[(sign + 1)...]))
     }
 
     /// Removes and returns the next non-empty part between separators.
@@ -82,54 +108,4 @@ struct HTTPRequest {
         defer { text = text[end...] }
         return start < end ? text[start..<end] : nil
     }
-
-    /// The decoded names and values of `a=1&b`, in a query or a body.
-    static func fields(_ text: ArraySlice<UInt8>) -> [(name: [UInt8], value: [UInt8]?)] {
-        text.split(separator: UInt8(ascii: "&")).map { pair in
-            guard let sign = pair.firstIndex(of: UInt8(ascii: "=")) else { return (PercentEncoding.decoded(pair), nil) }
-            return (PercentEncoding.decoded(pair[..<sign]), PercentEncoding.decoded(pair[(sign + 1)...]))
-        }
-    }
-}
-
-struct HTTPResponse: Sendable {
-    var status = 200
-    var contentType = "application/json"
-    var body: [UInt8] = []
-    /// Whether the length is unknown, so that closing the connection ends the body.
-    var isOpenEnded = false
-    /// Whether only the headers are sent.
-    var isHead = false
-
-    init(_ value: JSON, status: Int = 200) {
-        self.status = status
-        body = Array("\(value)\n".utf8)
-    }
-
-    init(bytes: [UInt8], contentType: String = "application/octet-stream") {
-        self.contentType = contentType
-        body = bytes
-    }
-
-    init(_ status: Int, _ reason: String) { self.init(["error": .text(reason)], status: status) }
-
-    func write(to output: inout [UInt8], keepsAlive: Bool) {
-        // Append part by part: a concatenated string of this length would need an allocation.
-        output +=
-            (status == 200 ? "HTTP/1.1 200 OK" : "HTTP/1.1 \(status) \(Self.reasonPhrases[status] ?? "Error")").utf8
-        output += "\r\nContent-Type: ".utf8
-        output += contentType.utf8
-        if !isOpenEnded {
-            output += "\r\nContent-Length: ".utf8
-            output += String(body.count).utf8
-        }
-        output += (keepsAlive && !isOpenEnded ? "\r\n\r\n" : "\r\nConnection: close\r\n\r\n").utf8
-        if !isHead { output += body }
-    }
-
-    private static let reasonPhrases = [
-        400: "Bad Request", 404: "Not Found", 405: "Method Not Allowed", 409: "Conflict",
-        411: "Length Required", 413: "Content Too Large", 431: "Request Header Fields Too Large",
-        500: "Internal Server Error", 503: "Service Unavailable", 504: "Gateway Timeout",
-    ]
 }

@@ -41,6 +41,9 @@ enum ProposeSubcommand {
                 "\"mesh propose\" needs a folder, an operation (\(words.joined(separator: ", "))) and its arguments",
                 hint: "write \"mesh propose a put colour blue\"")
         }
+        guard operands[1] == "put" || !arguments.has("--absent") else {
+            throw UsageError("--absent applies only to put")
+        }
         var client = try await NodeFolder(operands[0]).connect()
         var path = ControlClient.path("store", Bytes(operands[2]))
         func value(at index: Int) throws -> [UInt8] {
@@ -53,8 +56,7 @@ enum ProposeSubcommand {
             guard operands[3] != "-" || operands.count == 5 && operands[4] != "-" else {
                 throw UsageError("standard input can be only one of the two values")
             }
-            path += "?expected=" + ControlClient.encoded(Bytes(try value(at: 3)))
-            return try end(try client.request("PUT", path, try value(at: 4)))
+            return try end(try client.swap(Bytes(operands[2]), from: try value(at: 3), to: try value(at: 4)))
         case _:
             if arguments.has("--absent") { path += "?absent" }
             return try end(try client.request("PUT", path, try value(at: 3)))

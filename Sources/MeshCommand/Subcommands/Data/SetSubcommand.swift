@@ -21,7 +21,7 @@ enum SetSubcommand {
             """,
         exitStatuses: [
             .success: "the key was written or deleted",
-            .usage: "invalid arguments, the node is not running, or the request failed",
+            .usage: "invalid arguments, or the request failed or its outcome is unknown; the message says which",
         ],
         examples: [("mesh set a colour blue", "through the node in folder a")],
         operandKind: .wordAndFiles([]),

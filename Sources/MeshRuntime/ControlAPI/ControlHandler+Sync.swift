@@ -1,0 +1,43 @@
+import MeshCore
+import MeshHTTP
+
+/// The route that waits until the node has caught up.
+extension ControlHandler {
+    static let syncRoutes: [Route] = [
+        Route("POST /sync", options: ["peer="]) { handler, request in
+            let peer = try request.text("peer").map { text in
+                guard let node = NodeID(text: text) else { throw RequestError("write the peer as n7") }
+                return node
+            }
+            handler.respond { [mesh = handler.mesh] in try await sync(mesh, with: peer) }
+        }
+    ]
+
+    /// Waits until the node has applied everything committed before the request, and has the same gossip state and
+    /// channels as one peer or all.
+    private static func sync(_ mesh: Mesh, with peer: NodeID?) async throws(MeshError) -> JSON {
+        func applied(_ status: Mesh.Status) -> UInt64 { status.raft?.appliedIndex.rawValue ?? 0 }
+        let before = applied(try await mesh.status)
+        // A linearizable read waits for the whole log.
+        do { _ = try await mesh.read("") } catch {
+            guard case .switchedOff = error else { throw error }
+        }
+        var matched: [NodeID]?
+        do { matched = try await mesh.syncGossip(with: peer) } catch {
+            guard error == .outcomeUnknown else { throw error }
+        }
+        let channels = try await mesh.syncChannels(with: peer)
+        let status = try await mesh.status
+        let separate = try await mesh.inspect { $0.node.liveSeparateLogMembers }
+        return [
+            "applied": .number(applied(status)), "new": .number(applied(status) - min(applied(status), before)),
+            "keys": ["store": .count(status.keyCounts.store), "state": .count(status.keyCounts.gossip)],
+            "settled": .flag(matched != nil), "peer": .node(matched?.first),
+            "peers": .list((matched ?? []).map { .node($0) }),
+            "separateLogs": .list(separate.map { .node($0) }),
+            "channels": channels.problems.isEmpty ? .count(channels.channelCount) : .null,
+            "channelsMatched": .count(channels.matchedCount),
+            "channelProblems": .list(channels.problems.map { .bytes(Bytes($0)) }),
+        ]
+    }
+}

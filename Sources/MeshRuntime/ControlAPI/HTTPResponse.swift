@@ -1,0 +1,114 @@
+import MeshCore
+import MeshHTTP
+
+/// The response to a request of the control API.
+struct HTTPResponse: Sendable {
+    /// The content type of one JSON object per line.
+    static let lines: String = "application/x-ndjson"
+
+    var status: Int = 200
+    var contentType: String = "application/json"
+    /// Further headers, each ending with CRLF.
+    var fields: String = ""
+    var body: [UInt8] = []
+    /// Produces a body whose length is unknown.
+    var source: (any BodySource)?
+    var isOpenEnded: Bool = false  // PENDING
+
+    /// The properties of a request that determine how its response is written.
+    struct Format {
+        var isHead: Bool = false
+        var isVersion10: Bool = false
+        var keepsAlive: Bool = false
+        /// Headers for browsers, each ending with CRLF.
+        var fields: String = ""
+    }
+
+    init(_ value: JSON, status: Int = 200) {
+        self.status = status
+        body = Array("\(value)\n".utf8)
+    }
+
+    init(bytes: [UInt8], contentType: String = "application/octet-stream") {
+        self.contentType = contentType
+        body = bytes
+    }
+
+    init(source: any BodySource, contentType: String) {
+        self.contentType = contentType
+        self.source = source
+    }
+
+    init(_ status: Int, _ reason: String) { self.init(["error": .text(reason)], status: status) }
+
+    /// The response for an error: 503 if the operation certainly had no effect, 504 if its outcome is unknown.
+    init(error: any Error) {
+        if let error = error as? RequestError {
+            self.init(error.status, error.reason)
+            fields = error.field.map { $0 + "\r\n" } ?? ""
+        } else if let error = error is CancellationError ? .cancelled : error as? MeshError {
+            self.init(["error": .text("\(error)"), "isDefinite": .flag(error.isDefinite)], status: Self.status(error))
+        } else {
+            self.init(500, "\(error)")
+        }
+    }
+
+    /// The response to a request that had no effect because a limit of the server is reached.
+    static func overloaded(_ reason: String) -> HTTPResponse {
+        var response = HTTPResponse(["error": .text(reason + "; try again"), "isDefinite": .flag(true)], status: 503)
+        response.fields = "Retry-After: 1\r\n"
+        return response
+    }
+
+    private static func status(_ error: MeshError) -> Int {
+        switch error {
+        case .notRunning, .busy, .unavailable: 503
+        case .outcomeUnknown, .cancelled: 504
+        case .tooLarge, .refused: 413
+        case .switchedOff: 404
+        // The Raft group rejected a membership change.
+        case .configuration: 409
+        case .storage, .transport, .shutOut: 500
+        }
+    }
+
+    /// Appends the head, and the body unless it has a source.
+    func write(to output: inout [UInt8], _ format: Format, isChunked: Bool = false) {
+        // Append part by part: a concatenated string of this length would need an allocation.
+        output +=
+            (status == 200 ? "HTTP/1.1 200 OK" : "HTTP/1.1 \(status) \(Self.reasonPhrases[status] ?? "Error")").utf8
+        output += "\r\nContent-Type: ".utf8
+        output += contentType.utf8
+        if source == nil {
+            output += "\r\nContent-Length: ".utf8
+            output += String(body.count).utf8
+        } else if isChunked {
+            output += "\r\nTransfer-Encoding: chunked".utf8
+        }
+        if !format.keepsAlive {
+            output += "\r\nConnection: close".utf8
+        } else if format.isVersion10 {
+            output += "\r\nConnection: keep-alive".utf8
+        }
+        output += "\r\n".utf8
+        if !fields.isEmpty { output += fields.utf8 }
+        if !format.fields.isEmpty { output += format.fields.utf8 }
+        output += "\r\n".utf8
+        if !format.isHead { output += body }
+    }
+
+    private static let reasonPhrases: [Int: String] = [
+        400: "Bad Request", 401: "Unauthorized", 403: "Forbidden", 404: "Not Found", 405: "Method Not Allowed",
+        408: "Request Timeout", 409: "Conflict", 410: "Gone", 413: "Content Too Large", 414: "URI Too Long",
+        415: "Unsupported Media Type", 417: "Expectation Failed", 431: "Request Header Fields Too Large",
+        500: "Internal Server Error", 501: "Not Implemented", 503: "Service Unavailable", 504: "Gateway Timeout",
+    ]
+}
+
+/// The response for an operation's result.
+func makeResponse<Value>(to result: Result<Value, MeshError>, _ body: (Value) -> HTTPResponse) -> HTTPResponse {
+    switch result {
+    case .success(let value): body(value)
+    case .failure(let error): HTTPResponse(error: error)
+    }
+}
