@@ -83,7 +83,7 @@ struct NodeFolder {
     }
 
     /// Throws if this user may not look into the folder, which would otherwise seem to be empty.
-    private func checkAccess() throws {
+    func checkAccess() throws {
         guard unsafe access(keyPath, F_OK) != 0, errno == EACCES else { return }
         throw UsageError("\(path): permission denied", hint: "run the command as the owner of the folder")
     }
@@ -103,6 +103,13 @@ struct NodeFolder {
         let start = clock.now
         while true {
             do throws(FileError) { return try ControlClient(folder: path) } catch {
+                if case .permission = error {
+                    throw UsageError("\(path): permission denied", hint: "run the command as the owner of the folder")
+                }
+                if case .system(_, EAGAIN) = error {
+                    throw UsageError("\(path): the node accepts no connection; the command had no effect")
+                }
+                if case .descriptors = error { throw error }
                 guard case .missing = error, FileManager.default.fileExists(atPath: keyPath) else {
                     throw UsageError("\(path): there is no node here", hint: "create one with \"mesh init \(path)\"")
                 }

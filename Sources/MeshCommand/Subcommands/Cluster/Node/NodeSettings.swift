@@ -10,6 +10,7 @@ struct NodeSettings: Sendable {
     var http: Address? = Address(host: "127.0.0.1", port: 0)
     /// The address of the HTTP API through which applications read and write.
     var clients: Address?
+    var httpAccess: HTTPSettings = HTTPSettings()
     /// The initial voters, including this node; empty on a node that joined later.
     var voters: [Contact] = []
     /// Additional trusted nodes.
@@ -97,8 +98,20 @@ struct NodeSetting: Sendable {
             apply: { $0.http = $1 == "off" ? nil : try address($1) }),
         NodeSetting(
             name: "clients", value: "HOST:PORT",
-            summary: "the address of the unauthenticated HTTP API for reads and writes (default: none)",
+            summary: "the address of the HTTP API for reads and writes (default: none)",
             apply: { $0.clients = try address($1) }),
+        NodeSetting(
+            name: "allowed-hosts", value: "NAME,...",
+            summary: "the host names that HTTP requests may use; *.NAME matches subdomains (default: only its own)",
+            apply: { try $0.httpAccess.setAllowedHosts($1) }),
+        NodeSetting(
+            name: "allowed-origins", value: "ORIGIN,...",
+            summary: "the origins of the web pages that may use http and clients (default: none)",
+            apply: { try $0.httpAccess.setAllowedOrigins($1) }),
+        NodeSetting(
+            name: "bearer-token-file", value: "FILE",
+            summary: "a file with the token that http and clients require, except for probes (default: none)",
+            apply: { $0.httpAccess.setTokenFile($1) }),
         NodeSetting(
             name: "region", value: "NAME", summary: "the region of this node; gossip mostly stays within one",
             apply: { $0.region = $1 }),

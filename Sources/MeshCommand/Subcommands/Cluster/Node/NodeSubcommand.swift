@@ -101,14 +101,18 @@ enum NodeSubcommand {
 
     /// Starts the HTTP API, and prints the line that names its addresses.
     private static func serve(_ mesh: Mesh, _ folder: NodeFolder, _ settings: NodeSettings) throws -> ControlServer {
+        let addresses = [settings.listen, settings.advertise, settings.http, settings.clients]
+        let policy = try settings.httpAccess.accessPolicy(addresses: addresses)
+        let log: @Sendable (String) -> Void = { NodeLog.announce($0, of: mesh.id, isJSON: settings.isJSON) }
         let socket = try ControlListener(folder: folder.path)
-        let http = try settings.http.map { try ControlListener(address: $0) }
-        let clients = try settings.clients.map { try ControlListener(address: $0, mayWrite: true) }
-        let server = ControlServer(mesh, [socket, http, clients].compactMap { $0 }, build: Version.build)
+        let http = try settings.http.map { try ControlListener(address: $0, policy: policy) }
+        let clients = try settings.clients.map { try ControlListener(address: $0, mayWrite: true, policy: policy) }
+        let server = ControlServer(mesh, [socket, http, clients].compactMap { $0 }, build: Version.build, log: log)
         var line = "\(mesh.id) runs in \(folder.path)"
         if let address = http?.address { line += "; health and metrics at http://\(address)" }
         if let address = clients?.address { line += "; clients at http://\(address)" }
         Terminal.print(line)
+        for warning in settings.httpAccess.warnings(http: http?.address, clients: clients?.address) { log(warning) }
         return server
     }
 
