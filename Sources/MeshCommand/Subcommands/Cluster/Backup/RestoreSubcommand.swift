@@ -1,0 +1,93 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+
+/// `mesh restore`: creates the folders of a new cluster from a backup.
+enum RestoreSubcommand {
+    static let definition: Subcommand = Subcommand(
+        name: "restore",
+        group: .cluster,
+        summary: "create the folders of a new cluster from a backup",
+        operands: "FILE FOLDER...",
+        options: InitSubcommand.definition.options,
+        details: """
+            Works like "mesh init", but every node starts with the data in FILE, which "mesh backup" wrote. FILE can
+            also be - for standard input, or the folder of a stopped node or a copy of it. The new cluster can have
+            any size. Each FOLDER must be missing or empty, and none is created unless all of FILE is intact.
+            The nodes get new keys and revoke the old ones, so surviving old nodes cannot connect to them. Settings
+            and the trusted keys of other clusters are not restored. See docs/guides/backups.md.
+            """,
+        exitStatuses: [
+            .success: "the folders were created",
+            .usage: "invalid arguments, a damaged backup, or a folder that is not empty or cannot be written",
+        ],
+        examples: [
+            ("mesh restore monday.backup x y z", "three nodes; then run \"mesh node run x\" and so on"),
+            ("mesh restore monday.backup x --host 10.0.0.1", "one node, which others can join"),
+            ("mesh restore copy-of-a x y z", "start from a copy of a node's folder"),
+        ],
+        operandKind: .wordAndFiles([]),
+        run: { arguments in try await BackupReport.translatingErrors { try await run(arguments) } })
+
+    private static func run(_ arguments: Arguments) async throws -> ExitStatus {
+        guard let source = arguments.operands.first, arguments.operands.count > 1 else {
+            throw UsageError(
+                "\"mesh restore\" needs a backup and the folders of the new nodes",
+                hint: "write \"mesh restore monday.backup x y z\"")
+        }
+        let folders = arguments.operands.dropFirst().map { NodeFolder($0) }
+        try check(folders)
+        signal(SIGXFSZ, SIG_IGN)
+        let contents = try await read(source, arguments)
+        let missing = folders.filter { !Files.exists($0.path) }
+        try InitSubcommand.create(folders, arguments) { contacts in
+            let progress = BackupProgress("restoring")
+            defer { progress.end() }
+            do {
+                for (number, (folder, contact)) in zip(folders, contacts).enumerated() {
+                    progress.show("writing \(folder.path), \(number + 1) of \(folders.count)")
+                    try contents.writeTrust(to: folder.trustPath, for: contact.key)
+                    try contents.write(into: folder.logPath, voters: contacts.map(\.key.id))
+                }
+            } catch {
+                // The folders were empty, so everything in them is from this command.
+                let made = folders.flatMap { [$0.keyPath, $0.trustPath, $0.logPath] } + missing.map(\.path)
+                for path in made { try? FileManager.default.removeItem(atPath: path) }
+                throw UsageError("nothing was restored: \(error)")
+            }
+        }
+        var summary = contents.summary
+        summary.path = source
+        Terminal.print(BackupReport.text(summary, "restored"))
+        Terminal.print("Add your own settings to each folder, and run \"mesh node run \(folders[0].path)\" and so on.")
+        return .success
+    }
+
+    /// Throws unless the folders are separate from each other, and missing or empty.
+    private static func check(_ folders: [NodeFolder]) throws {
+        let paths = folders.map { URL(fileURLWithPath: $0.path).resolvingSymlinksInPath().path + "/" }
+        for (folder, path) in zip(folders, paths) {
+            guard paths.count(where: { path.hasPrefix($0) }) == 1 else {
+                throw UsageError("\(folder.path): is named twice, or is inside another of the folders")
+            }
+            guard let isFolder = Files.isFolder(folder.path) else { continue }
+            // The root of a new volume contains lost+found.
+            guard isFolder,
+                try FileManager.default.contentsOfDirectory(atPath: folder.path).allSatisfy({ $0 == "lost+found" })
+            else {
+                throw UsageError(
+                    "\(folder.path): is not an empty folder, and a restore never overwrites data",
+                    hint: "choose a new folder, or move this one away; the backup is the first operand")
+            }
+        }
+    }
+
+    private static func read(_ source: String, _ arguments: Arguments) async throws -> BackupContents {
+        let progress = BackupProgress("reading \(source)")
+        defer { progress.end() }
+        guard Files.isFolder(source) != true else {
+            return try await BackupContents(OfflineBackup(NodeFolder(source), arguments))
+        }
+        return try BackupContents(reading: BackupReport.input(source)) { progress.show("reading \(source)", $0) }
+    }
+}
