@@ -3,7 +3,7 @@ import MeshCore
 extension SharedChannel {
     /// A sequence of the current and all later states of part of a channel; a slow reader skips intermediate states.
     ///
-    /// The sequence ends when the node stops or the reading task is cancelled.
+    /// The sequence ends when the node stops or leaves the channel, or the reading task is cancelled.
     public struct Observations<State: Sendable>: AsyncSequence, Sendable {
         let channel: SharedChannel
         let stream: Bytes
@@ -24,12 +24,17 @@ extension SharedChannel {
 
             /// Returns the next state, or `nil` when the sequence has ended.
             public mutating func next() async -> State? {
-                if hasStarted {
-                    var changes = changes.makeAsyncIterator()
-                    guard await changes.next() != nil else { return nil }
+                while true {
+                    if hasStarted {
+                        var changes = changes.makeAsyncIterator()
+                        guard await changes.next() != nil else { return nil }
+                    }
+                    hasStarted = true
+                    do { return try await channel.inspect(read) } catch {
+                        // A channel that has failed reports a change once it works again.
+                        guard case .storage = error else { return nil }
+                    }
                 }
-                hasStarted = true
-                return try? await channel.inspect(read)
             }
         }
     }

@@ -49,20 +49,22 @@ public struct SharedStream: Sendable {
         public struct Iterator: AsyncIteratorProtocol {
             let stream: SharedStream
             let changes: AsyncStream<Void>
-            var position = Channel.Log.Position()
+            var cursor: Channel.Log.Cursor = Channel.Log.Cursor()
             var fetched = Ring<Channel.Log.Entry>()
 
             /// Returns the next entry, or `nil` when the sequence has ended.
             public mutating func next() async -> Channel.Log.Entry? {
                 while true {
                     if let next = fetched.popFirst() { return next }
-                    let (name, after) = (stream.name, position)
-                    guard let part = try? await stream.channel.inspect({ $0.entries(of: name, after: after) }) else {
-                        return nil
+                    do {
+                        let page = try await stream.page(after: cursor)
+                        cursor = page.next
+                        for entry in page.entries { fetched.append(entry) }
+                        guard fetched.isEmpty, !page.hasMore else { continue }
+                    } catch {
+                        // A channel that has failed reports a change once it works again.
+                        guard case .storage = error else { return nil }
                     }
-                    position = part.position
-                    for entry in part.entries { fetched.append(entry) }
-                    guard fetched.isEmpty else { continue }
                     var next = changes.makeAsyncIterator()
                     if await next.next() == nil { return nil }
                 }

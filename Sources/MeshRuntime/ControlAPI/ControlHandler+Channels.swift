@@ -1,178 +1,283 @@
 import MeshCore
+import MeshHTTP
 
-/// `GET /channels`, `GET` and `POST /channels/NAME`, `GET`, `POST` and `PATCH /channels/NAME/STREAM`.
+/// The routes under `/channels`.
 extension ControlHandler {
-    func channels(_ request: HTTPRequest) -> KeySubscription? {
-        let names = request.path.dropFirst().map { Bytes($0) }
-        func has(_ parameter: String) -> Bool { request.query.contains { $0.name == parameter } }
-        guard let name = names.first else {
-            guard request.method == "GET" else { return rejectMethod() }
-            if has("health") {
-                perform { .list(try await mesh.channelHealth.map(\.json)) }
-            } else {
-                perform { try await mesh.channelNames.json }
-            }
-            return nil
-        }
-        let channel = mesh.channel(name)
-        guard names.count == 2 else {
-            switch request.method {
-            case "GET" where has("health"): perform { try await channel.health.json }
-            case "GET" where has("members"):
-                perform {
-                    try await channel.join()
-                    return .list(try await channel.onlineMembers.map(\.json))
-                }
-            case "GET":
-                perform {
-                    try await channel.join()
-                    return try await channel.streams.json
-                }
-            case "POST" where has("pause"):
-                perform {
-                    try await channel.pause()
-                    return ["paused": .flag(true)]
-                }
-            case "POST" where has("resume"):
-                perform {
-                    try await channel.resume()
-                    return ["paused": .flag(false)]
-                }
-            case _: return rejectMethod()
-            }
-            return nil
-        }
-        let stream = channel.stream(names[1])
-        switch request.method {
-        case "GET" where has("keys") && isFollowing(request): return streamKeys(of: stream)
-        case "GET" where isFollowing(request):
-            return streamLines { subscription in
-                for await entry in stream.entries { await subscription.put(entry.line) }
-            }
-        case "GET":
-            Task { [wantsKeys = has("keys")] in
-                do {
-                    try await channel.join()
-                    let content = try await stream.content
-                    let lines =
-                        wantsKeys ? content.values.flatMap(Self.line) : content.log.entries.flatMap { $0.line }
-                    reply(HTTPResponse(bytes: lines, contentType: "application/x-ndjson"))
-                } catch {
-                    reply(Self.errorResponse(error))
-                }
-            }
-        case "POST", "PATCH":
-            var replicaCount = 0
-            if let text = request.query.first(where: { $0.name == "held" })?.value {
-                guard let count = Int(String(decoding: text, as: UTF8.self)), count >= 0 else {
-                    reply(HTTPResponse(400, "held must be a number of other nodes"))
-                    return nil
-                }
-                replicaCount = count
-            }
-            let edits: [Channel.Edit] =
-                request.method == "POST"
-                ? [.append(Bytes(request.body))]
-                : HTTPRequest.fields(request.body[...]).map { .at(Bytes($0.name), .write($0.value.map { Bytes($0) })) }
-            let editRequests = edits.map { Channel.EditRequest(stream.name, $0) }
-            perform { [replicaCount] in
-                ["held": .count(try await channel.edit(editRequests, until: .heldBy(replicaCount)))]
-            }
-        case _: return rejectMethod()
-        }
-        return nil
-    }
+    static let channelRoutes: [Route] = wholeChannelRoutes + streamRoutes
 
-    private func rejectMethod() -> KeySubscription? {
-        let hint = "use GET for a channel, POST with ?pause or ?resume, and GET, POST or PATCH for a stream"
-        reply(HTTPResponse(405, hint))
-        return nil
-    }
+    private static let wholeChannelRoutes: [Route] = [
+        Route("GET /channels") { handler, _ in handler.respond { try await handler.mesh.channelNames.json } },
+        Route("GET /channels?health") { handler, _ in
+            handler.respond { .list(try await handler.mesh.channelHealth.map(\.json)) }
+        },
+        route("GET /channels/CHANNEL?health") { channel, _ in try await channel.health.json },
+        read("GET /channels/CHANNEL") { channel, _ in try await channel.streams.json },
+        read("GET /channels/CHANNEL?members") { channel, _ in .list(try await channel.onlineMembers.map(\.json)) },
+        read("GET /channels/CHANNEL?sync") { channel, _ in try await channel.syncState.json },
+        read("GET /channels/CHANNEL?streams", options: ["after=", "limit="], listStreams),
+        read("GET /channels/CHANNEL?compare=&with=") { channel, request in
+            guard let order = try await channel.order(of: request.entryID("compare"), request.entryID("with")) else {
+                throw RequestError(status: 404, "this node does not have both entries in this channel")
+            }
+            return ["order": .text("\(order)")]
+        },
+        route("PUT /channels/CHANNEL") { channel, _ in
+            try await channel.join()
+            return ["joined": .flag(true)]
+        },
+        route("POST /channels/CHANNEL?leave") { channel, _ in ["left": .flag(try await channel.leave())] },
+        route("DELETE /channels/CHANNEL") { channel, _ in ["deleted": .flag(try await channel.delete())] },
+        route("POST /channels/CHANNEL?accept-loss") { channel, _ in
+            try await channel.acceptLoss()
+            return ["accepted": .flag(true)]
+        },
+        route("POST /channels/CHANNEL?pause") { channel, _ in
+            try await channel.pause()
+            return ["paused": .flag(true)]
+        },
+        route("POST /channels/CHANNEL?resume") { channel, _ in
+            try await channel.resume()
+            return ["paused": .flag(false)]
+        },
+    ]
 
-    private static func errorResponse(_ error: any Error) -> HTTPResponse {
-        makeResponse(to: Result<Void, MeshError>.failure(error as? MeshError ?? .cancelled)) { _ in HTTPResponse(.null)
+    private static let streamRoutes: [Route] = [
+        Route("GET /channels/CHANNEL/STREAM", options: ["after=", "limit=", "id="]) { handler, request in
+            let isPartial = ["after", "limit", "id"].contains { request.has($0) }
+            try isPartial ? handler.readCRDT(request) : handler.readWholeLog(request)
+        },
+        Route("GET /channels/CHANNEL/STREAM?follow", options: ["after="]) { try $0.followCRDT($1) },
+        Route("GET /channels/CHANNEL/STREAM?keys") { $0.readRegisters($1) },
+        Route("GET /channels/CHANNEL/STREAM?keys&follow") { $0.followRegisters($1) },
+        read("GET /channels/CHANNEL/STREAM?sync") { try await $0.stream(Bytes($1.path[2])).syncState.json },
+        Route("POST /channels/CHANNEL/STREAM", options: ["held="], body: .any) { handler, request in
+            try handler.edit(request) { [entry = Bytes(request.body)] _ in .success([.append(entry)]) }
+        },
+        Route("PATCH /channels/CHANNEL/STREAM", options: ["held="], body: .any) { try $0.writeRegisters($1) },
+        Route("GET /channels/CHANNEL/STREAM/PATH...", options: ["after=", "limit=", "at=", "id=", "raw"]) {
+            try $0.readCRDT($1)
+        },
+        Route("GET /channels/CHANNEL/STREAM/PATH...?follow", options: ["after="]) { try $0.followCRDT($1) },
+        Route("POST /channels/CHANNEL/STREAM/PATH...", options: ["held=", "at=", "count="], body: .any) {
+            try $0.editCRDT($1)
+        },
+    ]
+
+    private typealias ChannelAction = @Sendable (SharedChannel, HTTPRequest) async throws -> JSON
+
+    private static func route(_ pattern: String, options: [String] = [], _ action: @escaping ChannelAction) -> Route {
+        Route(pattern, options: options) { handler, request in
+            handler.respond {
+                try await reportingAbsence { try await action(handler.mesh.channel(Bytes(request.path[1])), request) }
+            }
         }
     }
 
-    /// Responds with the value that `body` returns, or with the error that it throws.
-    private func perform(_ body: @escaping @Sendable () async throws -> JSON) {
-        Task { [reply] in
-            do { reply(HTTPResponse(try await body())) } catch { reply(Self.errorResponse(error)) }
+    /// Creates a route that first gives a channel that is new to this node time to sync.
+    private static func read(_ pattern: String, options: [String] = [], _ action: @escaping ChannelAction) -> Route {
+        route(pattern, options: options) { channel, request in
+            try await channel.catchUp()
+            return try await action(channel, request)
         }
     }
 
-    /// Streams a line for every key of a stream's map, then one for every change; a slow reader skips intermediate
-    /// values.
-    private func streamKeys(of stream: SharedStream) -> KeySubscription {
-        let states = SharedChannel.Observations(channel: stream.channel, stream: stream.name) { node in
-            node.content(of: stream.name)?.values ?? []
+    /// Turns the error for a channel that this node has left into a 404.
+    private static func reportingAbsence<Value>(_ body: () async throws -> Value) async throws -> Value {
+        do { return try await body() } catch let error as MeshError where error.isChannelLeft {
+            throw RequestError(status: 404, "\(error)")
         }
-        return streamLines { subscription in
+    }
+
+    private func sharedStream(_ request: HTTPRequest) -> SharedStream {
+        mesh.channel(Bytes(request.path[1])).stream(Bytes(request.path[2]))
+    }
+}
+
+// MARK: - Reading
+
+extension ControlHandler {
+    @Sendable private static func listStreams(of channel: SharedChannel, _ request: HTTPRequest) async throws -> JSON {
+        let last = try CRDTReader.key(ofCursor: request.text("after"))
+        let limit = try request.number("limit", in: 1...CRDTReader.limits.maximum) ?? CRDTReader.limits.standard
+        let page = try await channel.inspect { KeyedItem.streams(of: $0, after: last, limit: limit) }
+        let items: [JSON] = page.items.map { ["name": .bytes($0.key), "types": $0.sizes.json] }
+        return .page(items, next: CRDTReader.cursor(page.last), hasMore: page.hasMore)
+    }
+
+    private func reader(_ request: HTTPRequest) throws -> CRDTReader {
+        try CRDTReader(sharedStream(request), request.crdtPath(hasOperation: false).path, request)
+    }
+
+    private func readCRDT(_ request: HTTPRequest) throws {
+        let reader = try reader(request)
+        let id = request.has("id") ? try request.entryID("id") : nil
+        let isRaw = request.has("raw")
+        respondWith {
+            try await Self.reportingAbsence {
+                try await reader.stream.channel.catchUp()
+                if let id {
+                    guard let found = try await reader.stream.entry(id, at: reader.path.keys) else {
+                        return HTTPResponse(404, "this node has no such entry in this log")
+                    }
+                    return isRaw ? HTTPResponse(bytes: found.entry.value.storage) : HTTPResponse(found.json)
+                }
+                if isRaw {
+                    let value = try await reader.inspect { $1.value(of: $0.register) }
+                    return value.map { HTTPResponse(bytes: $0.storage) } ?? HTTPResponse(404, "the register is empty")
+                }
+                var json = try await reader.read()
+                json.add("types", try await reader.inspect { content, _ in content.sizes }.json)
+                return HTTPResponse(json)
+            }
+        }
+    }
+
+    /// Responds with the entries that the log has now, in log order.
+    private func readWholeLog(_ request: HTTPRequest) throws {
+        let reader = try reader(request)
+        stream { output in
+            try await Self.reportingAbsence {
+                try await reader.stream.channel.catchUp()
+                var cursor: Channel.Log.Cursor? = Channel.Log.Cursor()
+                while let next = cursor {
+                    let (items, page) = try await reader.entries(after: next, includesLaterArrivals: false)
+                    for item in items { try await output.write(line: item) }
+                    cursor = page.hasMore ? page.next : nil
+                }
+            }
+        }
+    }
+
+    private func followCRDT(_ request: HTTPRequest) throws {
+        let reader = try reader(request)
+        let isResuming = request.has("after")
+        let check: @Sendable () async throws -> Void = {
+            try await Self.reportingAbsence {
+                guard isResuming else { return try await reader.inspect { _, _ in } }
+                try await reader.stream.channel.catchUp()
+                _ = try await reader.read()
+            }
+        }
+        follow(after: check) { output in try await reader.follow { try await output.write(line: $0) } }
+    }
+}
+
+// MARK: - Editing
+
+extension ControlHandler {
+    private func editCRDT(_ request: HTTPRequest) throws {
+        let (path, operation) = try request.crdtPath(hasOperation: true)
+        let change = try CRDTEdit(path, operation ?? .append, request)
+        try edit(request, catchesUp: change.dependsOnState) { [name = Bytes(request.path[2])] node in
+            change.edits(of: name, in: node)
+        }
+    }
+
+    /// Applies edits, and responds with the ID of the first one and the number of acknowledgements.
+    private func edit(
+        _ request: HTTPRequest, catchesUp: Bool = false,
+        _ edits: @escaping @Sendable (Channel.Node) -> Result<[Channel.Edit], MeshError>
+    ) throws {
+        let durability = SharedChannel.Durability.heldBy(try request.number("held", in: 0...Int(Int32.max)) ?? 0)
+        respondWith { [stream = sharedStream(request)] in
+            // The edit itself reports a failed channel, and rejoins one that this node has left.
+            if catchesUp { try? await stream.channel.catchUp() }
+            switch await stream.submit(until: durability, edits) {
+            case (let id, .success(let count)):
+                return HTTPResponse(["held": .count(count), "id": id.map { .text($0.description) } ?? .null])
+            case (let id?, .failure(.outcomeUnknown)):
+                let reason = "the edit is applied on this node, but too few other nodes have stored it so far"
+                let json: JSON = ["error": .text(reason), "isDefinite": .flag(false), "id": .text(id.description)]
+                return HTTPResponse(json, status: 504)
+            case (_, .failure(.tooLarge)):
+                let reason =
+                    "the edit is too large, and nothing happened: a log entry, a register value or an insertion into a "
+                    + "stream's own text may have 8 MiB, anything else must fit in one message; split it"
+                return HTTPResponse(["error": .text(reason), "isDefinite": .flag(true)], status: 413)
+            case (_, .failure(let error)): throw error
+            }
+        }
+    }
+}
+
+// MARK: - The registers of a map
+
+extension ControlHandler {
+    private func writeRegisters(_ request: HTTPRequest) throws {
+        let edits: [Channel.Edit] = try HTTPRequest.fields(request.body[...], limit: 4_096).map {
+            .at(Bytes($0.name), .write($0.value.map { Bytes($0) }))
+        }
+        try edit(request) { _ in .success(edits) }
+    }
+
+    private func readRegisters(_ request: HTTPRequest) {
+        stream { [source = sharedStream(request)] output in
+            try await Self.reportingAbsence {
+                try await source.channel.catchUp()
+                for (key, value) in try await source.registers { try await output.write(line: Self.line(key, value)) }
+            }
+        }
+    }
+
+    /// Streams a line for every key, then one for every change; a slow reader skips intermediate values.
+    private func followRegisters(_ request: HTTPRequest) {
+        let source = sharedStream(request)
+        follow(after: { try await Self.reportingAbsence { try await source.channel.inspect { _ in } } }) { output in
             var before: [Bytes: Bytes] = [:]
-            for await values in states {
+            try await source.onEveryChange {
+                let values = try await source.registers
                 for (key, value) in values where before.removeValue(forKey: key) != value {
-                    await subscription.put(Self.line(key, value))
+                    try await output.write(line: Self.line(key, value))
                 }
-                for key in before.keys.sorted() { await subscription.put(Self.line(key, nil)) }
+                for key in before.keys.sorted() { try await output.write(line: Self.line(key, nil)) }
                 before = Dictionary(uniqueKeysWithValues: values)
             }
         }
     }
 
-    private static func line(_ key: Bytes, _ value: Bytes?) -> [UInt8] {
-        let line: JSON = ["key": .bytes(key), "value": value.map { .bytes($0) } ?? .null]
-        return Array("\(line)\n".utf8)
-    }
-
-    /// Responds with the lines that a task produces.
-    private func streamLines(_ write: @escaping @Sendable (KeySubscription) async -> Void) -> KeySubscription {
-        let subscription = KeySubscription(nil) { [reply] in reply(nil) }
-        var response = HTTPResponse(bytes: [], contentType: "application/x-ndjson")
-        response.isOpenEnded = true
-        reply(response)
-        subscription.read(
-            from: Task {
-                await write(subscription)
-                subscription.end()
-            })
-        return subscription
+    private static func line(_ key: Bytes, _ value: Bytes?) -> JSON {
+        ["key": .bytes(key), "value": value.map { .bytes($0) } ?? .null]
     }
 }
 
-extension Channel.Content {
-    /// The last value written to each key of the map, sorted by key.
-    fileprivate var values: [(Bytes, Bytes)] {
-        zip(map.keys, map.values).compactMap { key, content in content.register.value.map { (key, $0) } }
+extension SharedStream {
+    /// The last value written to each key of the map, sorted by key; read in one step, so that no batch is split.
+    fileprivate var registers: [(Bytes, Bytes)] {
+        get async throws(MeshError) {
+            try await channel.inspect { [name] node in
+                node.storedContent(of: name).map.compactMap { key, content in
+                    node.value(of: content.register).map { (key, $0) }
+                }
+            }
+        }
+    }
+}
+
+extension HTTPRequest {
+    fileprivate func entryID(_ name: String) throws -> Channel.EntryID {
+        guard let id = text(name).flatMap({ Channel.EntryID($0) }) else {
+            throw RequestError("\"\(name)\" is not an entry id, which has the form AUTHOR:SEQUENCE:HASH")
+        }
+        return id
+    }
+
+    /// Parses the segments after the stream; without any, the path is the stream's log.
+    fileprivate func crdtPath(hasOperation: Bool) throws -> (path: CRDTPath, operation: CRDTPath.Operation?) {
+        var words = path.dropFirst(3).map { Bytes($0) }[...]
+        guard !words.isEmpty else { return (CRDTPath(), nil) }
+        let result: (CRDTPath, CRDTPath.Operation?)
+        do throws(CRDTPath.ParseError) {
+            let path = try CRDTPath(taking: &words, trailingCount: hasOperation ? 1 : 0)
+            result = (path, hasOperation ? try path.operation(words.popFirst()) : nil)
+        } catch {
+            throw RequestError("\(error)")
+        }
+        guard let extra = words.first else { return result }
+        throw RequestError(
+            "unexpected \"\(extra)\" in the path; GET a type, or POST an operation with its value as body")
     }
 }
 
 extension [Bytes] {
     fileprivate var json: JSON { .list(map { .bytes($0) }) }
-}
-
-extension SharedChannel.Health {
-    fileprivate var json: JSON {
-        [
-            "name": .bytes(name), "paused": .flag(isPaused), "here": .count(onlineCount),
-            "streams": .count(streamCount), "entries": .count(entryCount), "edits": .count(batchCount),
-            "bytes": .count(byteCount), "waiting": .count(waitingCount),
-            "forkers": .list(equivocators.map { .node($0) }),
-            "unproven": .flag(hasLegacySnapshot), "refused": .count(rejectedSnapshotCount),
-            "agreed": lastSyncTime.map { .number(UInt64(clamping: $0.nanoseconds / 1_000_000)) } ?? .null,
-        ]
-    }
-}
-
-extension Channel.Presence {
-    fileprivate var json: JSON {
-        ["node": .node(node), "status": .bytes(status), "capabilities": .list(capabilities.map { .bytes($0) })]
-    }
-}
-
-extension Channel.Log.Entry {
-    /// The entry as a line of JSON.
-    fileprivate var line: [UInt8] {
-        let line: JSON = ["author": .node(author), "time": .number(time.milliseconds), "text": .bytes(value)]
-        return Array("\(line)\n".utf8)
-    }
 }

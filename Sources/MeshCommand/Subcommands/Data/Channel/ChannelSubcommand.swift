@@ -1,0 +1,193 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+
+/// `mesh channel`: edits, reads and manages channels through a running node.
+enum ChannelSubcommand {
+    /// The first operand, with the operands and the options that go with it.
+    private struct Action {
+        let word: String
+        let operands: String
+        /// The number of operands after the folder.
+        let counts: ClosedRange<Int>
+        var options: [String] = []
+        let run: @Sendable (ChannelRequest, inout ControlClient) throws -> ExitStatus
+    }
+
+    private static let actions: [Action] =
+        [
+            Action(word: "append", operands: "CHANNEL STREAM [TEXT]", counts: 2...3, options: ["--hex"], run: append),
+            Action(
+                word: "edit", operands: "CHANNEL STREAM PATH OPERATION [VALUE]", counts: 3...Int.max,
+                options: ["--at", "--count", "--hex"], run: edit),
+            Action(
+                word: "read", operands: "[CHANNEL [STREAM [PATH]]]", counts: 0...Int.max,
+                options: ["--after", "--limit", "--at", "--raw", "--hex"], run: read),
+            Action(
+                word: "watch", operands: "CHANNEL STREAM [PATH]", counts: 2...Int.max,
+                options: ["--after", "--raw", "--hex"], run: watch),
+            Action(
+                word: "entry", operands: "CHANNEL STREAM [PATH] ID", counts: 3...Int.max, options: ["--raw", "--hex"],
+                run: entry),
+            Action(word: "compare", operands: "CHANNEL ID ID", counts: 3...3, run: compare),
+            Action(word: "list", operands: "[CHANNEL]", counts: 0...1, options: ["--after", "--limit"], run: list),
+            Action(word: "status", operands: "[CHANNEL [STREAM]]", counts: 0...2, run: status),
+            Action(word: "members", operands: "CHANNEL", counts: 1...1, run: members),
+        ]
+        + ["join", "leave", "delete", "accept-loss", "pause", "resume"].map {
+            Action(word: $0, operands: "CHANNEL", counts: 1...1, run: manage)
+        }
+
+    static let definition = Subcommand(
+        name: "channel",
+        group: .data,
+        summary: "edit, read or watch the CRDTs of a channel through a running node",
+        operands: "ACTION FOLDER [CHANNEL [STREAM ...]]",
+        options: [
+            Option(name: "--held", value: "N", summary: "append, edit: wait until N other nodes have stored the edit"),
+            Option(name: "--json", value: nil, summary: "print all fields as JSON, including the ids of entries"),
+            Option(name: "--at", value: "N", summary: "edit, read: the position in a list, or in a text in bytes"),
+            Option(name: "--count", value: "N", summary: "edit: how many elements or bytes to remove (default: 1)"),
+            Option(name: "--limit", value: "N", summary: "read, list: stop after N items, and print a cursor"),
+            Option(name: "--after", value: "CURSOR", summary: "read, list, watch: continue after a cursor or an id"),
+            Option(name: "--raw", value: nil, summary: "read, watch, entry: write the exact bytes of values"),
+            Option(name: "--hex", value: nil, summary: "each KEY, TEXT and VALUE operand is in hexadecimal"),
+        ],
+        details: """
+            A channel is a set of CRDTs that several nodes edit concurrently. A node can edit at any time, even
+            offline: eventually all nodes have the same contents. The actions are:
+
+              append FOLDER CHANNEL STREAM [TEXT]                  append an entry to the stream's log
+              edit FOLDER CHANNEL STREAM PATH OPERATION [VALUE]    edit any CRDT
+              read FOLDER [CHANNEL [STREAM [PATH]]]                print the channels, the streams, or a CRDT
+              watch FOLDER CHANNEL STREAM [PATH]                   print a CRDT, then its changes
+              entry FOLDER CHANNEL STREAM [PATH] ID                print a log entry with its author and clocks
+              compare FOLDER CHANNEL ID ID                         print before, after, concurrent or same
+              list FOLDER [CHANNEL]                                print the channels, or the streams with their types
+              status FOLDER [CHANNEL [STREAM]]                     print health, and what members have acknowledged
+              members FOLDER CHANNEL                               print the members that are online
+              join FOLDER CHANNEL                                  become a member, even of an empty channel
+              leave FOLDER CHANNEL                                 remove the local copy once another member has it all
+              delete FOLDER CHANNEL                                remove the local copy at once
+              accept-loss FOLDER CHANNEL                           go on with what is readable of a damaged channel
+              pause FOLDER CHANNEL                                 stop syncing until "resume" or a restart
+              resume FOLDER CHANNEL                                sync again
+
+            Each stream has one CRDT of every type, and so has each key of its map. PATH is [map KEY]... TYPE, and
+            "log" if omitted. The types and their operations are:
+
+              log        append VALUE
+              register   write VALUE, clear
+              counter    add N, subtract N, reset
+              set        insert VALUE, remove VALUE
+              list       insert VALUE [--at N], remove --at N [--count N]
+              text       insert VALUE [--at N], remove --at N [--count N], replace VALUE
+              map        remove KEY
+
+            If TEXT or VALUE is omitted or is -, it is read from standard input. Each entry or element is printed on
+            one line, with line ends and other control characters as \\xNN; --json and --raw are exact.
+            """,
+        exitStatuses: [
+            .success: "the operation succeeded",
+            .failure: "too few nodes stored the edit in time, but it is applied; there is no such entry or value; "
+                + "status: a channel has a problem; leave: no other member has everything",
+            .usage: "invalid arguments, the node is not running, or the request failed",
+        ],
+        examples: [
+            ("mesh channel append a project messages \"hello\"", "through the node in folder a"),
+            ("mesh channel watch b project messages", "print all entries, then follow new ones"),
+            ("mesh channel edit a project likes map alice counter add 1", "the counter under the key \"alice\""),
+            ("mesh channel read b project likes map --limit 100", "the first keys, and a cursor for --after"),
+        ],
+        operandKind: .wordAndFiles(actions.map(\.word)),
+        run: { try await run($0) })
+
+    private static func run(_ arguments: Arguments) async throws -> ExitStatus {
+        let operands = arguments.operands
+        guard let action = actions.first(where: { $0.word == operands.first }) else {
+            let words = actions.map(\.word)
+            throw UsageError(
+                "\"mesh channel\" needs \(words.joined(separator: ", ")), then a folder, a channel and a stream",
+                hint: operands.first.flatMap { Suggestion.text(for: $0, among: words) }
+                    ?? "write \"mesh channel append a project messages hello\"")
+        }
+        guard action.counts.contains(operands.count - 2) else {
+            throw UsageError("\"mesh channel \(action.word)\" needs FOLDER \(action.operands)")
+        }
+        for option in definition.options.map(\.name)
+        where arguments.has(option) && !(action.options + ["--held", "--json"]).contains(option) {
+            throw UsageError("\(option) does not apply to \"mesh channel \(action.word)\"")
+        }
+        let request = try ChannelRequest(arguments)
+        var client = try await NodeFolder(operands[1]).connect()
+        do { return try action.run(request, &client) } catch let error as CRDTPath.ParseError {
+            throw UsageError("\(error)", hint: "\"mesh channel --help\" lists the types and their operations.")
+        }
+    }
+
+    // MARK: - Editing
+
+    @Sendable private static func append(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus
+    {
+        try submit(request.value(request.words.first), to: request.stream, request, &client)
+    }
+
+    @Sendable private static func edit(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
+        var words = request.words
+        let path = try CRDTPath(taking: &words, trailingCount: 2)
+        let operation = try path.operation(words.popFirst())
+        guard words.count <= (path.takesValue(operation) ? 1 : 0) else {
+            throw UsageError(
+                "\"\(path.kind) \(operation)\" takes \(path.takesValue(operation) ? "one value" : "no value")",
+                hint: "give a position with --at, and a length with --count")
+        }
+        let value = path.takesValue(operation) ? try request.value(words.first, isText: path.kind == .counter) : []
+        return try submit(value, to: request.url(of: path) + "/\(operation)", request, &client)
+    }
+
+    private static func submit(
+        _ value: [UInt8], to url: String, _ request: ChannelRequest, _ client: inout ControlClient
+    ) throws -> ExitStatus {
+        let answer = try client.request("POST", url + request.query("held", "at", "count"), value)
+        guard answer.status == 200 || answer.status == 504 else { throw UsageError(ControlClient.reason(answer)) }
+        if request.isJSON { Terminal.writeExactly(answer.body) }
+        guard answer.status == 504 else { return .success }
+        let done = request.action == "append" ? "the entry is appended" : "the edit is applied"
+        let count = request.arguments.value("--held") ?? "0"
+        Terminal.error("mesh: \(done), but fewer than \(count) other nodes have stored it so far")
+        return .failure
+    }
+
+    // MARK: - Membership
+
+    @Sendable private static func manage(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus
+    {
+        let answer =
+            switch request.action {
+            case "join": try client.request("PUT", request.channel)
+            case "delete": try client.request("DELETE", request.channel)
+            case let word: try client.request("POST", request.channel + "?\(word)")
+            }
+        guard answer.status != 409 || request.action != "leave" else { return failure(ControlClient.reason(answer)) }
+        guard answer.status == 200 else { throw UsageError(ControlClient.reason(answer)) }
+        if request.isJSON { Terminal.writeExactly(answer.body) }
+        let json = try JSON(parsing: answer.body)
+        if (json["left"] ?? json["deleted"])?.bool == false {
+            Terminal.error("mesh: this node was not a member of the channel \"\(request.names[0])\"")
+        }
+        return .success
+    }
+
+    @Sendable private static func members(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus
+    {
+        for member in try JSON(parsing: client.expect("GET", request.channel + "?members")).array ?? [] {
+            Terminal.print(request.isJSON ? "\(member)" : "\(line(member["node"]))  \(line(member["status"]))")
+        }
+        return .success
+    }
+
+    static func failure(_ reason: String) -> ExitStatus {
+        Terminal.error("mesh: \(reason)")
+        return .failure
+    }
+}

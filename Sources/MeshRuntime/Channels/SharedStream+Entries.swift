@@ -1,0 +1,125 @@
+public import MeshCore
+import Synchronization
+
+/// Entry IDs, clocks, paging and sync state.
+extension SharedStream {
+    /// A log entry, and what this node knows about its origin and its replication.
+    public struct EntryDetails: Sendable {
+        /// The entry, with its ID and its hybrid logical timestamp.
+        public let entry: Channel.Log.Entry
+        /// The key that signed the entry; `nil` for in-process nodes, and possibly for an entry of a legacy snapshot.
+        public let authorKey: PublicKey?
+        /// The last sequence number of each author that the entry's author had seen, including the entry's own.
+        public let vectorClock: [Channel.OperationReference]
+        /// The number of other members that have acknowledged the entry.
+        public let acknowledgementCount: Int
+    }
+
+    /// Appends an entry to the stream's log, like ``append(_:until:)``, and returns its ID.
+    @discardableResult
+    public func appendEntry(_ entry: Bytes, until durability: SharedChannel.Durability = .here) async throws(MeshError)
+        -> Channel.EntryID
+    {
+        let (id, result) = await submit(until: durability) { _ in .success([.append(entry)]) }
+        _ = try result.get()
+        guard let id else { throw .outcomeUnknown }
+        return id
+    }
+
+    /// Returns an entry of the log, or `nil` if this node has none with that ID.
+    public func entry(_ id: Channel.EntryID) async throws(MeshError) -> EntryDetails? { try await entry(id, at: []) }
+
+    /// Returns the next entries of the log: at most `limit`, and no more once their values total 1 MiB.
+    ///
+    /// - Throws: ``MeshError/configuration(_:)`` if the cursor refers to entries that this node does not have.
+    public func page(
+        after cursor: Channel.Log.Cursor = Channel.Log.Cursor(), limit: Int = 1_000
+    ) async throws(MeshError) -> Channel.Log.Page {
+        let page = try await channel.inspect { [name] in
+            $0.page(of: $0.storedContent(of: name).log, after: cursor, limit: max(limit, 1))
+        }
+        guard let page else { throw .unknownCursor }
+        return page
+    }
+
+    /// What the other members have acknowledged of the log's entries.
+    public var syncState: Channel.SyncState {
+        get async throws(MeshError) { try await channel.inspect { [name] in $0.syncStateInput(of: name) }.state }
+    }
+
+    func entry(_ id: Channel.EntryID, at keys: [Bytes]) async throws(MeshError) -> EntryDetails? {
+        try await channel.inspect { [name, channel] node in
+            guard let entry = node.entry(id, in: node.storedContent(of: name, at: keys).log) else { return nil }
+            return EntryDetails(
+                entry: entry, authorKey: channel.key(of: entry, signature: node.signatures(of: [entry])[0]),
+                vectorClock: node.vectorClock(of: id), acknowledgementCount: node.acknowledgementCount(of: id))
+        }
+    }
+
+    /// Applies edits that are computed from the channel's current state, unless computing them throws.
+    ///
+    /// - Returns: The ID of the first edit if any was applied, even if waiting for acknowledgements then failed, and
+    ///   the number of acknowledgements.
+    func submit(
+        until durability: SharedChannel.Durability,
+        _ edits: @escaping @Sendable (Channel.Node) -> Result<[Channel.Edit], MeshError>
+    ) async -> (id: Channel.EntryID?, result: Result<Int, MeshError>) {
+        let outcome = SubmissionOutcome()
+        let didSubmit: @Sendable (Channel.Node, UInt64) -> Void = { node, appendID in
+            outcome.value.withLock { $0 = .success(node.firstEdit(ofAppend: appendID)) }
+        }
+        var result: Result<Int, MeshError>
+        do {
+            let count = try await channel.edit(until: durability, didSubmit: didSubmit) { [name] node in
+                switch edits(node) {
+                case .success(let edits): return edits.map { Channel.EditRequest(name, $0) }
+                case .failure(let error):
+                    outcome.value.withLock { $0 = .failure(error) }
+                    return []
+                }
+            }
+            result = .success(count)
+        } catch {
+            result = .failure(error)
+        }
+        switch outcome.value.withLock({ $0 }) {
+        case .success(let id): return (id, result)
+        case .failure(let error): return (nil, .failure(error))
+        }
+    }
+}
+
+/// Carries the ID of an edit, or the reason for not making it, from the channel thread to the caller.
+private final class SubmissionOutcome: Sendable {
+    let value: Mutex<Result<Channel.EntryID?, MeshError>> = Mutex(.success(nil))
+}
+
+extension SharedChannel {
+    /// Returns whether one edit happened before another or concurrently with it; `nil` if this node lacks either.
+    ///
+    /// The edits may be in different streams.
+    public func order(
+        of first: Channel.EntryID, _ second: Channel.EntryID
+    ) async throws(MeshError) -> Channel.CausalOrder? {
+        try await inspect { $0.order(of: first, second) }
+    }
+
+    /// What the other members have acknowledged of the operations in all streams.
+    public var syncState: Channel.SyncState {
+        get async throws(MeshError) { try await inspect { $0.syncStateInput(of: nil) }.state }
+    }
+
+    /// Returns the key in an entry's signature; this node's own key if it has not signed its entry yet.
+    func key(of entry: Channel.Log.Entry, signature: Bytes?) -> PublicKey? {
+        let key = signature.map { PublicKey(Array($0.slice.prefix(PublicKey.byteCount))) }
+        return (key ?? host.signer.identity?.publicKey).flatMap { $0.id == entry.author ? $0 : nil }
+    }
+}
+
+extension MeshError {
+    static var unknownCursor: MeshError {
+        .configuration(
+            "the cursor refers to edits that this node does not have there; "
+                + "check the channel and the stream, wait until the node has synced, or start again without a cursor")
+    }
+}
