@@ -14,8 +14,8 @@ final class NodeProcesses: Sendable {
     private let options: [String]
     private let processes = Mutex<[String: Process]>([:])
 
-    /// Makes the nodes and starts them.
-    init(_ names: [String], options: [String] = []) throws {
+    /// Makes the nodes and starts them, or only some of them.
+    init(_ names: [String], starting running: [String]? = nil, options: [String] = []) throws {
         self.names = names
         self.options = options
         folder = FileManager.default.temporaryDirectory.appendingPathComponent("mesh-\(UUID().uuidString)")
@@ -23,7 +23,7 @@ final class NodeProcesses: Sendable {
         guard !names.isEmpty else { return }
         let made = try MeshCommand.run(["init"] + names, folder: folder)
         try #require(made.status == 0, "\(made.error)")
-        for name in names { try start(name) }
+        for name in running ?? names { try start(name) }
     }
 
     deinit {
@@ -33,6 +33,19 @@ final class NodeProcesses: Sendable {
 
     /// The folder of a node.
     func path(_ name: String) -> String { folder.appendingPathComponent(name).path }
+
+    /// Copies the folder of a running node.
+    func copy(_ name: String, to copy: String) throws {
+        try FileManager.default.createDirectory(atPath: path(copy), withIntermediateDirectories: false)
+        // While the node is suspended, no file is renamed or changes.
+        guard let process = processes.withLock({ $0[name] }) else { throw CocoaError(.fileNoSuchFile) }
+        _ = Foundation.kill(process.processIdentifier, SIGSTOP)
+        defer { _ = Foundation.kill(process.processIdentifier, SIGCONT) }
+        // A socket cannot be copied.
+        for item in try FileManager.default.contentsOfDirectory(atPath: path(name)) where item != "control" {
+            try FileManager.default.copyItem(atPath: path(name) + "/\(item)", toPath: path(copy) + "/\(item)")
+        }
+    }
 
     /// Starts a node that does not run.
     func start(_ name: String) throws {

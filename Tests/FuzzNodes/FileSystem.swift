@@ -80,7 +80,7 @@ final class FileSystem {
         lastNumber = inodes.keys.max() ?? 0
     }
 
-    private func makeInode(isFolder: Bool) -> Inode {
+    func makeInode(isFolder: Bool) -> Inode {
         lastNumber = (lastNumber / 2 + 1) * 2 + (isFolder ? 0 : 1)
         return Inode(lastNumber)
     }

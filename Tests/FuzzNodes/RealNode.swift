@@ -36,9 +36,12 @@ struct RealNode: Program {
     }
 
     static var name: StaticString { "runtime" }
-    /// The facts for scenarios, where `idle` is the number of seconds since the node last accepted a probe write.
-    static var facts: [StaticString] { ["links", "idle"] }
-    static var faults: [StaticString] { ["killed", "stopped", "connections break"] }
+    /// The facts for scenarios: `idle` is the number of seconds since the node last accepted a probe write, `losses`
+    /// counts how often its log was emptied or rolled back, and `votes` is 1 while it is a voter without amnesia.
+    static var facts: [StaticString] { ["links", "idle", "losses", "votes"] }
+    static var faults: [StaticString] {
+        ["killed", "stopped", "connections break", "disk copied", "disk wiped", "disk rolled back"]
+    }
     static var recovers: Bool { true }
 
     static func answer(in output: Output) -> KeyValueStore.Reply? {

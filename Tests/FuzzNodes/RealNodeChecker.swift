@@ -9,7 +9,8 @@ struct RealNodeChecker: Checker {
 
     static let safety = Property(
         "runtime-sound", "a node opens its folder, receives no malformed frame, and closes each descriptor once")
-    static let recovery = Property("runtime-recovers", "after faults stop, every node is linked and accepts writes")
+    static let recovery = Property(
+        "runtime-recovers", "after faults stop, every node is linked, votes and accepts writes")
 
     static var properties: [Property] { [safety] }
     static var alwaysCheckedProperties: [Property] { properties }
@@ -28,13 +29,20 @@ struct RealNodeChecker: Checker {
     func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation? {
         var running: [NodeID] = []
         for node in simulation.nodes where simulation.status(of: node) == .running { running.append(node) }
-        let hasMajority = 2 * running.count > simulation.nodeCount
+        var facts: [[Int]] = []
         for node in running {
-            let facts = simulation[node].facts
-            guard case (.number(let links), .number(let idle)) = (facts[0].value, facts[1].value),
-                links < running.count - 1 || (hasMajority && idle > 10)
-            else { continue }
-            let text = "has \(links) of \(running.count - 1) links, and took its last write \(idle) s ago"
+            facts.append(
+                simulation[node].facts.map { if case .number(let number) = $0.value { Int(number) } else { 0 } })
+        }
+        // A node that has lost data waits for all of its peers.
+        let isComplete = running.count == simulation.nodeCount
+        let hasMajority = 2 * facts.count { isComplete || $0[2] == 0 } > simulation.nodeCount
+        for (node, facts) in zip(running, facts) {
+            let (links, idle, mayWait, votes) = (facts[0], facts[1], facts[2] > 0 && !isComplete, facts[3] == 1)
+            guard links < running.count - 1 || (hasMajority && !mayWait && (idle > 10 || !votes)) else { continue }
+            let text =
+                "has \(links) of \(running.count - 1) links, \(votes ? "votes" : "does not vote"), "
+                + "and took its last write \(idle) s ago"
             let context = EventContext(event: simulation.eventCount, time: simulation.now, node: node)
             return Violation(property, "\(node) \(text)", evidence: [context.evidence(text)])
         }

@@ -22,17 +22,23 @@ final class Supervisor: @unchecked Sendable {
     }
 
     private let host: SimulatedHost
+    private let diskLoss: DiskLoss
     private var tickCount = 0
     /// The time at which the node last accepted a probe write from the supervisor.
     private var lastWriteTime: Int64 = 0
 
-    init(_ host: SimulatedHost) { self.host = host }
+    init(_ host: SimulatedHost) {
+        self.host = host
+        diskLoss = DiskLoss(host)
+    }
 
     /// Injects faults, restarts the process and probes the node; called ten times per second.
     func tick() {
         let node = host.node
         let (isKilled, isStopped) = (node.fault("killed"), node.fault("stopped"))
         if node.fault("connections break") { host.breakConnection() }
+        diskLoss.tick()
+        node.show("losses", diskLoss.count)
         if isKilled { host.process?.kill() } else if isStopped { host.process?.stop() }
         node.show("idle", Int((host.now - lastWriteTime) / 1_000_000_000))
         guard let process = host.process else {
@@ -56,6 +62,7 @@ final class Supervisor: @unchecked Sendable {
         let (links, raft) = (snapshot.linked.count, snapshot.node.raft?.status)
         host.enqueue { node in
             node.show("links", links)
+            node.show("votes", raft.map { $0.configuration.isVoter($0.id) && !$0.isAmnesiac } == true ? 1 : 0)
             node.lead(raft?.role == .leader ? raft?.term.rawValue : nil)
         }
     }
@@ -76,9 +83,14 @@ final class Supervisor: @unchecked Sendable {
         configuration.logging = Mesh.Logging([.transport: .info, .raft: .info]) { [host] line in
             host.output(.line(Bytes(line.text)))
         }
-        let transport = TCPTransport.Configuration(
+        var transport = TCPTransport.Configuration(
             identity: identity, listen: SimulatedHost.address(of: host.number),
             peers: contacts.filter { $0.key != identity.publicKey })
+        if diskLoss.count > 0 {
+            transport.presumesFirstStart = false
+            // A rollback is caught only if a peer that remembers it is reachable, so wait until all of them are.
+            transport.peerWaitTime = .seconds(3_600)
+        }
         return Mesh(configuration, over: transport)
     }
 }

@@ -126,9 +126,10 @@ struct RecordingTests {
         let put = try MeshCommand.run(["propose", "a", "put", "colour", "ultramarine"], folder: nodes.folder)
         try #require(put.status == 0, "\(put.error)")
         for name in names { nodes.kill(name) }
-        // Two disks are lost, so a majority has lost all its data.
+        // Two folders return to their state before the first start, and the only node that could tell stays down.
         for name in names.dropFirst() {
             try FileManager.default.removeItem(atPath: nodes.path(name) + "/log")
+            try Data().write(to: URL(fileURLWithPath: nodes.path(name) + "/new"))
             try nodes.start(name)
         }
         let got = try MeshCommand.run(["propose", "b", "get", "colour"], folder: nodes.folder)

@@ -14,7 +14,7 @@ struct CopiedFolderTests {
         }
         #expect(nodes.names.contains { nodes.leads($0, within: .seconds(20)) })
         #expect(try mesh("propose", "c", "put", "before", "1").status == 0)
-        try copy("c", to: "copy", nodes)
+        try nodes.copy("c", to: "copy")
         #expect(try mesh("propose", "a", "put", "after", "2").status == 0)
 
         let refused = try runCopy()
@@ -48,7 +48,7 @@ struct CopiedFolderTests {
         func mesh(_ words: String...) throws -> MeshCommand.Result { try MeshCommand.run(words, folder: nodes.folder) }
         #expect(nodes.names.contains { nodes.leads($0, within: .seconds(20)) })
         #expect(try mesh("propose", "c", "put", "before", "1").status == 0)
-        try copy("c", to: "older", nodes)
+        try nodes.copy("c", to: "older")
         for number in 1...5 { #expect(try mesh("propose", "c", "put", "after", "\(number)").status == 0) }
         nodes.kill("c")
         try FileManager.default.removeItem(atPath: nodes.path("c"))
@@ -59,16 +59,6 @@ struct CopiedFolderTests {
             #expect(read.status == 0 && read.output == "5", "\(name): \(read.output) \(read.error)")
         }
         #expect(nodes.names.allSatisfy { nodes.end(of: $0) == nil })
-    }
-
-    /// Copies the folder of a running node.
-    private func copy(_ name: String, to copy: String, _ nodes: NodeProcesses) throws {
-        try FileManager.default.createDirectory(atPath: nodes.path(copy), withIntermediateDirectories: false)
-        // A socket cannot be copied.
-        for item in try FileManager.default.contentsOfDirectory(atPath: nodes.path(name)) where item != "control" {
-            try FileManager.default.copyItem(
-                atPath: nodes.path(name) + "/\(item)", toPath: nodes.path(copy) + "/\(item)")
-        }
     }
 
     @Test("A log that belongs to another key is refused with both names", .serialized, arguments: NodeProcesses.rounds)

@@ -1,0 +1,203 @@
+import Foundation
+import Testing
+
+@Suite("A voter whose log was emptied or rolled back", .serialized)
+struct LostLogTests {
+    enum Loss: CaseIterable {
+        case logFolder, segments, history, newVolume, copyBeforeLastStart, copySinceLastStart
+    }
+
+    @Test("It elects no leader that lacks an acknowledged write, says so, and is repaired", arguments: Loss.allCases)
+    func repaired(_ loss: Loss) throws {
+        let nodes = try Self.cluster()
+        if loss == .copyBeforeLastStart {
+            try nodes.copy("b", to: "older")
+            nodes.kill("b")
+            try nodes.start("b")
+            try nodes.put("old", at: "b")
+        } else if loss == .copySinceLastStart {
+            try nodes.copy("b", to: "older")
+        }
+        for name in ["a", "b", "c"] { try #require(nodes.value(at: name) == "old") }
+        #expect(nodes.stop("c") == 0)
+        try nodes.put("acknowledged", at: "b")
+        try #require(nodes.value(at: "a") == "acknowledged")
+        nodes.kill("b")
+        #expect(nodes.stop("a") == 0)
+        switch loss {
+        case .logFolder: try nodes.remove("b/log")
+        case .segments: try nodes.remove(in: "b/log") { $0 != "node" }
+        case .history: try nodes.remove("b/log/node")
+        case .newVolume: try nodes.remove(in: "b") { $0 != "key" && $0 != "settings" }
+        case .copyBeforeLastStart, .copySinceLastStart: try nodes.replace("b", with: "older")
+        }
+        for name in ["b", "c"] { try nodes.start(name) }
+        // Only a has seen the progress since the last start.
+        if loss != .copySinceLastStart { #expect(nodes.logs("there is no leader to repair it", at: "b")) }
+        try nodes.start("a")
+        #expect(nodes.logs("this node's log was emptied or rolled back", at: "b"))
+        #expect(nodes.logs("resolved: log-lost", at: "b"))
+        for name in ["a", "b", "c"] { #expect(nodes.value(at: name) == "acknowledged", "\(name)") }
+        // The repaired node votes again.
+        try require { try nodes.voterCount(at: "b") == 3 && nodes.voterCount(at: "c") == 3 }
+        nodes.kill("a")
+        try nodes.put("later", at: "c")
+    }
+
+    @Test("It waits for the intact voter if the other one has never met it")
+    func neverMet() throws {
+        let nodes = try Self.cluster(starting: ["a", "b"])
+        for name in ["a", "b"] { nodes.kill(name) }
+        try nodes.remove("b/log")
+        for name in ["b", "c"] { try nodes.start(name) }
+        #expect(nodes.logs("log is empty and not marked as new", at: "b"))
+        try nodes.start("a")
+        #expect(nodes.value(at: "c") == "old")
+        #expect(nodes.logs("resolved: log-lost", at: "b"))
+    }
+
+    @Test("With a majority emptied, nothing is overwritten until the operator recovers the intact node")
+    func majorityEmptied() throws {
+        let nodes = try Self.cluster()
+        for name in ["a", "b", "c"] { try #require(nodes.value(at: name) == "old") }
+        for name in ["a", "b", "c"] { nodes.kill(name) }
+        for name in ["b", "c"] { try nodes.remove("\(name)/log") }
+        for name in ["a", "b", "c"] { try nodes.start(name) }
+        for name in ["b", "c"] { #expect(nodes.logs("run \"mesh recover\"", at: name)) }
+        for name in ["a", "b", "c"] { nodes.kill(name) }
+        #expect(try MeshCommand.run(["recover", "a", "--accept-loss"], folder: nodes.folder).status == 0)
+        try nodes.start("a")
+        #expect(nodes.value(at: "a") == "old")
+    }
+
+    @Test("With a majority rolled back and every voter present, the most up-to-date log wins, with a warning")
+    func majorityRolledBack() throws {
+        let nodes = try Self.cluster()
+        for name in ["b", "c"] {
+            try #require(nodes.value(at: name) == "old")
+            try nodes.copy(name, to: "older-\(name)")
+        }
+        for name in ["b", "c"] {
+            nodes.kill(name)
+            try nodes.start(name)
+            try nodes.put("acknowledged", at: name)
+        }
+        try #require(nodes.value(at: "a") == "acknowledged")
+        for name in ["b", "c", "a"] { #expect(nodes.stop(name) == 0) }
+        for name in ["b", "c"] { try nodes.replace(name, with: "older-\(name)") }
+        for name in ["a", "b", "c"] { try nodes.start(name) }
+        for name in ["a", "b", "c"] { #expect(nodes.value(at: name) == "acknowledged", "\(name)") }
+        #expect(["b", "c"].contains { nodes.errors(of: $0).contains("a majority of the voters was rolled back") })
+    }
+
+    @Test("With every log emptied, a new cluster begins, and the nodes say so")
+    func allEmptied() throws {
+        let nodes = try Self.cluster()
+        for name in ["a", "b", "c"] { nodes.kill(name) }
+        for name in ["a", "b", "c"] { try nodes.remove("\(name)/log") }
+        for name in ["a", "b", "c"] { try nodes.start(name) }
+        #expect(nodes.logs("a new, empty cluster begins", at: "a"))
+        try nodes.put("new", at: "a")
+    }
+
+    @Test("An only voter without its segments serves nothing until the operator accepts the loss")
+    func onlyVoter() throws {
+        let nodes = try Self.cluster(["a"], starting: ["a"])
+        #expect(nodes.stop("a") == 0)
+        try nodes.remove(in: "a/log") { $0 != "node" }
+        try nodes.start("a")
+        #expect(nodes.logs("run \"mesh recover\"", at: "a"))
+        #expect(nodes.leads("a") == false)
+        #expect(nodes.stop("a") == 0)
+        #expect(try MeshCommand.run(["recover", "a", "--accept-loss"], folder: nodes.folder).status == 0)
+        try nodes.start("a")
+        try nodes.put("new", at: "a")
+    }
+
+    @Test("The emptied founder of a cluster that others joined does not start a second one")
+    func founder() throws {
+        let nodes = try Self.cluster(["a"], starting: ["a"])
+        defer { for name in ["d", "e"] { nodes.kill(name) } }
+        for name in ["d", "e"] {
+            let token = try MeshCommand.run(["token", "a"], folder: nodes.folder).output.split { $0.isWhitespace }
+            try #require(MeshCommand.run(["join", name] + token.map(String.init), folder: nodes.folder).status == 0)
+            try nodes.start(name)
+            try require { try nodes.voterCount(at: name) == (name == "d" ? 2 : 3) }
+        }
+        try nodes.put("acknowledged", at: "a")
+        for name in ["d", "e"] { try #require(nodes.value(at: name) == "acknowledged") }
+        for name in ["a", "d", "e"] { nodes.kill(name) }
+        try nodes.remove("a/log")
+        try nodes.start("a")
+        #expect(nodes.logs("log is empty and not marked as new", at: "a"))
+        #expect(nodes.leads("a") == false)
+        for name in ["d", "e"] { try nodes.start(name) }
+        #expect(nodes.logs("resolved: log-lost", at: "a"))
+        #expect(nodes.value(at: "a") == "acknowledged")
+    }
+
+    /// Creates a cluster whose key has the value `old`.
+    private static func cluster(
+        _ names: [String] = ["a", "b", "c"], starting running: [String] = ["a", "b", "c"]
+    ) throws -> NodeProcesses {
+        let nodes = try NodeProcesses(names, starting: running, options: ["--election-timeout", "300ms"])
+        try nodes.put("old", at: "a")
+        return nodes
+    }
+}
+
+/// Polls a condition for up to a minute.
+private func becomesTrue(_ condition: () throws -> Bool) -> Bool {
+    let end = ContinuousClock.now + .seconds(60)
+    while ContinuousClock.now < end {
+        if (try? condition()) == true { return true }
+        usleep(100_000)
+    }
+    return false
+}
+
+private func require(sourceLocation: SourceLocation = #_sourceLocation, _ condition: () throws -> Bool) throws {
+    let isMet = becomesTrue(condition)
+    try #require(isMet, sourceLocation: sourceLocation)
+}
+
+extension NodeProcesses {
+    fileprivate func put(_ value: String, at name: String) throws {
+        try require { try MeshCommand.run(["propose", name, "put", "k", value], folder: folder).status == 0 }
+    }
+
+    /// The first value that a node returns.
+    fileprivate func value(at name: String) -> String? {
+        var value: String?
+        _ = becomesTrue {
+            let read = try MeshCommand.run(["propose", name, "get", "k"], folder: folder)
+            if read.status != 2 { value = read.output }
+            return value != nil
+        }
+        return value
+    }
+
+    fileprivate func voterCount(at name: String) throws -> Int? {
+        let status = try MeshCommand.run(["status", name, "--json"], folder: folder).output
+        return status.firstMatch(of: /"voters":\s*\[([^\]]*)\]/)?.1.split(separator: ",").count
+    }
+
+    fileprivate func errors(of name: String) -> String {
+        (try? String(contentsOfFile: path(name) + ".errors", encoding: .utf8)) ?? ""
+    }
+
+    fileprivate func logs(_ text: String, at name: String) -> Bool { becomesTrue { errors(of: name).contains(text) } }
+
+    fileprivate func remove(_ item: String) throws { try FileManager.default.removeItem(atPath: path(item)) }
+
+    fileprivate func remove(in parent: String, where isRemoved: (String) -> Bool) throws {
+        for item in try FileManager.default.contentsOfDirectory(atPath: path(parent)) where isRemoved(item) {
+            try remove("\(parent)/\(item)")
+        }
+    }
+
+    fileprivate func replace(_ name: String, with copy: String) throws {
+        try remove(name)
+        try FileManager.default.moveItem(atPath: path(copy), toPath: path(name))
+    }
+}
