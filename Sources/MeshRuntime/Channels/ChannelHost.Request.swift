@@ -18,12 +18,6 @@ extension ChannelHost {
         /// Replies with the durable state of a channel, or with `nil` of all, without joining any.
         case stored(Bytes?, Reply<[StoredChannel]>)
 
-        static func awaitSync(since: ClockReading, _ reply: @escaping Reply<Int>) -> Request {
-            .syncAll(with: nil) {
-                reply($0.flatMap { $0.problems.isEmpty ? .success($0.channelCount) : .failure(.outcomeUnknown) })
-            }
-        }
-
         func fail(_ error: MeshError) {
             switch self {
             case .append(_, let appendRequest): appendRequest.reply(.failure(error))

@@ -31,7 +31,7 @@ enum SyncSubcommand {
         let query = arguments.value("--peer").map { "?peer=\(ControlClient.encoded(Bytes($0)))" } ?? ""
         let report = try JSON(parsing: client.expect("POST", "/sync" + query))
         let isSettled = report["settled"]?.bool == true
-        let peer = report["peer"]?.string
+        let peers = report["peers"]?.strings ?? report["peer"]?.string.map { [$0] } ?? []
         func count(_ value: JSON?) -> String { value?.literal ?? "0" }
         Terminal.print(
             """
@@ -39,11 +39,13 @@ enum SyncSubcommand {
             \(count(report["keys"]?["store"])) keys of the store and \(count(report["keys"]?["state"])) of the \
             gossip state
             """)
-        if !isSettled {
-            Terminal.error("mesh: the gossip state is still changing: it has not matched any peer's")
-        } else if let peer {
-            Terminal.print("\(peer) has the same gossip state")
+        if let nodes = report["separateLogs"]?.strings, !nodes.isEmpty {
+            Terminal.error("mesh: warning: \(SeparateLogMonitor.warning(about: nodes))")
         }
+        if !isSettled {
+            Terminal.error("mesh: the gossip state is still changing: it has not matched a peer's")
+        }
+        for peer in peers { Terminal.print("\(peer) has the same gossip state") }
         guard let channels = report["channels"]?.int else {
             // Earlier releases give no reasons.
             let problems = report["channelProblems"]?.strings ?? ["the channels have not matched any member's"]
