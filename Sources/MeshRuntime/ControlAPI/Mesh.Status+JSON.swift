@@ -107,7 +107,14 @@ extension JSON {
     /// Bytes as a string, or as `{"hex": "00ff"}` if they are not UTF-8.
     package static func bytes(_ bytes: Bytes) -> JSON {
         if let text = String(validating: bytes.slice, as: UTF8.self) { return .text(text) }
-        return ["hex": .text(bytes.slice.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined())]
+        let digits = Array("0123456789abcdef".utf8)
+        var hex: [UInt8] = []
+        hex.reserveCapacity(2 * bytes.count)
+        for byte in bytes.slice {
+            hex.append(digits[Int(byte >> 4)])
+            hex.append(digits[Int(byte & 15)])
+        }
+        return ["hex": .text(String(decoding: hex, as: UTF8.self))]
     }
 }
 

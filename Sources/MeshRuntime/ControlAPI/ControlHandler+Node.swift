@@ -1,0 +1,85 @@
+import MeshCore
+import MeshHTTP
+
+/// The routes for a node's peers, lifecycle, notices and log entries.
+extension ControlHandler {
+    static let nodeRoutes: [Route] = [
+        Route("GET /peers") { handler, _ in handler.inspect { HTTPResponse(Mesh.Status($0).peersJSON) } },
+        Route("POST /peers/NODE?disconnect") { handler, request in
+            let peer = try request.node(at: 1)
+            handler.respond { ["changed": .flag(try await handler.mesh.disconnect(from: peer))] }
+        },
+        Route("POST /peers/NODE?connect") { handler, request in
+            let peer = try request.node(at: 1)
+            handler.respond { ["changed": .flag(try await handler.mesh.connect(to: peer))] }
+        },
+        Route("POST /pause") { handler, _ in handler.respond { ["changed": .flag(try await handler.mesh.pause())] } },
+        Route("POST /resume") { handler, _ in handler.respond { ["changed": .flag(try await handler.mesh.resume())] } },
+        Route("GET /events?follow") { handler, _ in
+            let notices = handler.mesh.notices
+            handler.follow { output in for await notice in notices { try await output.write(line: notice.json) } }
+        },
+        Route("GET /errors") { handler, _ in
+            handler.reply(HTTPResponse(.list(handler.mesh.problems.current.map(\.json))))
+        },
+        Route("GET /errors?follow") { handler, _ in handler.followErrors() },
+        Route("GET /log", options: ["after=", "limit="]) { handler, request in
+            let after = try request.number("after", in: 0...Int.max).map { Raft.LogIndex(UInt64($0)) }
+            let limit = try request.number("limit", in: 1...10_000) ?? 100
+            handler.respond { .list(try await handler.mesh.logEntries(after: after, limit: limit).map(\.json)) }
+        },
+    ]
+
+    /// Responds with the current problems, and then with each new error.
+    private func followErrors() {
+        let errors = mesh.errors
+        let current = mesh.problems.current
+        follow { output in
+            for problem in current { try await output.write(line: problem.json) }
+            for await problem in errors where !current.contains(problem) { try await output.write(line: problem.json) }
+        }
+    }
+}
+
+extension Mesh.Notice {
+    fileprivate var json: JSON {
+        var object: JSON = ["kind": .text(kind.name), "time": .time(time)]
+        object.add("peer", peer.map { .node($0) })
+        object.add("text", text.map { .text($0) })
+        object.add("id", messageID.map { .id($0) })
+        object.add("problem", problem?.json)
+        object.add("message", message?.json)
+        return object
+    }
+}
+
+extension Mesh.Message {
+    var json: JSON {
+        [
+            "from": .node(sender), "id": .id(id), "toAll": .flag(!isDirect), "path": .list(path.map { .node($0) }),
+            "hops": .count(hops), "ttl": .count(timeToLive), "text": .bytes(payload),
+        ]
+    }
+}
+
+extension Mesh.LogEntry {
+    fileprivate var json: JSON {
+        var object: JSON = ["index": .number(index.rawValue), "term": .number(term.rawValue), "time": .time(timestamp)]
+        switch payload {
+        case .noOp: object += ["kind": "no-op"]
+        case .elided: object += ["kind": "elided"]
+        case .configuration(let group): object += ["kind": "configuration", "text": .text("\(group)")]
+        case .command(let command):
+            var reader = WireReader(command)
+            let request = try? KeyValueStore.Request(from: &reader)
+            object += ["kind": "command", "command": .bytes(command)]
+            object.add("text", reader.remaining == 0 ? request.map { .text("\($0.operation)") } : nil)
+        }
+        return object
+    }
+}
+
+extension JSON {
+    /// A message's id with its whole number; its description has only the part that counts from 1 after each start.
+    static func id(_ id: Broadcast.MessageID) -> JSON { .text("\(id.origin)#\(id.number)") }
+}
