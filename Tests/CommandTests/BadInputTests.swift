@@ -21,6 +21,8 @@ struct BadInputTests {
         "propose": ["FILE get k"], "set": ["FILE k v"], "get": ["FILE k"], "watch": ["FILE k"], "token": ["FILE"],
         "keys": ["FILE"], "leave": ["FILE"], "remove": ["FILE n1"], "recover": ["FILE"], "sync": ["FILE"],
         "channel": ["read FILE project messages"], "attach": ["FILE app.db --tables notes"],
+        "peers": ["FILE"], "pause": ["FILE"], "resume": ["FILE"], "entries": ["FILE"], "events": ["FILE"],
+        "send": ["FILE hello"], "backup": ["FILE out", "--offline FILE out"], "restore": ["FILE new"],
         "test": ["-w echo --time-limit 1 --bin FILE"],
         // It generates its own scenarios.
         "crash-matrix": [],
