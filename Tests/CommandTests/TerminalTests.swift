@@ -24,6 +24,36 @@ struct TerminalTests {
         }
     }
 
+    @Test("On a terminal, the command's own styles appear, but no character of a user's text selects one")
+    func styles() throws {
+        let text = String(String.UnicodeScalarView((0xfdd0...0xfdef).compactMap { Unicode.Scalar($0) }))
+        let quoted = try onTerminal(["list", text])
+        #expect(quoted.contains(text) && !quoted.contains("\u{1B}"), "\(quoted.debugDescription)")
+        try MeshCommand.withFile(goodScenario) { path in
+            let styled = try onTerminal(["replay", path, "--seed", "1"])
+            #expect(styled.contains("\u{1B}[32m") && !styled.unicodeScalars.contains { $0.value == 0xfdd0 })
+        }
+    }
+
+    /// The output and the errors of the command on a pseudoterminal.
+    private func onTerminal(_ arguments: [String]) throws -> String {
+        var (main, secondary): (Int32, Int32) = (-1, -1)
+        try #require(unsafe openpty(&main, &secondary, nil, nil, nil) == 0)
+        let reader = FileHandle(fileDescriptor: main, closeOnDealloc: true)
+        let terminal = FileHandle(fileDescriptor: secondary, closeOnDealloc: true)
+        let process = Process()
+        (process.executableURL, process.arguments) = (MeshCommand.executable, arguments)
+        process.environment = ProcessInfo.processInfo.environment.merging(["TERM": "xterm", "NO_COLOR": ""]) { $1 }
+        (process.standardOutput, process.standardError) = (terminal, terminal)
+        try process.run()
+        process.waitUntilExit()
+        // Other tests' children may inherit the terminal, so a marker ends the output.
+        try terminal.write(contentsOf: Data([0]))
+        var output = Data()
+        while output.last != 0 { output += reader.availableData }
+        return String(decoding: output.dropLast(), as: UTF8.self)
+    }
+
     @Test("Keys and values are escaped in verdicts, traces and JSON, and the scenario keeps their bytes")
     func values() throws {
         let key = "\\x1b[2J\\xc2\\x9b"

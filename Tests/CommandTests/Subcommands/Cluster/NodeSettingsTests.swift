@@ -19,4 +19,19 @@ struct NodeSettingsTests {
             #expect(page.contains("| `\(name)` | `\(value)` | \(summary) |"), "\(option)")
         }
     }
+
+    @Test(
+        "Settings that contradict each other or would lift a restriction are refused",
+        arguments: [
+            (["--probe-timeout", "2s"], "leaves helpers no time"),
+            (["--probe-interval", "1ms"], "between 10ms and 1h"),
+            (["--suspect-after", "15s", "--dead-after", "10s"], "is not later than suspected"),
+            (["--admins", ","], "at least one key"),
+        ])
+    func refused(options: [String], message: String) throws {
+        let nodes = try NodeProcesses([])
+        #expect(try nodes.mesh("init", "a").status == 0)
+        let result = try MeshCommand.run(["node", "run", "a"] + options, folder: nodes.folder)
+        #expect(result.status == 2 && result.error.contains(message), "\(result)")
+    }
 }
