@@ -36,6 +36,13 @@ package struct AccessPolicy: Sendable {
         return "\(parts[0])://\(site)"
     }
 
+    /// The warning for a listener that other machines can use without a token.
+    package func warning(for address: Address, mayWrite: Bool) -> String? {
+        guard tokens.isEmpty, !address.isLoopback else { return nil }
+        return "warning: http://\(address) is not on loopback and has no token, so anyone who can reach it can "
+            + (mayWrite ? "read and change everything" : "read the status and the metrics") + "; set bearer-token-file"
+    }
+
     /// The headers that keep other sites from loading a value as a script or an image, which needs no `Origin`.
     private static let isolation: String =
         "Cross-Origin-Resource-Policy: same-origin\r\nX-Content-Type-Options: nosniff\r\n"

@@ -5,7 +5,7 @@ import MeshHTTP
 extension ControlHandler {
     static let keyRoutes: [Route] = [
         Route("PUT /store/KEY...", body: .any) { $0.propose(.put(key: try $1.storeKey, value: Bytes($1.body))) },
-        Route("GET /store/KEY...") { $0.mesh.post(.read(try $1.storeKey, $0.replyWithValue)) },
+        Route("GET /store/KEY...") { $0.read(try $1.storeKey) },
         Route("PUT /store/KEY...?expected=", body: .any) { try $0.swap($1, $1.value("expected"), for: $1.body) },
         Route("PUT /store/KEY...?absent", body: .any) { try $0.swap($1, nil, for: $1.body) },
         // An older node ignores unknown parameters, and would store the body of a PUT; it refuses a POST.
@@ -39,12 +39,9 @@ extension ControlHandler {
         }
     }
 
-    private func swap(_ request: HTTPRequest, _ expected: [UInt8]?, for value: [UInt8]) throws(RequestError) {
-        propose(.compareAndSwap(key: try request.storeKey, expected: expected.map { Bytes($0) }, value: Bytes(value)))
-    }
-
-    private func propose(_ operation: KeyValueStore.Operation) {
-        mesh.propose(operation) { [reply] result in
+    /// Responds to a write, with 409 if its condition was not met.
+    private var replyWithOutcome: Reply<KeyValueStore.Result> {
+        { [reply] result in
             reply(
                 makeResponse(to: result) { result in
                     guard case .mismatch(let found) = result else { return Self.done }
@@ -53,6 +50,19 @@ extension ControlHandler {
                 })
         }
     }
+
+    private func read(_ key: Bytes) {
+        ValueFetches.run(key, on: mesh, reply: replyWithValue) { [mesh] in mesh.post(.read(key, $0)) }
+    }
+
+    private func swap(_ request: HTTPRequest, _ expected: [UInt8]?, for value: [UInt8]) throws(RequestError) {
+        let key = try request.storeKey
+        ValueFetches.run(key, on: mesh, reply: replyWithOutcome) { [mesh] in
+            mesh.propose(.compareAndSwap(key: key, expected: expected.map { Bytes($0) }, value: Bytes(value)), $0)
+        }
+    }
+
+    private func propose(_ operation: KeyValueStore.Operation) { mesh.propose(operation, replyWithOutcome) }
 
     private func set(_ request: HTTPRequest, to value: Bytes?, timeToLive: Interval?) {
         mesh.post(

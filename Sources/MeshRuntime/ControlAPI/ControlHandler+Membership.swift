@@ -4,7 +4,7 @@ import MeshCore
 extension ControlHandler {
     static let membershipRoutes: [Route] = [
         Route("PUT /trust/KEY") { $0.trust($1) },
-        Route("DELETE /trust/KEY") { $0.trust($1) },
+        Route("DELETE /trust/KEY", options: ["force"]) { $0.trust($1) },
         Route("DELETE /members/NODE") { $0.remove(try $1.node(at: 1)) },
         Route("POST /leave") { handler, _ in handler.leave() },
     ]
@@ -18,9 +18,10 @@ extension ControlHandler {
         let text = String(decoding: request.path[1], as: UTF8.self)
         do throws(TransportError) {
             let contact = try Contact(text)
-            let change = request.method == "PUT" ? TrustChange.trust(contact) : .revoke(contact.key)
+            let done: Reply<Bool> = { [reply] in reply(makeResponse(to: $0) { HTTPResponse(["changed": .flag($0)]) }) }
+            guard request.method == "DELETE" else { return mesh.post(.trust(.trust(contact), done)) }
             mesh.post(
-                .trust(change) { [reply] in reply(makeResponse(to: $0) { HTTPResponse(["changed": .flag($0)]) }) })
+                request.has("force") ? .trust(.revoke(contact.key), done) : .revokeUnlessNeeded(contact.key, done))
         } catch {
             reply(HTTPResponse(400, "\(error)"))
         }

@@ -5,16 +5,13 @@ import MeshHTTP
 extension ControlHandler {
     static let messageRoutes: [Route] = [
         Route("POST /messages", body: .any) { $0.send(try $0.payload(of: $1), to: nil) },
-        Route("POST /messages/NODE", body: .any) { $0.send(try $0.payload(of: $1), ifLive: try $1.node(at: 1)) },
-        Route("GET /messages?follow") { handler, _ in handler.subscribe(nil) { $0.takeMessage().map(line) } },
+        Route("POST /messages/NODE", options: ["wait"], body: .any) {
+            $0.send(try $0.payload(of: $1), ifLive: try $1.node(at: 1), awaitsReceipt: $1.has("wait"))
+        },
+        Route("GET /messages?follow") { handler, _ in
+            handler.subscribe(nil) { $0.takeMessage().map { Mesh.Message($0.message, isToAll: $0.isToAll).json } }
+        },
     ]
-
-    private static func line(_ envelope: Broadcast.Envelope, isToAll: Bool) -> JSON {
-        [
-            "from": .node(envelope.id.origin), "id": .text("\(envelope.id)"), "toAll": .flag(isToAll),
-            "path": .list(envelope.path.map { .node($0) }), "text": .bytes(envelope.payload),
-        ]
-    }
 
     private func payload(of request: HTTPRequest) throws(RequestError) -> Bytes {
         let limit = mesh.configuration.node.broadcast?.maxPayloadBytes ?? .max
@@ -24,21 +21,21 @@ extension ControlHandler {
         return Bytes(request.body)
     }
 
-    private func send(_ payload: Bytes, ifLive node: NodeID) {
+    private func send(_ payload: Bytes, ifLive node: NodeID, awaitsReceipt: Bool) {
         mesh.post(
             .inspect { [self] inspection in
                 let swim = try? inspection.get().node.swim
                 guard node == mesh.id || swim == nil || swim?.status(of: node)?.isLive == true else {
                     return reply(HTTPResponse(404, "no node \(node) runs here; nothing was sent"))
                 }
-                send(payload, to: node)
+                send(payload, to: node, awaitsReceipt: awaitsReceipt)
             })
     }
 
-    private func send(_ payload: Bytes, to node: NodeID?) {
+    private func send(_ payload: Bytes, to node: NodeID?, awaitsReceipt: Bool = false) {
         mesh.post(
-            .message(payload, to: node) { [reply] in
-                reply(makeResponse(to: $0) { HTTPResponse(["sent": .flag(true)]) })
+            .send(payload, to: node, awaitsReceipt: awaitsReceipt) { [reply] in
+                reply(makeResponse(to: $0) { HTTPResponse(["sent": .flag(true), "id": .id($0)]) })
             })
     }
 }

@@ -12,26 +12,34 @@ extension ControlHandler {
     ]
 
     private func status() {
-        inspect { [build, mesh] in
-            HTTPResponse(Mesh.Status($0).json(uptime: $0.uptime, build: build, channels: mesh.channels.usage))
+        respond { [build, mesh] in
+            let status = try await mesh.status
+            return status.json(
+                uptime: status.uptime, build: build, channels: mesh.channels.usage,
+                diskBytes: mesh.resourceUsage.diskBytes)
         }
     }
 
-    /// Reports the node as healthy if it is running and knows a leader, so that load balancers avoid other nodes.
+    /// Reports whether the node can do all of its job, so that load balancers avoid it otherwise.
     private func health() {
         inspect { inspection in
-            let leader = inspection.node.raft?.leader
-            let isReady = inspection.node.raft == nil || leader != nil
-            return HTTPResponse(["ready": .flag(isReady), "leader": .node(leader)], status: isReady ? 200 : 503)
+            let health: JSON = [
+                "ready": .flag(inspection.isHealthy), "leader": .node(inspection.node.raft?.leader),
+                "paused": .flag(inspection.isPaused), "problems": .list(inspection.problems.map(\.json)),
+            ]
+            return HTTPResponse(health, status: inspection.isHealthy ? 200 : 503)
         }
     }
 
     private func metrics() {
-        let lostEvents = mesh.lostEventCount
-        inspect { [build, mesh] inspection in
-            let metrics = PrometheusText(
-                inspection, lostEvents: lostEvents, channels: mesh.channels.usage, build: build)
-            return HTTPResponse(bytes: Array(metrics.text.utf8), contentType: PrometheusText.contentType)
+        respondWith { [build, mesh] in
+            let (lostEvents, diskBytes) = (mesh.lostEventCount, mesh.resourceUsage.diskBytes)
+            let text = try await mesh.inspect {
+                PrometheusText(
+                    $0, lostEvents: lostEvents, channels: mesh.channels.usage, build: build, diskBytes: diskBytes
+                ).text
+            }
+            return HTTPResponse(bytes: Array(text.utf8), contentType: PrometheusText.contentType)
         }
     }
 }

@@ -13,7 +13,6 @@ struct HTTPResponse: Sendable {
     var body: [UInt8] = []
     /// Produces a body whose length is unknown.
     var source: (any BodySource)?
-    var isOpenEnded: Bool = false  // PENDING
 
     /// The properties of a request that determine how its response is written.
     struct Format {

@@ -50,13 +50,8 @@ struct HTTPSettings: Sendable {
     /// The warnings about addresses that other machines can use without a token.
     func warnings(http: Address?, clients: Address?) -> [String] {
         guard tokenFile == nil else { return [] }
-        let exposures = [
-            ("clients", clients, "read and change everything"), ("http", http, "read the status and the metrics"),
-        ]
-        return exposures.compactMap { name, address, right in
-            guard let address, !address.isLoopback else { return nil }
-            return "warning: the address \(name) (\(address)) is not on loopback and has no token, so anyone who can "
-                + "reach it can \(right); set bearer-token-file"
+        return [(clients, true), (http, false)].compactMap { address, mayWrite in
+            address.flatMap { policy.warning(for: $0, mayWrite: mayWrite) }
         }
     }
 }

@@ -58,10 +58,8 @@ enum AttachSubcommand {
                 hint: "write \"mesh attach a app.db --tables notes\"")
         }
         let folder = NodeFolder(arguments.operands[0])
-        guard Files.exists(folder.keyPath) else {
-            throw UsageError(
-                "\(folder.path): there is no node here", hint: "create one with \"mesh init \(folder.path)\"")
-        }
+        // This tells a folder without a node from one that the user may not open.
+        if !Files.exists(folder.keyPath) { _ = try folder.identity() }
         guard let path = findProgram() else {
             throw UsageError(
                 "\"mesh attach\" needs the program \(program), which is neither beside mesh nor in PATH",
