@@ -30,7 +30,7 @@ struct ControlTests {
         await node.stop()
     }
 
-    @Test("Keys may have slashes, HEAD has no body, sync waits foreverything, and metrics have latencies")
+    @Test("Keys may have slashes, HEAD has no body, sync waits for everything, and metrics have latencies")
     func requests() async throws {
         let folder = try TemporaryFolder()
         let cluster = try await Cluster(2)
@@ -50,7 +50,9 @@ struct ControlTests {
 
         let address = try #require(web.address)
         let socket = try #require(Sockets.connect(to: address))
-        let words = "HEAD /status HTTP/1.1\r\n\r\nGET http://mesh/live HTTP/1.1\r\nConnection: close\r\n\r\n"
+        let words =
+            "HEAD /status HTTP/1.1\r\nHost: localhost\r\n\r\n"
+            + "GET http://localhost/live HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
         let answers = try await Self.say(words, to: socket) { _ in false }.components(separatedBy: "\r\n\r\n")
         #expect(answers.count == 3 && answers[1].hasPrefix("HTTP/1.1 200 OK"), "\(answers)")
         server.stop()
@@ -76,7 +78,7 @@ struct ControlTests {
         let server = ControlServer(cluster.nodes[0], [web])
         let address = try #require(web.address)
         let socket = try #require(Sockets.connect(to: address))
-        let head = "PUT /store/k HTTP/1.1\r\nContent-Length: 3\r\nExpect: 100-continue\r\n\r\n"
+        let head = "PUT /store/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\nExpect: 100-continue\r\n\r\n"
         let word = try await Self.say(head, to: socket) { $0.hasSuffix("\r\n\r\n") }
         #expect(word == "HTTP/1.1 100 Continue\r\n\r\n")
         #expect(try await Self.say("abc", to: socket) { $0.contains("done") }.hasPrefix("HTTP/1.1 200 OK"))
