@@ -176,10 +176,10 @@ extension ChannelSubcommand {
         func column(_ name: String) -> [UInt8] { request.isRaw ? bytes(item[name]) : Array(line(item[name]).utf8) }
         guard kind == .map else {
             let value = bytes(item[kind == .log ? "text" : "value"])
+            guard !request.isRaw, Bytes(value).description.utf8.count != value.count else { return value }
             // There is only one column, so tabs can stay.
             let parts = value.split(separator: 9, omittingEmptySubsequences: false)
-            return request.isRaw
-                ? value : Array(parts.map { Bytes(Array($0)).description }.joined(separator: "\t").utf8)
+            return Array(parts.map { Bytes(Array($0)).description }.joined(separator: "\t").utf8)
         }
         let types = sizes(item["types"])
         return column("key") + [9] + column("value") + (types == "register 1" ? [] : [9] + types.utf8)
