@@ -54,6 +54,15 @@ struct ChannelTests {
             }
             return false
         }
+        func restart(settings: String) throws {
+            nodes.kill("a")
+            try settings.write(toFile: nodes.path("a/settings"), atomically: false, encoding: .utf8)
+            try nodes.start("a")
+            while nodes.leads("a") == nil { usleep(20_000) }
+        }
+        // A compaction that begins between the writes would keep the values that are written after it began.
+        let settings = try String(contentsOfFile: nodes.path("a/settings"), encoding: .utf8)
+        try restart(settings: settings + "\nchannel-compaction off\n")
         let stream = "/channels/c/" + String(repeating: "s", count: 600)
         var client = try ControlClient(folder: nodes.path("a"))
         var value = ""
@@ -61,10 +70,10 @@ struct ChannelTests {
             value = (0..<300).map { _ in UUID().uuidString }.joined()
             #expect(try client.request("PATCH", stream, Array("key=\(value)".utf8)).status == 200)
         }
+        #expect(try health(of: "a") { $1 > 432_000 })
+        try restart(settings: settings)
         #expect(try health(of: "a") { $1 < 100_000 }, "of 432,000 that were written")
-        nodes.kill("a")
-        try nodes.start("a")
-        while nodes.leads("a") == nil { usleep(20_000) }
+        try restart(settings: settings)
         #expect(try health(of: "b") { edits, _ in edits == 40 })
         client = try ControlClient(folder: nodes.path("b"))
         #expect(String(decoding: try client.request("GET", stream + "?keys").body, as: UTF8.self).contains(value))
