@@ -21,6 +21,10 @@ extension Gossip {
         case addNearPeer(NodeID)
         /// Removes a peer; its entries stay.
         case removePeer(NodeID)
+        /// Reconciles the whole state with a node now, and asks it for a message that carries the hash of its state.
+        ///
+        /// With `hashOnly`, it only asks for the hash, which shows whether an earlier reconciliation has finished.
+        case reconcile(with: NodeID, hashOnly: Bool)
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -33,6 +37,7 @@ extension Gossip {
             case .addNearPeer(let peer): sink.tag(6, peer)
             case .removePeer(let peer): sink.tag(7, peer)
             case .setAll(let all, for: let length): sink.tag(8, all, length)
+            case .reconcile(with: let peer, hashOnly: let hashOnly): sink.tag(hashOnly ? 10 : 9, peer)
             }
         }
 
@@ -54,6 +59,8 @@ extension Gossip {
             case 8:
                 let all: [Assignment] = try reader.list(each: 2, limit: Frame.byteLimit)
                 self = .setAll(all, for: try reader.flag() ? Interval(nanoseconds: try reader.signed()) : nil)
+            case 9: self = .reconcile(with: try reader.node(), hashOnly: false)
+            case 10: self = .reconcile(with: try reader.node(), hashOnly: true)
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -69,6 +76,8 @@ extension Gossip {
             case .addPeer(let peer): "add peer \(peer)"
             case .addNearPeer(let peer): "add near peer \(peer)"
             case .removePeer(let peer): "remove peer \(peer)"
+            case .reconcile(with: let peer, hashOnly: false): "reconcile with \(peer)"
+            case .reconcile(with: let peer, hashOnly: true): "ask \(peer) for its hash"
             }
         }
     }

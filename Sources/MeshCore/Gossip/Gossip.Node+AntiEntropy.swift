@@ -40,6 +40,21 @@ extension Gossip.Node {
         }
     }
 
+    /// Starts a range-based reconciliation with a peer, and asks for its hash.
+    ///
+    /// Neither request needs a session, so they do not take the place of periodic anti-entropy.
+    func reconcile(with peer: NodeID, hashOnly: Bool, at now: Instant, into outbox: inout Effects) {
+        guard peer != id else { return }
+        let store = reconciler.replica.store
+        // A node whose stamps are ahead of its clock polls its peers, and would mistake the replies for theirs.
+        if !hashOnly, areStampsTrusted || !(isCheckingClock || isFuture(clock.last, at: now)) {
+            outbox.send(.summary([Reconciliation.RangeSummary(.all, .fingerprint(store.fingerprint(.all)))]), to: peer)
+        }
+        // A symbol comes with the hash. An empty peer has none, but describes its state in reply to another digest.
+        let symbol = Reconciliation.SymbolRequest(hash: 0, first: 0, ask: 1, strata: nil)
+        outbox.send(store.count == 0 ? .digest(hash: 1, ask: 1) : .more(symbol), to: peer)
+    }
+
     /// Chooses a peer with which a session can be opened.
     private func partner(from bits: UInt64) -> NodeID? {
         var peer = neighbours.choose(settings.farShare, from: bits)

@@ -119,6 +119,8 @@ extension Gossip {
             case .addPeer(let peer): insertPeer(peer, isNear: false)
             case .addNearPeer(let peer): insertPeer(peer, isNear: true)
             case .removePeer(let peer): removePeer(peer)
+            case .reconcile(with: let peer, hashOnly: let hashOnly):
+                reconcile(with: peer, hashOnly: hashOnly, at: now, into: &outbox)
             }
         }
 

@@ -211,10 +211,10 @@ where Log.Stable == MeshNode.Stable {
     }
 
     private mutating func advanceGossipSyncs(at now: ClockReading) {
-        guard let due = handler.gossipSyncs.nextDeadline, due <= now.elapsed, let gossip = driver.machine.gossip else {
-            return
-        }
-        for (message, peer) in handler.gossipSyncs.advance(gossip, at: now) { send(.gossip(message), to: peer) }
+        guard let due = handler.gossipSyncs.nextDeadline, due <= now.elapsed,
+            let hash = driver.machine.gossip?.stateHash
+        else { return }
+        for command in handler.gossipSyncs.advance(ownHash: hash, at: now.elapsed) { step(command, at: now) }
     }
 
     private mutating func takeRequests(at now: ClockReading) {

@@ -5,6 +5,7 @@ extension Mesh {
     public struct LogEntry: Hashable, Sendable {
         public let term: Raft.Term
         public let index: Raft.LogIndex
+        /// The command or the configuration that the entry holds.
         public let payload: Raft.Payload
         /// The wall-clock time at which this node applied the entry, to 10 ms.
         ///

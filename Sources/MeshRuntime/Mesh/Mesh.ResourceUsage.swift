@@ -3,6 +3,7 @@ import Glibc
 extension Mesh {
     /// What a node stores.
     public struct ResourceUsage: Hashable, Sendable {
+        /// The number of channels that the node has joined.
         public let channelCount: Int
         /// The number of entries in the logs of all channels.
         public let channelEntryCount: Int

@@ -47,7 +47,7 @@ package final class NodeMetrics: Sendable {
             .set(key, value, timeToLive: timeToLive, timed(reply, .state, now))
         case .send(let text, to: let node, awaitsReceipt: let awaitsReceipt, let reply):
             .send(text, to: node, awaitsReceipt: awaitsReceipt, timed(reply, .message, now))
-        case .get, .awaitGossipSync, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
+        case .get, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
             .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded:
             request
         }

@@ -1,9 +1,6 @@
 import MeshCore
 
 /// Reconciles the gossip state with chosen peers at once, and detects when they have the same state.
-///
-/// It sends only the requests of anti-entropy that need no session, which nodes of every version answer: a fingerprint
-/// of all keys starts a range-based reconciliation, and the reply to a request for one symbol carries the peer's hash.
 struct GossipSyncTracker: Sendable {
     /// The first and the longest time between two requests for a peer's hash.
     private static let firstPause: Interval = .milliseconds(10)
@@ -23,7 +20,6 @@ struct GossipSyncTracker: Sendable {
     private struct Waiter {
         var pending: Set<NodeID>
         var synced: [NodeID] = []
-        let needsAll: Bool
         let deadline: Instant
         let reply: Reply<[NodeID]>
     }
@@ -32,7 +28,7 @@ struct GossipSyncTracker: Sendable {
     private var waiters: [Waiter] = []
     /// The wall-clock time at which each peer was last seen to have the same state.
     private(set) var lastSyncs: [NodeID: Instant] = [:]
-    /// The time at which ``advance(_:at:)`` is due; `nil` while there is no attempt.
+    /// The time at which ``advance(ownHash:at:)`` is due; `nil` while there is no attempt.
     private(set) var nextDeadline: Instant?
 
     /// Starts to reconcile with a peer, unless that is in progress.
@@ -43,11 +39,8 @@ struct GossipSyncTracker: Sendable {
         nextDeadline = now
     }
 
-    /// Reconciles with peers, and replies once all of them, or any one, had the same state.
-    mutating func add(
-        _ peers: [NodeID], needsAll: Bool, at now: Instant, until deadline: Instant,
-        _ reply: @escaping Reply<[NodeID]>
-    ) {
+    /// Reconciles with peers, and replies once each of them had the same state.
+    mutating func add(_ peers: [NodeID], at now: Instant, until deadline: Instant, _ reply: @escaping Reply<[NodeID]>) {
         guard !peers.isEmpty else { return reply(.success([])) }
         for peer in peers {
             begin(with: peer, at: now, until: deadline)
@@ -56,35 +49,26 @@ struct GossipSyncTracker: Sendable {
             attempts[peer]?.nextProbe = now
             attempts[peer]?.pause = Self.firstPause
         }
-        waiters.append(Waiter(pending: Set(peers), needsAll: needsAll, deadline: deadline, reply: reply))
+        waiters.append(Waiter(pending: Set(peers), deadline: deadline, reply: reply))
     }
 
-    /// Fails the callers whose time is up, and returns the requests that are due.
-    mutating func advance(_ gossip: borrowing Gossip.Node, at now: ClockReading) -> [(Gossip.Message, to: NodeID)] {
-        for waiter in waiters where waiter.deadline <= now.elapsed { waiter.reply(.failure(.outcomeUnknown)) }
-        waiters.removeAll { $0.deadline <= now.elapsed }
-        attempts = attempts.filter { $0.value.deadline > now.elapsed }
-        let hash = gossip.stateHash
-        let whole = Reconciliation.Fingerprint(hash: hash, count: gossip.keyCount + gossip.tombstoneCount)
-        // A node whose stamps are ahead of its clock polls its peers, and would mistake the replies for theirs.
-        let mayReconcile = gossip.clock.last.lead(over: now.wall) <= gossip.settings.driftLimit
-        var outgoing: [(Gossip.Message, to: NodeID)] = []
-        for (peer, var attempt) in attempts where attempt.nextProbe <= now.elapsed {
+    /// Fails the callers whose time is up, and returns the commands that are due.
+    mutating func advance(ownHash hash: UInt64, at now: Instant) -> [MeshNode.Command] {
+        for waiter in waiters where waiter.deadline <= now { waiter.reply(.failure(.outcomeUnknown)) }
+        waiters.removeAll { $0.deadline <= now }
+        attempts = attempts.filter { $0.value.deadline > now }
+        var commands: [MeshNode.Command] = []
+        for (peer, var attempt) in attempts.sorted(by: { $0.key < $1.key }) where attempt.nextProbe <= now {
             // Starting again while entries still arrive would fetch them twice.
             let isStalled = attempt.pause == Self.lastPause && attempt.ownHash == hash && !attempt.hasPeerChanged
-            if mayReconcile, attempt.ownHash == nil || isStalled {
-                outgoing.append((.summary([Reconciliation.RangeSummary(.all, .fingerprint(whole))]), peer))
-            }
-            // An empty peer has no symbols, but describes its state in reply to a digest that differs.
-            let symbol = Reconciliation.SymbolRequest(hash: 0, first: 0, ask: 1, strata: nil)
-            outgoing.append((whole.count == 0 ? .digest(hash: 1, ask: 1) : .more(symbol), peer))
+            commands.append(.gossip(.reconcile(with: peer, hashOnly: attempt.ownHash != nil && !isStalled)))
             (attempt.ownHash, attempt.hasPeerChanged) = (hash, false)
-            attempt.nextProbe = now.elapsed + attempt.pause
+            attempt.nextProbe = now + attempt.pause
             attempt.pause = min(attempt.pause * 2, Self.lastPause)
             attempts[peer] = attempt
         }
         nextDeadline = (attempts.values.map(\.nextProbe) + waiters.map(\.deadline)).min()
-        return outgoing
+        return commands
     }
 
     /// The hash of the sender's state, if a message reveals it.
@@ -110,7 +94,6 @@ struct GossipSyncTracker: Sendable {
         guard attempts.removeValue(forKey: peer) != nil else { return false }
         for index in waiters.indices where waiters[index].pending.remove(peer) != nil {
             waiters[index].synced.append(peer)
-            if !waiters[index].needsAll { waiters[index].pending = [] }
         }
         for waiter in waiters where waiter.pending.isEmpty { waiter.reply(.success(waiter.synced.sorted())) }
         waiters.removeAll { $0.pending.isEmpty }
@@ -120,13 +103,8 @@ struct GossipSyncTracker: Sendable {
     /// Gives up on a peer whose link is lost.
     mutating func abandon(_ peer: NodeID) {
         attempts[peer] = nil
-        for index in waiters.indices.reversed() where waiters[index].pending.remove(peer) != nil {
-            if waiters[index].needsAll {
-                waiters.remove(at: index).reply(.failure(.outcomeUnknown))
-            } else if waiters[index].pending.isEmpty {
-                waiters.remove(at: index).reply(.success([]))
-            }
-        }
+        for waiter in waiters where waiter.pending.contains(peer) { waiter.reply(.failure(.outcomeUnknown)) }
+        waiters.removeAll { $0.pending.contains(peer) }
     }
 
     /// Fails all callers because the node is stopping.

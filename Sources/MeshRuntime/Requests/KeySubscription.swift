@@ -1,7 +1,7 @@
 public import MeshCore
 import Synchronization
 
-/// A subscriber's buffer of unread key changes, messages or lines.
+/// A subscriber's buffer of unread key changes or messages.
 ///
 /// Only the newest change of each key is kept, so a slow reader misses intermediate values but never the latest one,
 /// and memory is bounded by the number of keys.
@@ -10,17 +10,12 @@ package final class KeySubscription: Sendable {
     package let pattern: Bytes?
     /// The maximum number of buffered messages, 1,024; beyond it the oldest are dropped.
     private static let messageLimit = 1_024
-    /// The maximum number of buffered lines, 1,024; beyond it the producer waits.
-    private static let lineLimit = 1_024
 
     private struct State {
         /// The changed keys, in the order of their first change since they were last taken.
         var order = Ring<Bytes>()
         var newest: [Bytes: Mesh.Change] = [:]
         var messages = Ring<(message: Broadcast.Envelope, isToAll: Bool)>()
-        var lines = Ring<[UInt8]>()
-        /// The task that produces the lines.
-        var source: Task<Void, Never>?
         var waiters: [CheckedContinuation<Void, Never>] = []
         var hasEnded = false
     }
@@ -57,31 +52,8 @@ package final class KeySubscription: Sendable {
     /// Removes and returns the next message, if there is one.
     func takeMessage() -> (message: Broadcast.Envelope, isToAll: Bool)? { state.withLock { $0.messages.popFirst() } }
 
-    /// Attaches a task that produces lines; it is cancelled when the subscription ends.
-    func read(from source: Task<Void, Never>) {
-        let hasEnded = state.withLock { state in
-            state.source = source
-            return state.hasEnded
-        }
-        if hasEnded { source.cancel() }
-    }
-
-    /// Adds a line, and waits while the buffer is full.
-    func put(_ line: [UInt8]) async {
-        update { $0.lines.append(line) }
-        while !Task.isCancelled, state.withLock({ $0.lines.count >= Self.lineLimit }) {
-            try? await Task.sleep(for: .milliseconds(5))
-        }
-    }
-
-    /// Removes and returns the next line, if there is one.
-    func takeLine() -> [UInt8]? { state.withLock { $0.lines.popFirst() } }
-
     /// Ends the sequence of changes.
-    func end() {
-        update { $0.hasEnded = true }
-        state.withLock { $0.source }?.cancel()
-    }
+    func end() { update { $0.hasEnded = true } }
 
     private func update(_ change: (inout State) -> Void) {
         let waiters = state.withLock { state in

@@ -24,9 +24,6 @@ package enum Request: Sendable {
     case setPaused(Bool, Reply<Bool>)
     /// Suspends or allows the link with a peer, and replies whether that changed anything.
     case suspend(NodeID, Bool, Reply<Bool>)
-    /// Waits until a peer has the same gossip state, and replies with that peer, or with `nil` if the node has no
-    /// peers.
-    case awaitGossipSync(Reply<NodeID?>)
     /// Removes a node from the Raft group, and replies whether it was a member.
     case remove(NodeID, Reply<Bool>)
     /// Changes the trusted keys, and replies whether that was possible.
@@ -53,7 +50,6 @@ package enum Request: Sendable {
         case .propose(_, let reply): reply(.failure(error))
         case .proposeCommand(_, let reply): reply(.failure(error))
         case .read(_, let reply), .get(_, let reply): reply(.failure(error))
-        case .awaitGossipSync(let reply): reply(.failure(error))
         case .set(_, _, timeToLive: _, let reply): reply(.failure(error))
         case .send(_, to: _, awaitsReceipt: _, let reply): reply(.failure(error))
         case .syncGossip(_, let reply): reply(.failure(error))
@@ -128,7 +124,7 @@ extension Request {
     var isOperation: Bool {
         switch self {
         case .propose, .proposeCommand, .read, .set, .send: true
-        case .get, .awaitGossipSync, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
+        case .get, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
             .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded:
             false
         }
@@ -137,12 +133,8 @@ extension Request {
     /// Whether the request needs other nodes, so that a paused node refuses it.
     var needsPeers: Bool {
         switch self {
-        case .propose, .proposeCommand, .read, .send, .awaitGossipSync, .syncGossip, .remove, .leave: true
+        case .propose, .proposeCommand, .read, .send, .syncGossip, .remove, .leave: true
         case _: false
         }
-    }
-
-    static func message(_ payload: Bytes, to node: NodeID?, _ reply: @escaping Reply<Void>) -> Request {
-        .send(payload, to: node, awaitsReceipt: false) { reply($0.map { _ in }) }
     }
 }

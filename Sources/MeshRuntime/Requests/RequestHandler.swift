@@ -128,9 +128,6 @@ struct RequestHandler {
             case .value(let value): reply(.success(value))
             case .incomplete: incompleteValues.add(key, until: now + operationTimeout, reply)
             }
-        case .awaitGossipSync(let reply):
-            guard enabled.gossip else { return reply(.success(nil)) }
-            gossipSyncs.add(linked, needsAll: false, at: now, until: now + operationTimeout) { reply($0.map(\.first)) }
         case .syncGossip(let peer, let reply): syncGossip(with: peer, among: linked, at: now, reply)
         case .send(let payload, to: let node, awaitsReceipt: let awaitsReceipt, let reply):
             guard enabled.broadcast else { return refuse(reply, "sending messages") }
@@ -175,7 +172,7 @@ struct RequestHandler {
             return reply(.failure(.configuration("this node is not connected to \(peer)")))
         }
         let peers = enabled.gossip ? peer.map { [$0] } ?? linked : []
-        gossipSyncs.add(peers, needsAll: true, at: now, until: now + operationTimeout, reply)
+        gossipSyncs.add(peers, at: now, until: now + operationTimeout, reply)
     }
 
     private static func write(_ key: Bytes, _ value: Bytes?, _ timeToLive: Interval?) -> Gossip.Command {

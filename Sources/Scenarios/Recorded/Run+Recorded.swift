@@ -95,7 +95,7 @@ extension Run {
             convergenceStarts.append(time)
             updateWaiting()
         // A timeline sets one key at a time.
-        case .setAll, .subscribe, .unsubscribe, .addPeer, .addNearPeer, .removePeer: break
+        case .setAll, .subscribe, .unsubscribe, .addPeer, .addNearPeer, .removePeer, .reconcile: break
         }
     }
 

@@ -130,6 +130,7 @@ struct InputCodingTests {
             .gossip(.setAll([.init("k", "v"), .init("l", nil)], for: nil)), .gossip(.setAll([], for: .seconds(1))),
             .gossip(.delete(key: "k")), .gossip(.subscribe("*")), .gossip(.unsubscribe("*")),
             .gossip(.addPeer(NodeID(1))), .gossip(.addNearPeer(NodeID(1))), .gossip(.removePeer(NodeID(1))),
+            .gossip(.reconcile(with: NodeID(1), hashOnly: false)), .gossip(.reconcile(with: NodeID(1), hashOnly: true)),
             .broadcast(.broadcast("x")), .broadcast(.send("x", to: NodeID(1))), .broadcast(.addLink(NodeID(1))),
             .broadcast(.removeLink(NodeID(1))), .hyparview(.meet(NodeID(1))), .hyparview(.leave),
             .plumtree(.broadcast("x")), .plumtree(.addLink(NodeID(1))), .plumtree(.removeLink(NodeID(1))),

@@ -25,6 +25,9 @@ struct WireFormat: Sendable, CustomTestStringConvertible {
                 // The first release does not have this timer.
                 if case .challenge? = value as? Swim.Timer { continue }
                 if case .swim(.challenge)? = value as? MeshNode.Timer { continue }
+                // Nor this command, which only recordings store.
+                if case .reconcile? = value as? Gossip.Command { continue }
+                if case .gossip(.reconcile)? = value as? MeshNode.Command { continue }
                 var writer = WireWriter()
                 value.encode(into: &writer)
                 result = (result.count + 1, Checksum.crc32c(writer.bytes, seed: result.checksum))

@@ -1,0 +1,39 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+import Testing
+
+@Suite("mesh send, peers, pause and entries")
+struct PeerCommandTests {
+    @Test("An operator sends messages, cuts a link, pauses a node and lists entries")
+    func operate() throws {
+        let nodes = try NodeProcesses(["a", "b", "c"])
+        func connection(to name: String) throws -> String? {
+            let id = "\(try nodes.publicKey(of: name).id)"
+            let peers = try JSON(parsing: Array(nodes.mesh("peers", "a", "--json").output.utf8))["peers"]?.array
+            return peers?.first { $0["id"]?.string == id }?["connection"]?.string
+        }
+        #expect(try nodes.eventually { try nodes.mesh("propose", "a", "put", "colour", "blue").status == 0 })
+        #expect(try nodes.mesh("entries", "a").output.contains("colour"))
+        #expect(try nodes.eventually { try [connection(to: "b"), connection(to: "c")] == ["connected", "connected"] })
+        #expect(try nodes.mesh("send", "a", "hello").output.hasPrefix("\(try nodes.publicKey(of: "a").id)#"))
+
+        #expect(try nodes.mesh("peers", "a", "--disconnect", "c").status == 0)
+        #expect(try connection(to: "c") == "suspended")
+        #expect(try nodes.eventually { try nodes.mesh("send", "a", "relayed", "--to", "c").status == 0 })
+        #expect(try nodes.mesh("peers", "a", "--connect", "c").status == 0)
+        #expect(try nodes.eventually { try connection(to: "c") == "connected" })
+        #expect(try nodes.mesh("peers", "a", "--disconnect", "n7").error.contains("not a trusted peer"))
+        #expect(try nodes.mesh("send", "a", "hello", "--to", "nobody").status == 2)
+
+        #expect(try nodes.mesh("pause", "b").status == 0)
+        let status = try nodes.mesh("status", "b")
+        #expect(status.status == 1 && status.output.contains("paused"))
+        #expect(try nodes.mesh("send", "b", "hello").error.contains("paused"))
+        #expect(try nodes.mesh("set", "b", "offline", "yes").status == 0)
+        #expect(try nodes.eventually { try connection(to: "b") == "failed" })
+        #expect(try nodes.mesh("resume", "b").status == 0)
+        #expect(try nodes.eventually { try nodes.mesh("get", "a", "offline").output == "yes" })
+        #expect(try nodes.eventually { try nodes.mesh("status").status == 0 })
+    }
+}
