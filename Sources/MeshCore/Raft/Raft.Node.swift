@@ -52,7 +52,7 @@ extension Raft {
         // Elections.
 
         /// Whether the leader was heard from within the minimum election timeout.
-        var hasHeardLeader: Bool = false
+        package internal(set) var hasHeardLeader: Bool = false
         /// Whether the election timer is extended for a message that the leader has announced.
         var awaitsAnnouncedMessage: Bool = false
         var timeoutCount: UInt64 = 0

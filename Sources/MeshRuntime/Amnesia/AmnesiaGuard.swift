@@ -34,6 +34,7 @@ final class AmnesiaGuard: @unchecked Sendable {
     private let presumesFirstStart: Bool
     /// How long to wait for peers after the start.
     private let waitTime: Interval
+    private let trusted: Set<NodeID>
     /// The trusted nodes that are not in the settings, and so must have joined later.
     private let joined: Set<NodeID>
 
@@ -61,7 +62,8 @@ final class AmnesiaGuard: @unchecked Sendable {
         history.exchange = exchange
         presumesFirstStart = transport.presumesFirstStart || history.isNew
         waitTime = transport.peerWaitTime ?? transport.limits.dialDelay + .milliseconds(1_500)
-        joined = Set(trusted.map(\.key.id)).subtracting(transport.peers.map(\.key.id))
+        self.trusted = Set(trusted.map(\.key.id))
+        joined = self.trusted.subtracting(transport.peers.map(\.key.id))
     }
 
     /// The time by which to delay the election timer; `nil` if the node may campaign.
@@ -116,7 +118,7 @@ final class AmnesiaGuard: @unchecked Sendable {
     private func begin(_ status: Raft.Status, at now: Instant) {
         initial = status
         let voters = Set(status.configuration.voters).subtracting([status.id])
-        hold.awaited = voters.isEmpty ? joined : voters
+        hold.awaited = voters.isEmpty ? trusted.subtracting([status.id]) : voters
         hold.deadline = now + waitTime
         hold.isUnproven = !presumesFirstStart && status.term == .zero && !status.isAmnesiac
     }
@@ -182,13 +184,14 @@ final class AmnesiaGuard: @unchecked Sendable {
     private func checkFirstStart(_ status: Raft.Status, at now: Instant) {
         guard status.configuration.isVoter(status.id) else { return }
         let voters = Set(status.configuration.voters).subtracting([status.id])
-        let missing = voters.union(joined).filter { id in
+        let missing = voters.union(joined).union(exchange.formerPeer.map { [$0] } ?? []).filter { id in
             guard let peer = exchange.peers[id] else { return true }
             guard voters.contains(id) else { return false }
             return peer.report.map { $0.end != LogEnd() } ?? !emptyCandidates.contains(id)
         }
-        // Members that joined a single initial voter may be unknown to it, and need time to dial it again.
-        let isAlone = voters.isEmpty && joined.isEmpty && now < hold.deadline + .seconds(4)
+        // Members that joined a single initial voter may be unknown to it, or of a build that sends no record. They
+        // need time to dial it again, and their leader to reach it.
+        let isAlone = voters.isEmpty && now < hold.deadline + .seconds(4)
         if missing.isEmpty, !isAlone {
             hold.isUnproven = false
             problems.clear(.firstStartUnconfirmed)

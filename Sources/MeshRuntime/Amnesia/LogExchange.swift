@@ -19,6 +19,8 @@ final class LogExchange {
     var peers: [NodeID: Peer] = [:]
     /// Whether a hello has arrived that the guard has not answered.
     var hasNewHello: Bool = false
+    /// A node that is not trusted but remembers this one, as the members do whose keys were lost with the log.
+    var formerPeer: NodeID?
     /// The peers whose reports the guard has not seen.
     var newReports: [NodeID] = []
     /// The links with reports that the transport has not flushed.

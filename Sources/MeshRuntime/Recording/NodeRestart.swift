@@ -41,7 +41,10 @@ struct NodeRestart: Sendable {
     ) throws(FileError) -> Bool where Log.Stable == MeshNode.Stable {
         guard let amnesiaGuard else { return false }
         let action = amnesiaGuard.advance(driver.machine, at: now.elapsed)
-        if let delay = amnesiaGuard.electionDelay { driver.postpone(.raft(.election), by: delay, at: now) }
+        // The first phase of the timer must expire, or the node would reject every candidate for a dead leader's sake.
+        if let delay = amnesiaGuard.electionDelay, driver.machine.raft?.hasHeardLeader != true {
+            driver.postpone(.raft(.election), by: delay, at: now)
+        }
         switch action {
         case .nothing: break
         case .acceptLoss: driver.take(.command(.raft(.acceptLoss)), at: now)

@@ -100,7 +100,7 @@ package final class IncarnationHistory: @unchecked Sendable {
     /// Whether a peer's process that does not check its own log is a valid successor of the last one seen.
     package func allows(_ next: Starts, of peer: NodeID) -> Bool {
         // Without Raft, an empty folder does no harm.
-        guard let last = last[peer], next.count > 1 || exchange != nil else { return true }
+        guard let last = last[peer], next.count > 1 || (exchange != nil && last.mark.term > 0) else { return true }
         return next.includes(last)
     }
 

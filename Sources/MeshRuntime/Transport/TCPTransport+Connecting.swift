@@ -198,7 +198,10 @@ extension TCPTransport {
         _ link: Link, _ hello: LinkFrame.Hello, at now: Instant, into events: inout [TransportEvent]
     ) {
         guard let key = link.key else { return }
-        if let refusal = verify(key, hello) { return disconnect(link, refusal, at: now, into: &events) }
+        if let refusal = verify(key, hello) {
+            if hello.record != nil, refusal != .revoked { history?.exchange?.formerPeer = key.id }
+            return disconnect(link, refusal, at: now, into: &events)
+        }
         guard !suspension.contains(key.id) else { return disconnect(link, .suspended, at: now, into: &events) }
         guard let peer = peers[key.id], admits(link, hello, as: peer, at: now, into: &events) else { return }
         updateAddress(key.id, hello, seenAt: link.remote)
