@@ -59,8 +59,9 @@ final class ChannelDriver {
         return changed
     }
 
+    /// Ends the appends that wait, whose edits may already be stored here or at a peer.
     func failAppends(_ error: MeshError) {
-        for id in Array(pendingAppends.keys) { finish(id, .failure(error)) }
+        for id in Array(pendingAppends.keys) { finish(id, .failure(error.isDefinite ? .outcomeUnknown : error)) }
     }
 
     private func drainEffects(at now: ClockReading, into envelopes: inout [ChannelEnvelope]) {

@@ -61,6 +61,9 @@ final class ChannelStorage: FileRecordStore {
         ChannelDirectory.path(of: name, in: "\(root ?? "")/channel-states") + ".state"
     }
 
+    /// Where a complete new log waits while the old one is moved aside.
+    private var replacementPath: String { membershipPath + ".log" }
+
     var stable: Channel.Stable? { root == nil ? nil : log?.stable ?? Channel.Stable() }
 
     var hasLog: Bool { log != nil }
@@ -77,6 +80,7 @@ final class ChannelStorage: FileRecordStore {
         membership = try content.flatMap { content throws(FileError) in
             try ChannelMembership.decoded(content, of: membershipPath)
         }
+        try finishReplacement()
         guard try ChannelDirectory.exists(path) else {
             let isLost = membership?.phase == .stored || (content != nil && membership == nil)
             return isLost ? try salvage(because: "\(path) is missing") : nil
@@ -86,6 +90,14 @@ final class ChannelStorage: FileRecordStore {
         }
         let isLost = membership == nil ? log?.hasFiles == false : membership?.phase == .stored && log?.sequence == 0
         return isLost ? try salvage(because: "the log in \(path) has lost its records") : nil
+    }
+
+    /// Completes a replacement of the log that a crash interrupted, or abandons it if the old log is still in place.
+    private func finishReplacement() throws(FileError) {
+        guard let root, try ChannelDirectory.exists(replacementPath) else { return }
+        if try ChannelDirectory.exists(path) { return try ChannelDirectory.remove(replacementPath) }
+        try ChannelDirectory.make("\(root)/channels")
+        try ChannelDirectory.move(replacementPath, to: path)
     }
 
     /// Sets the log aside, continues with its intact records, and records that the rest must be fetched.
@@ -232,6 +244,9 @@ final class ChannelStorage: FileRecordStore {
         let new = try ChannelLog(opening: temporary, settings: settings)
         try new.commit(stable.records)
         try new.close()
+        try ChannelDirectory.make("\(root)/channel-states")
+        try ChannelDirectory.remove(replacementPath)
+        try ChannelDirectory.move(temporary, to: replacementPath)
         var aside: String?
         if try ChannelDirectory.entries(of: path).contains(where: { $0 != "lock" && !$0.hasPrefix("closed-") }) {
             let folder = "\(root)/damaged-channels"
@@ -244,18 +259,23 @@ final class ChannelStorage: FileRecordStore {
         }
         try ChannelDirectory.remove(path)
         try ChannelDirectory.make("\(root)/channels")
-        try ChannelDirectory.move(temporary, to: path)
+        try ChannelDirectory.move(replacementPath, to: path)
         log = try ChannelLog(opening: path, settings: settings)
         return aside
     }
 
     // MARK: - Leaving
 
-    /// Removes the log, and then records that the node has left, which needs space on a disk that may be full.
+    /// Records that the node has left, and removes the log.
     func remove(recording left: ChannelMembership) throws(FileError) {
         release()
-        if root != nil { try removeLog() }
-        try save(left)
+        // A full disk may have no room for the record until the log is gone.
+        let isRecorded = (try? save(left)) != nil
+        if root != nil {
+            try ChannelDirectory.remove(replacementPath)
+            try removeLog()
+        }
+        if !isRecorded { try save(left) }
         log = nil
     }
 

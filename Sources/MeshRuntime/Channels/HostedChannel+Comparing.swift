@@ -24,7 +24,10 @@ extension HostedChannel {
         hasCaughtUp = hasCaughtUp || !isEmpty
         // A digest does not tell whether the peer is leaving, so only peers that ignore probes are judged by it.
         guard peers.answersProbes[peer] != true else { return }
-        for comparison in comparisons { comparison.noteEqualDigest(of: peer, isEmpty: isEmpty) }
+        let ignoresProbes = peers.answersProbes[peer] == false
+        for comparison in comparisons where comparison.goal != .handOver || ignoresProbes {
+            comparison.noteEqualDigest(of: peer, isEmpty: isEmpty)
+        }
     }
 
     func answerQuestions() {

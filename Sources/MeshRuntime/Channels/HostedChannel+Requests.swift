@@ -7,6 +7,8 @@ extension HostedChannel {
 
     /// Serves a read or an edit, or holds it until the channel is ready for it.
     func serve(_ request: ChannelHost.Request, at now: ClockReading) {
+        // A read must not show an edit that a crash could still undo.
+        if case .inspect = request { settle(at: now) }
         if let failure { return request.fail(.storage(failure.error)) }
         var mustWait = !isReady(for: request)
         if case .append = request {
