@@ -72,6 +72,8 @@ package struct RequestHead {
         return targetAuthority.map { target[$0.endIndex...] }
     }
 
+    package var hasHost: Bool { hostRange != nil }
+
     /// The host and port to which the request is addressed; `nil` if an HTTP/1.0 request names none (3.2).
     package func host() throws(RequestError) -> Authority? {
         guard let hostRange else {

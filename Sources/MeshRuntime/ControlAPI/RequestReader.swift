@@ -83,13 +83,17 @@ struct RequestReader {
         }
         scannedCount = 0
         input = input[head.bodyStart...]
-        let (host, length) = (try head.host(), try BodyReader.length(of: head))
+        // Clients of a Unix socket may give its path as the host, which nothing depends on there.
+        let host = pool.listener.access == .owner && head.hasHost ? nil : try head.host()
+        let length = try BodyReader.length(of: head)
         format.isVersion10 = head.isVersion10
         format.keepsAlive = head.keepsAlive
         // The commands of earlier releases mistake chunks for an empty body; only they send a length with a GET.
         acceptsChunks = pool.listener.access != .owner || head.method != "GET" || head.contentLength == nil
         do throws(RequestError) {
             let (request, route) = try pool.admit(head, host: host, fields: &format.fields)
+            // The commands of earlier releases read any response to `follow` until the connection closes.
+            if request.has("follow") { format.keepsAlive = false }
             let reader = try BodyReader(length: length, limit: route.body.byteLimit)
             if reader.isComplete { return .request(request, route) }
             state = .body(request, route, reader)
