@@ -427,6 +427,31 @@ struct MaelstromProgramTests {
         }
     }
 
+    @Test("A compare-and-swap that never compares is caught, even with one client")
+    func uncomparedSwap() throws {
+        let program = """
+            #!/usr/bin/env python3
+            import json, sys
+            store = {}
+            for line in sys.stdin:
+                message = json.loads(line)
+                body = message["body"]
+                reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+                if body["type"] in ("read", "cas") and body["key"] not in store:
+                    reply.update({"type": "error", "code": 20})
+                elif body["type"] == "read":
+                    reply["value"] = store[body["key"]]
+                elif body["type"] != "init":
+                    store[body["key"]] = body.get("to", body.get("value"))
+                print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+
+            """
+        try withProgram(program) { path in
+            let result = try test("lin-kv", "--node-count", "1", "--concurrency", "1", bin: path)
+            #expect(result.status == 1 && result.output.contains("linearizable"), "\(result.output)")
+        }
+    }
+
     @Test("A test too short for its first fault is refused")
     func short() throws {
         try withProgram("#!/bin/sh\ncat\n") { path in

@@ -15,7 +15,10 @@ struct RegistersTest: TestWorkload {
         switch random.number(4) {
         case 0, 1: return ["type": "read", "key": key]
         case 2: return ["type": "write", "key": key, "value": number]
-        case _: return ["type": "cas", "key": key, "from": last[key] ?? 0, "to": number]
+        case _:
+            // A single client always knows the value, so some swaps must expect another one on purpose.
+            let expected = (last[key] ?? 0) - (random.number(3) == 0 ? 1 : 0)
+            return ["type": "cas", "key": key, "from": expected, "to": number]
         }
     }
 
