@@ -83,6 +83,33 @@ struct VacuousConditionTests {
         #expect(try verdictAndReasons(scenario).hasPrefix("unknown: \(reason)"))
     }
 
+    @Test(
+        "A condition is about nodes that exist, and in an event, any is one of them",
+        arguments: [
+            ("never any knows \"k\"", "broken"), ("never any dead everywhere", "broken"),
+            ("sometimes any dead somewhere", "held"), ("never paused dead everywhere", "unknown"),
+            ("at end: paused dead everywhere", "unknown: it named no node"),
+            ("at end: crashed dead everywhere", "held"),
+        ])
+    func targets(expectation: String, expected: String) throws {
+        let timeline = "timeline\n at 3s isolate n1\n at 4s set \"k\" = \"v\" on n1\n at 5s crash n1\n"
+        let scenario = "duration 40s\ncluster nodes 3 run swim, gossip\n\(timeline)expect \(expectation)"
+        #expect(try verdictAndReasons(scenario).hasPrefix(expected))
+    }
+
+    @Test(
+        "What clients did before a window does not count in it",
+        arguments: [
+            ("", "never clients get answers after crash", "held"),
+            ("", "sometimes clients get answers after crash", "broken"),
+            ("until 2s", "never progress after crash", "unknown: nothing was proposed"),
+            ("reads index mix get 100%", "within 1s: progress", "unknown: nothing was proposed"),
+        ])
+    func beforeWindow(clients: String, expectation: String, expected: String) throws {
+        let scenario = "duration 6s\ncluster nodes 3 run raft\nworkload kv \(clients)\ntimeline at 3s crash n1, n2\n"
+        #expect(try verdictAndReasons(scenario + "expect \(expectation)").hasPrefix(expected))
+    }
+
     @Test("Nodes that start with empty states have not yet met a deadline")
     func emptyStart() throws {
         let timeline = "timeline\n at 1s isolate n1\n at 2s set \"k\" = \"v\" on n1\n"

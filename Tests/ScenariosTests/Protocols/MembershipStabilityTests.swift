@@ -45,6 +45,12 @@ struct MembershipStabilityTests {
         #expect(try report(detector, timeline, seconds: 60, ["always swim-stability"]).outcomes[0].result == .holds)
     }
 
+    @Test("Heartbeats beside SWIM do not count as repeated reports")
+    func bothDetectors() throws {
+        let timeline = ["at 5s crash n5 for 40s", "at 10s leave n4"]
+        #expect(try report("run swim, heartbeat", timeline, seconds: 60, ["always swim-safety"]).verdict == .held)
+    }
+
     @Test("Stability is unknown if nothing could be measured", arguments: [swim, heartbeat])
     func unmeasured(detector: String) throws {
         let expect = ["always swim-stability"]

@@ -113,10 +113,9 @@ extension MeshCheckers {
         {
             return true
         }
-        guard let interval = simulation[context.node].heartbeat?.settings.interval else { return false }
-        // The age of a heartbeat is known only if the clocks agree. The reports of two detectors are indistinguishable.
-        return hasClockJumped || simulation[context.node].swim != nil
-            || revivals.heartbeatsLookCurrent(of: subject, interval: interval, context)
+        guard !runsSwim, let interval = simulation[context.node].heartbeat?.settings.interval else { return false }
+        // The age of a heartbeat is known only if the clocks agree.
+        return hasClockJumped || revivals.heartbeatsLookCurrent(of: subject, interval: interval, context)
     }
 
     /// Updates the numbers of nodes that an observer considers suspect or dead.

@@ -9,6 +9,7 @@ extension MeshCheckers: SubjectDialect {
         let retention = (settings.gossip ?? Gossip.Settings()).tombstoneRetention
         self.init(nodeCount: simulation.nodeCount, retention: retention)
         for id in simulation.nodes where group.isEmpty { group = simulation[id].raft?.configuration ?? group }
+        runsSwim = scenario.cluster.protocols.swim
         broadcast.hopLimit = (settings.broadcast ?? Broadcast.Settings()).timeToLive
     }
 

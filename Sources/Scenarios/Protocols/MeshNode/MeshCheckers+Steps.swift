@@ -38,7 +38,9 @@ extension MeshCheckers {
             switch effect {
             case .persist(.gossip(let record), _): gossip.wrote(record, context)
             case .output(.swim(let output)): handle(output, context, simulation, &recorder)
-            case .output(.heartbeat(let output)): recordBelief(output.beliefChange, context, simulation, &recorder)
+            case .output(.heartbeat(let output)):
+                // With both detectors, SWIM's view is the node's, as on a real node.
+                if !runsSwim { recordBelief(output.beliefChange, context, simulation, &recorder) }
             case .output(.broadcast(let output)): broadcast.emitted(output, context)
             case .output(.plumtree(let output)): broadcast.emitted(output, context)
             case .output(.hyparview): broadcast.linksChanged()

@@ -16,6 +16,7 @@ public struct MeshCheckers: Sendable {
     var detectorActivity: DetectorActivity?
     /// Whether the timeline has set a node's clock.
     var hasClockJumped: Bool = false
+    var runsSwim: Bool = false
     /// Checks broadcasts and direct messages.
     var broadcast: BroadcastChecker
     /// Present only if the scenario requires exactly-once execution.

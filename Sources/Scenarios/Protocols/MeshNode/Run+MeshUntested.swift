@@ -41,10 +41,13 @@ extension Run {
         case .protocolConverged(.gossip) where !nodes.contains { checkers.gossip.hasHeldEntry($0) }:
             return UntestedReason("no write reached the nodes that were compared", "write on one of them")
         case .caughtUp, .protocolConverged(.raft):
-            guard !nodes.contains(where: { simulation[$0].raft.map { $0.commitIndex > .zero } == true }) else {
+            guard
+                !nodes.contains(where: { simulation[$0].raft.map { $0.commitIndex > .zero && !$0.isWitness } == true })
+            else {
                 return nil
             }
-            return UntestedReason("none of these nodes has followed the Raft group", "add one to it, or name others")
+            return UntestedReason(
+                "none of these nodes has applied entries of the Raft group", "add one to it, or name others")
         case _: return nil
         }
     }

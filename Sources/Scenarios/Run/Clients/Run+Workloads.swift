@@ -20,6 +20,12 @@ struct WorkloadState: Sendable {
     /// Whether the clients wait for responses.
     var awaitsAnswers: Bool { workload.kind == .kv || workload.kind == .propose }
 
+    /// Whether some of its operations go through the log.
+    var proposes: Bool {
+        guard workload.kind == .kv, workload.reads ?? .log != .log, !workload.mix.isEmpty else { return awaitsAnswers }
+        return workload.mix.contains { $0.operation != .get }
+    }
+
     /// Returns whether the clients may choose a key.
     func uses(_ key: Bytes) -> Bool {
         guard let number = Int(String(decoding: key.storage.dropFirst(), as: UTF8.self)) else { return false }
@@ -65,12 +71,12 @@ extension BasicRun {
         let steady: UInt64 = isSteady ? 1 : 0
         workloads[index].all.due += 1
         workloads[index].steady.due += steady
-        if workloads[index].awaitsAnswers { recorder.proposals.lastDue = simulation.now }
+        if workloads[index].proposes { recorder.proposals.lastDue = simulation.now }
         if !wasClear, workloads[index].awaitsAnswers { clients.hasMetFault = true }
         guard let client = idleClient(index) else {
             workloads[index].all.skipped += 1
             workloads[index].steady.skipped += steady
-            if workloads[index].awaitsAnswers { recorder.proposals.lastSkipped = simulation.now }
+            if workloads[index].proposes { recorder.proposals.lastSkipped = simulation.now }
             return
         }
         guard let node = node(for: index, bits(index, 1)) else { return }
@@ -213,7 +219,9 @@ extension BasicRun {
         else { return }
         recordRequest(client, node)
         recorder.metrics.proposals += 1
-        recorder.proposals.lastMade = simulation.now
+        if operation.request.operation.isWrite || operation.path == .log {
+            recorder.proposals.lastMade = simulation.now
+        }
         simulation.command(command, at: node, observing: &observers)
     }
 

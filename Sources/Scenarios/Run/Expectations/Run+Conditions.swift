@@ -18,7 +18,7 @@ extension BasicRun {
             return holds(for: target) { isTrue(.answered(.of(.node($0))), since: since) }
         case .answered(let clients): return unanswered(clients, since: since)?.isEmpty ?? false
         case .converged where scenario.cluster.custom != nil: return customDivergence == nil
-        case .among where !hasObserver(for: condition): return false
+        case .among where !hasObserver(for: condition), .membership where !hasObserver(for: condition): return false
         case .oneLeader, .noLeader, .progress, .caughtUp, .converged, .knows, .nobodyKnows, .membership,
             .nobodySuspects, .voters, .asleep, .fact, .protocolConverged, .among:
             return Tested.Dialect.isTrue(condition, since: since ?? progressStart, in: self)
@@ -151,6 +151,22 @@ extension Scenario.Relation {
         case .notEqual: value != bound
         case .atLeast: value >= bound
         case .greater: value > bound
+        }
+    }
+}
+
+extension Scenario.Condition {
+    /// The condition as it is meant in an event, where `any` is any one node.
+    var asEvent: Scenario.Condition {
+        var one: Scenario.Target { .random(.fixed(1), of: .all) }
+        switch self {
+        case .knows(.any, let key, let value): return .knows(one, key: key, value: value)
+        case .membership(.any, let status, let extent): return .membership(of: one, status, extent)
+        case .fact(.any, let name, let relation, let value): return .fact(one, name, relation, value)
+        case .answered(.of(.any)): return .answered(.of(one))
+        case .among(.membership(.any, let status, let extent), let observers):
+            return .among(.membership(of: one, status, extent), observers)
+        case _: return self
         }
     }
 }

@@ -153,7 +153,7 @@ extension BasicRun {
         pauseIfTrue()
         for index in 0..<reactions.count {
             guard let reaction = reaction(index), case .becameTrue(let condition) = reaction.event else { continue }
-            let holds = isTrue(condition)
+            let holds = isTrue(condition.asEvent)
             let rises = holds && !reactions[index].wasTrue
             reactions[index].wasTrue = holds
             if rises { trigger(index, reaction) }
@@ -178,13 +178,13 @@ extension BasicRun {
     /// or of a state that lasts into it.
     private mutating func stateOccurrence(of event: Scenario.Event, _ index: Int) -> ScenarioEvent? {
         if case .during(_, let window) = event, expectations[index].windowOpened == nil,
-            case .becameTrue(let start)? = window.after, isTrue(start)
+            case .becameTrue(let start)? = window.after, isTrue(start.asEvent)
         {
             openWindow(index, at: simulation.now)
         }
         guard isInWindow(index, at: simulation.now) else { return nil }
         if case .becameTrue(let condition) = event.withoutWindow {
-            let countsFromWindow = condition == .progress && event != event.withoutWindow
+            let countsFromWindow = condition.countsFromEvent && event != event.withoutWindow
             let since = countsFromWindow ? windowStart(of: expectations[index]) : nil
             guard rises(index, condition, since: since) else { return nil }
             return ScenarioEvent(time: simulation.now, node: NodeID(0), kind: .allClear)
@@ -195,7 +195,7 @@ extension BasicRun {
     }
 
     private mutating func rises(_ index: Int, _ condition: Scenario.Condition, since: Instant? = nil) -> Bool {
-        let holds = isTrue(condition, since: since)
+        let holds = isTrue(condition.asEvent, since: since)
         let rises = holds && !expectations[index].wasTrue
         expectations[index].wasTrue = holds
         return rises

@@ -29,6 +29,8 @@ extension BasicRun {
         switch condition {
         case .among(.membership(let member, _, _), let observers), .among(.nobodySuspects(let member), let observers):
             hasObserver(of: member, among: observers)
+        case .membership(let member, _, _): hasObserver(of: member, among: .all)
+        case .nobodySuspects(let member): !candidates(of: member).isEmpty
         case .among(.converged, let observers), .among(.protocolConverged, let observers):
             runningNodes(of: observers).count > 1
         case .among(_, let observers): !runningNodes(of: observers).isEmpty
@@ -46,10 +48,10 @@ extension BasicRun {
 
     private var isAnyNodeRunning: Bool { simulation.nodes.contains { simulation.status(of: $0) == .running } }
 
-    /// A node has no view of itself.
+    /// A node has no view of itself, and a target such as `crashed` may be empty.
     private func hasObserver(of member: Scenario.Target, among observers: Scenario.Target) -> Bool {
-        let running = runningNodes(of: observers)
-        return running.count > 1 || running.count == 1 && candidates(of: member) != running
+        let (running, members) = (runningNodes(of: observers), candidates(of: member))
+        return !members.isEmpty && (running.count > 1 || running.count == 1 && members != running)
     }
 
     /// Adds the time since the last call to the time for which a `never` had an observer.
@@ -131,6 +133,7 @@ extension Scenario.Event {
         switch self {
         case .node(_, let event): event == .suspected || event == .dead || event == .refuted || event == .left
         case .leaderElected, .leaderChanges, .leaderLost: true
+        case .becameTrue(.membership): true
         case .reported, .becameTrue(.among), .becameTrue(.answered), .becameTrue(.knows), .becameTrue(.fact): true
         case _: false
         }

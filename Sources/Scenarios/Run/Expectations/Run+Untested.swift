@@ -61,6 +61,11 @@ extension BasicRun {
         case .always(let name): return untestedReason(forProperties: Tested.Dialect.promises(named: name))
         case .never(let event):
             if let reason = emptyWindowReason(of: monitor) ?? untestedReason(for: event) { return reason }
+            if event.withoutWindow == .becameTrue(.progress), let start = windowStart(of: monitor),
+                recorder.proposals.lastDue.map({ $0 < start }) == true
+            {
+                return noProposalReason
+            }
             guard event.withoutWindow.needsObserver else { return nil }
             if !monitor.hadObserver, case .becameTrue(.knows) = event.withoutWindow {
                 return UntestedReason(
@@ -236,6 +241,8 @@ extension BasicRun {
         switch condition {
         case .among(.converged, _), .among(.protocolConverged, _): noComparisonReason
         case .progress: noProposalReason
+        case .membership, .nobodySuspects:
+            UntestedReason("it named no node that another running node could observe", "name the nodes")
         case _: noObserverReason
         }
     }
