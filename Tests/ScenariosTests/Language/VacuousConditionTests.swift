@@ -58,7 +58,9 @@ struct VacuousConditionTests {
     @Test(
         "Nodes that never took part are no evidence",
         arguments: [
-            ("raft raft voters n1..n3", "workload kv until 5s", "at end: caught up among n4", "none of these nodes"),
+            ("raft raft voters n1..n3", "workload kv until 5s", "at end: caught up among n4", "too few of these"),
+            ("raft", "workload kv on n1\ntimeline at 3s remove n4", "at end: caught up among n4", "too few of these"),
+            ("raft", "workload kv on n1\ntimeline at 3s remove n4", "at end: converged among n1, n4", "too few"),
             ("raft", "timeline at 1s crash all", "never leader changes from 3s until 9s", "none of the nodes"),
             ("raft", "timeline at 1s crash all", "never leader elected after crash", "none of the nodes"),
             ("raft", "", "never progress", "nothing was proposed"),
@@ -108,6 +110,12 @@ struct VacuousConditionTests {
     func beforeWindow(clients: String, expectation: String, expected: String) throws {
         let scenario = "duration 6s\ncluster nodes 3 run raft\nworkload kv \(clients)\ntimeline at 3s crash n1, n2\n"
         #expect(try verdictAndReasons(scenario + "expect \(expectation)").hasPrefix(expected))
+    }
+
+    @Test("A leader that steps down after its successor's election is lost too")
+    func deposedLeader() throws {
+        let scenario = "duration 8s\ncluster nodes 3 run raft\ntimeline at 3s isolate leader for 3s\n"
+        #expect(try verdictAndReasons(scenario + "expect never leader lost").hasPrefix("broken"))
     }
 
     @Test("Nodes that start with empty states have not yet met a deadline")

@@ -44,6 +44,7 @@ public struct MeshCheckers: Sendable {
         var applied = Raft.LogIndex.zero
         var gossipHash: UInt64 = 0
         var isUp = false
+        var isLeader: Bool = false
         /// The numbers of other nodes that this node considers suspect and dead.
         var suspects = 0
         var dead = 0

@@ -41,13 +41,13 @@ extension Run {
         case .protocolConverged(.gossip) where !nodes.contains { checkers.gossip.hasHeldEntry($0) }:
             return UntestedReason("no write reached the nodes that were compared", "write on one of them")
         case .caughtUp, .protocolConverged(.raft):
-            guard
-                !nodes.contains(where: { simulation[$0].raft.map { $0.commitIndex > .zero && !$0.isWitness } == true })
-            else {
-                return nil
+            let members = nodes.count { node in
+                guard let raft = simulation[node].raft, raft.commitIndex > .zero, !raft.isWitness else { return false }
+                return !checkers.group.duties(of: node).isEmpty
             }
+            guard members < (condition == .caughtUp ? 1 : 2) else { return nil }
             return UntestedReason(
-                "none of these nodes has applied entries of the Raft group", "add one to it, or name others")
+                "too few of these nodes are members of the Raft group and apply its entries", "name others")
         case _: return nil
         }
     }

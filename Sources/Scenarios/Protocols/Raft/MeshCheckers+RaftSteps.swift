@@ -59,10 +59,15 @@ extension MeshCheckers {
         switch output {
         case .becameLeader(let term):
             recorder.isDirty = true
+            views[nodeIndex].isLeader = true
             recorder.elected(term, context)
         case .becameFollower, .becamePreCandidate, .becameCandidate:
             recorder.isDirty = true
             recorder.states.isDue = true
+            if views[nodeIndex].isLeader, recorder.leader != context.node {
+                recorder.emit(.leaderDeposed, context.node, context.time)
+            }
+            views[nodeIndex].isLeader = false
             if recorder.leaderTerm <= node.term { recorder.loseLeader(context.node, context.time) }
         case .leaderChanged: recorder.isDirty = true
         case .apply(let entries): views[nodeIndex].applied = entries.last?.index ?? views[nodeIndex].applied

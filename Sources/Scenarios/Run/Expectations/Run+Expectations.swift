@@ -103,6 +103,8 @@ extension BasicRun {
 
     /// Applies an event to the expectations that refer to it.
     mutating func expect(_ scenarioEvent: ScenarioEvent) {
+        var scenarioEvent = scenarioEvent
+        if case .leaderDeposed = scenarioEvent.kind { scenarioEvent.kind = .leaderLost }
         for index in 0..<expectations.count {
             if scenarioEvent.changesRunningNodes { noteObservers(index) }
             switch expectations[index].expectation.claim {

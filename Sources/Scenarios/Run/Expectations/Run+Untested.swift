@@ -84,9 +84,7 @@ extension BasicRun {
             return loneNodeReason(for: condition) ?? untestedReason(for: condition, mustHold: true)
         case .atEnd(let condition):
             guard hasObserver(for: condition) else { return noObserverReason(for: condition) }
-            if upNodes.isEmpty, condition.concernsRunningNodes {
-                return UntestedReason("no node was up at the end", "restart one before, or write \"no leader\"")
-            }
+            if upNodes.isEmpty, condition.concernsRunningNodes { return noRunningNodeReason }
             return loneNodeReason(for: condition) ?? untestedReason(for: condition, mustHold: true)
         case .compares(let comparison): return untestedReason(for: .compares(comparison), mustHold: true)
         case .sometimes, .failure, .digest: return nil
@@ -241,10 +239,15 @@ extension BasicRun {
         switch condition {
         case .among(.converged, _), .among(.protocolConverged, _): noComparisonReason
         case .progress: noProposalReason
+        case .membership where upNodes.isEmpty, .nobodySuspects where upNodes.isEmpty: noRunningNodeReason
         case .membership, .nobodySuspects:
             UntestedReason("it named no node that another running node could observe", "name the nodes")
         case _: noObserverReason
         }
+    }
+
+    private var noRunningNodeReason: UntestedReason {
+        UntestedReason("no node was up at the end", "restart one before, or write \"no leader\"")
     }
 
     var noProposalReason: UntestedReason {

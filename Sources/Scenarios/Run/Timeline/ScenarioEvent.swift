@@ -10,6 +10,8 @@ struct ScenarioEvent: Sendable {
     enum Kind: Equatable, Sendable {
         case elected(isChange: Bool)
         case leaderLost
+        /// A leader steps down that already has a successor; expectations count it as lost, but reactions do not.
+        case leaderDeposed
         case snapshotTaken
         case snapshotInstalled
         /// An event about a node: either the reporting node itself, or a node about which it has changed its belief.
@@ -35,7 +37,7 @@ struct ScenarioEvent: Sendable {
     var evidenceText: String {
         switch kind {
         case .elected: "becomes leader"
-        case .leaderLost: "stops leading"
+        case .leaderLost, .leaderDeposed: "stops leading"
         case .snapshotTaken: "takes a snapshot"
         case .snapshotInstalled: "installs a snapshot"
         case .node(let member, .suspected): "suspects \(member)"
@@ -77,7 +79,7 @@ struct RolesBeforeEvent: Sendable {
             paused.append(node)
             hasPaused = true
         case .node(let node, .resumed), .node(let node, .crashed): paused.removeAll { $0 == node }
-        case .snapshotTaken, .snapshotInstalled, .node, .ran, .allClear: break
+        case .leaderDeposed, .snapshotTaken, .snapshotInstalled, .node, .ran, .allClear: break
         }
     }
 }

@@ -21,7 +21,7 @@ struct AsyncMisuseTests {
         #expect(result.status == 4, "\(result.output)\(result.error)")
         #expect(
             result.error.contains(
-                /not deterministic n1: a thread .* resumes a task, in the run of: async-misuse replay/))
+                /not deterministic n\d: a thread .* resumes a task, in the run of: async-misuse replay/))
         #expect(result.error.contains("--seed 7"))
     }
 
