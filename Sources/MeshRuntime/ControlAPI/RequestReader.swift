@@ -93,7 +93,7 @@ struct RequestReader {
         do throws(RequestError) {
             let (request, route) = try pool.admit(head, host: host, fields: &format.fields)
             // The commands of earlier releases read any response to `follow` until the connection closes.
-            if request.has("follow") { format.keepsAlive = false }
+            if pool.listener.access == .owner, request.has("follow") { format.keepsAlive = false }
             let reader = try BodyReader(length: length, limit: route.body.byteLimit)
             if reader.isComplete { return .request(request, route) }
             state = .body(request, route, reader)
