@@ -36,17 +36,18 @@ struct ControlTests {
         let cluster = try await Cluster(2)
         let web = try ControlListener(address: Address("127.0.0.1:0"))
         let server = ControlServer(cluster.nodes[0], [try ControlListener(folder: folder.path), web], build: "b1")
-        var client = try ControlClient(folder: folder.path, timeout: .seconds(10))
-        #expect(try client.request("PUT", "/store/a/b%2fc", Array("blue".utf8)).status == 200)
-        #expect(try client.request("GET", "/store/a%2Fb/c").body == Array("blue".utf8))
+        #expect(try await Self.request(folder.path, "PUT", "/store/a/b%2fc", Array("blue".utf8)).status == 200)
+        #expect(try await Self.request(folder.path, "GET", "/store/a%2Fb/c").body == Array("blue".utf8))
         #expect(try await cluster.nodes[1].read("a/b/c") == "blue")
-        _ = try client.request("PUT", "/state/x/y", Array("1".utf8))
-        let synced = String(decoding: try client.request("POST", "/sync").body, as: UTF8.self)
+        _ = try await Self.request(folder.path, "PUT", "/state/x/y", Array("1".utf8))
+        let synced = String(decoding: try await Self.request(folder.path, "POST", "/sync").body, as: UTF8.self)
         #expect(synced.contains(#""settled":true,"peer":"n2""#), "\(synced)")
-        let metrics = String(decoding: try client.request("GET", "/metrics").body, as: UTF8.self)
+        let metrics = String(decoding: try await Self.request(folder.path, "GET", "/metrics").body, as: UTF8.self)
         #expect(metrics.contains(#"mesh_operation_seconds_count{operation="write"} 1"#), "\(metrics)")
         #expect(metrics.contains(#"mesh_build_info{build="b1"} 1"#) && metrics.contains("\nmesh_memory_bytes "))
-        #expect(String(decoding: try client.request("GET", "/status").body, as: UTF8.self).contains(#""build":"b1""#))
+        #expect(
+            String(decoding: try await Self.request(folder.path, "GET", "/status").body, as: UTF8.self).contains(
+                #""build":"b1""#))
 
         let address = try #require(web.address)
         let socket = try #require(Sockets.connect(to: address))
@@ -57,6 +58,22 @@ struct ControlTests {
         #expect(answers.count == 3 && answers[1].hasPrefix("HTTP/1.1 200 OK"), "\(answers)")
         server.stop()
         await cluster.stop()
+    }
+
+    /// Makes a request on a thread of its own, because the server needs the thread pool to answer it.
+    private static func request(
+        _ folder: String, _ method: String, _ target: String, _ body: [UInt8] = []
+    ) async throws -> (status: Int, body: [UInt8]) {
+        try await withCheckedThrowingContinuation { continuation in
+            Thread.detachNewThread {
+                let result = Result {
+                    var client = try ControlClient(folder: folder, timeout: .seconds(120))
+                    let response = try client.request(method, target, body)
+                    return (status: response.status, body: response.body)
+                }
+                continuation.resume(with: result)
+            }
+        }
     }
 
     /// Sends text, and returns what the server says until it ends the connection or `isEnough`.
