@@ -98,8 +98,11 @@ struct AdminTests {
         network.stop(2)
         #expect(network.with(0) { $0.learn(Contact(key: newcomer, address: nil)) } == true)
         for node in [0, 3] {
-            #expect(network.with(node) { $0.apply(.shutOut(keys[node].id)) } == true)
-            #expect(network.move { !cluster.trusts(1, keys[node]) })
+            // The notice is sent once, and a link may still be replaced if both ends dialed at the start.
+            let hasLeft = network.move {
+                network.with(node) { $0.apply(.shutOut(keys[node].id)) } == true && !cluster.trusts(1, keys[node])
+            }
+            #expect(hasLeft)
             network.stop(node)
         }
         try network.restart(2)
