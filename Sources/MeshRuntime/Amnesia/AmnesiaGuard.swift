@@ -88,8 +88,11 @@ final class AmnesiaGuard: @unchecked Sendable {
     /// Examines what the peers have sent; call it when all records are durable, and before their messages.
     func advance(_ node: borrowing MeshNode, at now: Instant) -> Action {
         let hasNews = exchange.hasNewHello || !exchange.newReports.isEmpty
+        // Until its first term is saved, the history calls the node new, and would excuse the loss of its log.
+        let isUnmarked = history.ownMark.term == 0
         // Reading the Raft state copies it, so a healthy node does that only once a second.
-        guard hasNews || hold.isActive || isAmnesiac || now >= nextSave, let status = node.raft?.status else {
+        guard hasNews || hold.isActive || isAmnesiac || isUnmarked || now >= nextSave, let status = node.raft?.status
+        else {
             return .nothing
         }
         if initial == nil { begin(status, at: now) }
@@ -100,7 +103,7 @@ final class AmnesiaGuard: @unchecked Sendable {
         }
         let hasChanged = status.isAmnesiac != isAmnesiac
         if hasChanged { noteChange(status) }
-        if hasChanged || now >= nextSave { save(status, at: now) }
+        if hasChanged || now >= nextSave || (isUnmarked && status.term > .zero) { save(status, at: now) }
         let report = LogReport(status, repairIndex: history.repairIndex)
         if hasChanged || exchange.hasNewHello { exchange.send(report, toAll: hasChanged) }
         takeReports(status, at: now)
