@@ -17,6 +17,10 @@ public struct ChannelCluster {
     /// Nodes that are partitioned from all others.
     public var isolated: [Int] = []
     public private(set) var sentBytes = 0
+    /// The numbers of messages other than anti-entropy digests, of signatures made, and of signatures verified.
+    public private(set) var counts: (messages: Int, signed: Int, verified: Int) = (0, 0, 0)
+    /// Nodes that use the released protocol from their next start.
+    public var released: [Int] = []
     private var isUp: [Bool]
     private var events: [(time: Instant, number: Int, event: Event)] = []
     private var timers: [[(timer: Channel.Timer, number: Int)]]
@@ -46,6 +50,9 @@ public struct ChannelCluster {
 
     public var members: [NodeID] { disks.indices.map { NodeID(UInt64($0 + 1)) } }
 
+    /// Sets all ``counts`` to zero.
+    public mutating func resetCounts() { counts = (0, 0, 0) }
+
     /// Edits a stream at a node.
     public mutating func append(_ requests: [Channel.EditRequest], at index: Int, id: UInt64 = 0, others: Int = 0) {
         guard isUp[index] else { return }
@@ -71,6 +78,7 @@ public struct ChannelCluster {
     public mutating func start(_ index: Int) {
         isUp[index] = true
         nodes[index] = machine(index)
+        nodes[index].usesReleasedProtocol = released.contains(index)
         nodes[index].restore(disks[index])
         step(index, .restarted)
         if isOpen { step(index, .command(.reach(members))) }
@@ -124,8 +132,11 @@ public struct ChannelCluster {
                 add(.timer(timer, node: index, number: eventCount), at: time)
             case .cancelTimer(let timer): timers[index].removeAll { $0.timer == timer }
             case .persist(let record, _): disks[index].apply(record)
-            case .output(.sign(let hash)): answers.append(.signed(hash, Bytes("\(index + 1) signs \(hash)")))
+            case .output(.sign(let hash)):
+                counts.signed += 1
+                answers.append(.signed(hash, Bytes("\(index + 1) signs \(hash)")))
             case .output(.judge(let ticket, let claims)):
+                counts.verified += claims.count
                 let verdicts = claims.map { $0.signature == Bytes("\($0.author.rawValue) signs \($0.hash)") }
                 answers.append(.judged(ticket: ticket, verdicts))
             case .output(.applied): break
@@ -137,6 +148,9 @@ public struct ChannelCluster {
 
     private mutating func send(_ message: Channel.Message, from: Int, to: Int) {
         sentBytes += message.byteCount
+        if case .digest = message {} else { counts.messages += 1 }
+        // The released protocol has twelve kinds of messages, and drops the others.
+        if released.contains(to), message.kind.rawValue >= 12 { return }
         guard !Random.isHit(loss, from: rng.bits()), !isolated.contains(from), !isolated.contains(to) else { return }
         // Every message goes through the wire encoding.
         guard let copy = try? Frame.decode(Frame.encode(message), as: Channel.Message.self) else {

@@ -174,6 +174,12 @@ struct MutantSpec {
         MutantSpec(.onlyHeadsJudged, "", .channels, ["journal-authenticity", "journal-no-loss"]),
         MutantSpec(.holesBelieved, "", .channels, ["journal-no-loss", "journal-equality"]),
         MutantSpec(.laterValueDropped, "", .channels, ["journal-no-loss", "journal-convergence"]),
+        MutantSpec(.everyBatchAcknowledged, "", .channels, ["journal-traffic"]),
+        MutantSpec(.batchPushedForever, "", .channels, ["journal-traffic"]),
+        MutantSpec(.missingBatchConfirmed, "", .channels, ["journal-holding", "journal-stability"]),
+        MutantSpec(.requestsIgnored, "", .channel("released-members"), ["expectation"]),
+        MutantSpec(.sharedAppendOmitted, "", .channels, ["journal-no-loss"]),
+        MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
     ]
 }
 #endif

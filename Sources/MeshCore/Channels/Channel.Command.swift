@@ -16,6 +16,12 @@ extension Channel {
         case dismiss([NodeID])
         /// Announces this node's presence, with a status and capabilities, for as long as the node runs.
         case appear(status: Bytes, capabilities: [Bytes])
+        /// Performs appends in order, each with its own ``Output/held(id:_:by:)`` or ``Output/refused(id:_:)``.
+        ///
+        /// Consecutive appends share a batch, and thus a signature, unless they edit a text or a list or clear a key.
+        case appendAll([Append])
+        /// Asks the peers which batches they have stored; a large group otherwise reports that only before compaction.
+        case poll
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -25,6 +31,8 @@ extension Channel {
             case .reach(let nodes): sink.tag(3, nodes)
             case .dismiss(let nodes): sink.tag(4, nodes)
             case .appear(let status, let capabilities): sink.tag(5, status, capabilities)
+            case .appendAll(let appends): sink.tag(6, appends)
+            case .poll: sink.tag(7)
             }
         }
 
@@ -46,6 +54,8 @@ extension Channel {
             case 5:
                 let status = try reader.bytes(limit: Frame.byteLimit)
                 self = .appear(status: status, capabilities: try reader.byteStrings(limit: Frame.byteLimit))
+            case 6: self = .appendAll(try reader.list(each: 3, limit: Frame.byteLimit))
+            case 7: self = .poll
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -60,6 +70,10 @@ extension Channel {
             case .reach(let nodes): "reach \(nodes.count) nodes"
             case .dismiss(let nodes): "dismiss \(nodes.map { $0.description }.joined(separator: ", "))"
             case .appear(let status, _): "appear \(status)"
+            case .appendAll(let appends):
+                appends.map { Self.append(id: $0.id, $0.requests, others: $0.others).description }
+                    .joined(separator: "; ")
+            case .poll: "poll"
             }
         }
     }

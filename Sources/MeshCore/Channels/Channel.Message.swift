@@ -33,11 +33,15 @@ extension Channel {
         case behind([OperationReference])
         /// The first of the requested batches, in causal order.
         case sequel([Channel.SyncItem])
+        /// Asks the receiver to confirm a batch once it has stored it, or its current heads if the hash is zero.
+        case confirm(BatchHash)
+        /// The sender has durably stored these batches and their causal past.
+        case confirmed([BatchHash])
 
         public static var kinds: [StaticString] {
             [
                 "push", "digest", "summary", "entries", "symbols", "more", "want", "recall", "state", "here", "behind",
-                "sequel",
+                "sequel", "confirm", "confirmed",
             ]
         }
 
@@ -60,6 +64,8 @@ extension Channel {
             case .here(let presence): sink.tag(9, presence)
             case .behind(let versionVector): sink.tag(10, versionVector)
             case .sequel(let items): sink.tag(11, items)
+            case .confirm(let hash): sink.tag(12, hash)
+            case .confirmed(let hashes): sink.tag(13, hashes)
             }
         }
 
@@ -83,6 +89,8 @@ extension Channel {
             case 9: self = .here(try Presence(from: &reader))
             case 10: self = .behind(try reader.list(each: 3, limit: Frame.byteLimit))
             case 11: self = .sequel(try reader.list(each: 5, limit: Frame.byteLimit))
+            case 12: self = .confirm(try BatchHash(from: &reader))
+            case 13: self = .confirmed(try reader.list(each: 16, limit: Batch.dependencyLimit))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -102,6 +110,8 @@ extension Channel {
             case .here(let presence): "here \(presence)"
             case .behind(let versionVector): "behind the ends of \(versionVector.count) authors"
             case .sequel(let items): "sequel \(Self.text(items))"
+            case .confirm(let hash): hash == .none ? "confirm the heads" : "confirm \(hash)"
+            case .confirmed(let hashes): "confirmed \(hashes.map { $0.description }.joined(separator: ", "))"
             }
         }
 

@@ -1,5 +1,7 @@
 /// Local edits.
 extension Channel.Node {
+    private typealias PendingAppend = Channel.AcknowledgementTracker.PendingAppend
+
     mutating func handleAppend(
         _ requests: [Channel.EditRequest], id appendID: UInt64, others: Int, at now: Instant, into outbox: inout Effects
     ) {
@@ -18,6 +20,60 @@ extension Channel.Node {
         if let refusal = append(requests, id: appendID, others: others, at: now, into: &outbox) {
             return outbox.output(.refused(id: appendID, refusal))
         }
+        delete(orphaned, at: now, into: &outbox)
+    }
+
+    /// Performs appends in order, combining consecutive ones into batches that fit in a message.
+    mutating func handleAppends(_ appends: [Channel.Append], at now: Instant, into outbox: inout Effects) {
+        var (start, byteCount) = (0, 0)
+        for (index, append) in appends.enumerated() {
+            let isShareable = !append.requests.isEmpty && append.requests.allSatisfy { $0.edit.isShareable }
+            // An estimate that allows for the references to replaced values.
+            let size = append.requests.reduce(0) { $0 + $1.stream.count + $1.edit.valueByteCount + 32 }
+            // The 2 KiB margin is for the batch's dependencies and its signature.
+            if !isShareable || byteCount + size > settings.bodyLimit - 2_048 {
+                appendTogether(appends[start..<index], at: now, into: &outbox)
+                (start, byteCount) = (index, 0)
+            }
+            byteCount += isShareable ? size : settings.bodyLimit
+        }
+        appendTogether(appends[start...], at: now, into: &outbox)
+    }
+
+    /// Performs shareable appends as one batch, or separately if any of them could be refused.
+    private mutating func appendTogether(
+        _ appends: ArraySlice<Channel.Append>, at now: Instant, into outbox: inout Effects
+    ) {
+        let requests = appends.flatMap { $0.requests }
+        let waitingCount = max(unsigned.count, acknowledgementTracker.pendingAppend.count) + appends.count
+        guard appends.count > 1, members.position(of: id).isPresent, waitingCount <= settings.maxWaiting,
+            replica.graph.heads.count <= Channel.Batch.dependencyLimit,
+            let batch = replica.batch(sharedRequests(requests), by: id, time: Channel.Stamp(wall: now)),
+            fitsInMessage(batch)
+        else {
+            for one in appends { handleAppend(one.requests, id: one.id, others: one.others, at: now, into: &outbox) }
+            return
+        }
+        var number = batch.first
+        for one in appends {
+            acknowledgementTracker.pendingAppend.append(
+                PendingAppend(id: one.id, hash: batch.hash, first: number, others: one.others, since: now))
+            number += UInt32(one.requests.count)
+        }
+        let orphaned = replica.orphanedPieces(of: requests)
+        append(batch, into: &outbox)
+        delete(orphaned, at: now, into: &outbox)
+    }
+
+    private func sharedRequests(_ requests: [Channel.EditRequest]) -> [Channel.EditRequest] {
+        #if MUTANTS
+        if Mutant.sharedAppendOmitted.isEnabled { return Array(requests.dropLast()) }
+        #endif
+        return requests
+    }
+
+    /// Deletes the pieces of long values that an append has replaced.
+    private mutating func delete(_ orphaned: [Channel.EditRequest], at now: Instant, into outbox: inout Effects) {
         guard !orphaned.isEmpty, let batch = replica.batch(orphaned, by: id, time: Channel.Stamp(wall: now)),
             fitsInMessage(batch)
         else { return }
@@ -40,7 +96,7 @@ extension Channel.Node {
             guard let batch = replica.batch(requests, by: id, time: stamp) else { return .noSuchPlace }
             if fitsInMessage(batch) {
                 acknowledgementTracker.pendingAppend.append(
-                    Channel.AcknowledgementTracker.PendingAppend(id: appendID, hash: batch.hash, others: others))
+                    PendingAppend(id: appendID, hash: batch.hash, first: batch.first, others: others, since: now))
                 append(batch, into: &outbox)
                 return nil
             }
@@ -60,7 +116,7 @@ extension Channel.Node {
             guard let batch = replica.batch(part, by: id, time: stamp) else { return .noSuchPlace }
             if index == parts.count - 1 {
                 acknowledgementTracker.pendingAppend.append(
-                    Channel.AcknowledgementTracker.PendingAppend(id: appendID, hash: batch.hash, others: others))
+                    PendingAppend(id: appendID, hash: batch.hash, first: batch.first, others: others, since: now))
             }
             append(batch, into: &outbox)
         }
@@ -93,12 +149,23 @@ extension Channel.Node {
         let item = first.signed(signature)
         store(item, into: &outbox)
         switch item.kind {
-        case .batch:
+        case .batch(let batch):
             reportAcknowledged(into: &outbox)
-            setAcknowledgementTimer(at: now, into: &outbox)
-        case .receipt(let acknowledgement): acknowledgementTracker.record(acknowledgement, replica.graph)
+            acknowledgeIfUrgent(at: now, into: &outbox)
+            publish(batch, as: item, at: now, into: &outbox)
+        case .receipt(let acknowledgement): publish(acknowledgement, at: now, into: &outbox)
         case .forgotten: break
         }
-        push([item], except: nil, at: now, into: &outbox)
+    }
+}
+
+extension Channel.Edit {
+    /// Whether the edit is always valid and becomes exactly one operation, so that it can share another call's batch.
+    fileprivate var isShareable: Bool {
+        switch self {
+        case .write, .add, .reset, .insert, .remove, .append: true
+        case .at(_, let edit): depth <= Channel.Change<Channel.OperationReference>.depthLimit && edit.isShareable
+        case .type, .erase, .place, .drop, .clear: false
+        }
     }
 }

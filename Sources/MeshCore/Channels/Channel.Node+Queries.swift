@@ -34,6 +34,9 @@ extension Channel.Node {
     /// The number of batches that are waiting for missing dependencies.
     public var waitingCount: Int { replica.waitingCount }
 
+    /// The number of appends that are waiting for their signatures or for other members.
+    package var unreportedCount: Int { acknowledgementTracker.pendingAppend.count }
+
     /// The last time another member was found to have the same batches and acknowledgements, or `nil` if never.
     public var lastSyncTime: Instant? { compaction.lastSyncTime }
 
@@ -42,6 +45,11 @@ extension Channel.Node {
 
     /// The size of the snapshot of the compacted batches.
     public var snapshotBytes: Int { compaction.snapshot.byteCount + (compaction.legacySnapshot?.bytes.count ?? 0) }
+
+    /// How often this node has persisted a record that discards deleted data, since it started.
+    ///
+    /// A store that keeps superseded records, such as a write-ahead log, must remove them whenever this number changes.
+    public var erasureCount: Int { compaction.erasureCount }
 
     /// Whether part of the snapshot is in the legacy format, which peers cannot verify and therefore reject.
     public var hasLegacySnapshot: Bool { compaction.legacySnapshot != nil }

@@ -35,7 +35,12 @@ extension Channel {
         var compaction = CompactionState()
         var presenceTracker = PresenceTracker()
         var catchUpBackoff = CatchUpBackoff()
-        var hasAcknowledgementTimer = false
+        var acknowledgementSchedule: AcknowledgementSchedule = AcknowledgementSchedule()
+        /// For each peer, the oldest and the latest missing batch that it has asked this node to confirm.
+        var unconfirmed: SortedMap<NodeID, [BatchHash]> = SortedMap()
+        var rumors: Rumors = Rumors()
+        /// Whether to acknowledge, push and catch up as the released protocol does, for simulating mixed groups.
+        package var usesReleasedProtocol: Bool = false
         private var lastTicket: UInt64 = 0
 
         /// Creates a node without data.
@@ -61,8 +66,11 @@ extension Channel {
             case .timer(.round): handleRound(at: now, into: &outbox)
             case .timer(.receipt): handleAcknowledgementTimer(at: now, into: &outbox)
             case .timer(.presence): handlePresenceTimer(at: now, into: &outbox)
+            case .timer(.push): handlePushTimer(at: now, into: &outbox)
             case .command(.append(let id, let requests, let others)):
                 handleAppend(requests, id: id, others: others, at: now, into: &outbox)
+            case .command(.appendAll(let appends)): handleAppends(appends, at: now, into: &outbox)
+            case .command(.poll): handlePoll(into: &outbox)
             case .command(.signed(let hash, let signature)): handleSigned(hash, signature, at: now, into: &outbox)
             case .command(.judged(let ticket, let results)): handleVerified(ticket, results, at: now, into: &outbox)
             case .command(.reach(let nodes)): handleReach(nodes, at: now, into: &outbox)
@@ -118,7 +126,10 @@ extension Channel {
             switch message {
             case .push(let items): handleItems(items, .push, from: peer, at: now, into: &outbox)
             case .digest(let hash, let ask):
-                if hash == reconciler.replica.hash { compaction.lastSyncTime = now }
+                if hash == reconciler.replica.hash {
+                    compaction.lastSyncTime = now
+                    confirmLatestBatch(with: peer, into: &outbox)
+                }
                 reconciler.handleDigest(hash, ask: ask, from: peer, into: &outbox)
             case .summary(let spans):
                 guard !isAntiEntropyPaused else { return }
@@ -126,7 +137,12 @@ extension Channel {
                     outbox.output(.ignored(.malformed, from: peer))
                 }
             case .entries(let items): handleItems(items, .reconciliation, from: peer, at: now, into: &outbox)
-            case .symbols(let piece): reconciler.handleSymbols(piece, from: peer, into: &outbox)
+            case .symbols(let piece):
+                if piece.count - reconciler.replica.count >= Self.longGap {
+                    requestLongGap(from: peer, at: now, into: &outbox)
+                }
+                guard !isAntiEntropyPaused else { return }
+                reconciler.handleSymbols(piece, from: peer, into: &outbox)
             case .more(let request): reconciler.handleMore(request, from: peer, into: &outbox)
             case .want(let hashes): reconciler.handleWant(hashes, from: peer, into: &outbox)
             case .recall(let mark, let start, let versionVector):
@@ -136,6 +152,8 @@ extension Channel {
             case .here(let presence): handleHeartbeat(presence, from: peer, at: now, into: &outbox)
             case .behind(let versionVector): handleCatchUpRequest(versionVector, from: peer, into: &outbox)
             case .sequel(let items): handleItems(items, .catchUp, from: peer, at: now, into: &outbox)
+            case .confirm(let hash): handleConfirm(hash, from: peer, into: &outbox)
+            case .confirmed(let hashes): handleConfirmed(hashes, from: peer, into: &outbox)
             }
         }
 
@@ -143,13 +161,15 @@ extension Channel {
             // Add jitter, so that nodes that start together do not run their rounds at the same time.
             let bits = random.bits(.channelPhase, id.rawValue, UInt64(bitPattern: now.nanoseconds))
             outbox.setTimer(.round, at: now + Random.interval(.zero, settings.interval, from: bits))
+            resumeCompactionDelay(at: now)
             setAcknowledgementTimer(at: now, into: &outbox)
         }
 
         /// Runs an anti-entropy round: continues a reconciliation session, or starts one with a random member.
         private mutating func handleRound(at now: Instant, into outbox: inout Effects) {
             outbox.setTimer(.round, at: now + settings.interval)
-            acknowledgementTracker.updateTimeouts(members, replica.graph, at: now)
+            advanceAcknowledgements(at: now, into: &outbox)
+            retryConfirmations(at: now, into: &outbox)
             compact(at: now, into: &outbox)
             advanceDownloads(into: &outbox)
             releaseIdleSnapshots()
@@ -198,23 +218,13 @@ extension Channel {
             for node in nodes where node != id && !before.contains(node) { outbox.send(.here(own), to: node) }
         }
 
-        /// Pushes new items to ``Settings/fanout`` distinct random members.
-        func push(_ items: [SyncItem], except sender: NodeID?, at now: Instant, into outbox: inout Effects) {
-            var others = preferredPeers.filter { $0 != sender }
-            let moment = UInt64(bitPattern: now.nanoseconds)
-            var turn: UInt64 = 0
-            while others.count > settings.fanout + (sender == nil ? 1 : 0) {
-                let bits = random.bits(.channelTarget, id.rawValue, moment, items[0].hash.low &+ turn)
-                others.remove(at: Random.index(in: others.count, from: bits))
-                turn += 1
-            }
-            for peer in others { outbox.send(.push(items), to: peer) }
-        }
-
         /// Stores and persists an item; call it before sending anything that depends on the item.
         mutating func store(_ item: SyncItem, into outbox: inout Effects) {
             reconciler.replica.put(item)
-            if case .batch(let batch) = item.kind { compaction.uncompactedBytes += batch.byteCount }
+            if case .batch(let batch) = item.kind {
+                compaction.uncompactedBytes += batch.byteCount
+                acknowledgementSchedule.add(byteCount: batch.byteCount)
+            }
             persist(.keep(item), into: &outbox)
         }
 

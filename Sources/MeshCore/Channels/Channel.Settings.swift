@@ -11,10 +11,10 @@ extension Channel {
         /// The time between anti-entropy rounds; 1 s.
         public var interval = Interval.seconds(1)
 
-        /// The delay between a change and its acknowledgement; 50 ms.
+        /// The delay before a member signs an acknowledgement that has become due; 50 ms.
         ///
-        /// One acknowledgement covers all changes up to then. An append that waits for other members takes this much
-        /// longer.
+        /// One acknowledgement covers all changes up to then. An append takes this much longer only if it waits for
+        /// members without a direct link to its author.
         public var acknowledgementDelay = Interval.milliseconds(50)
 
         /// The maximum size of a message on the wire, including its frame and an 11-byte envelope; 32 KiB.
@@ -27,6 +27,11 @@ extension Channel {
         /// The effective threshold is at least the size of the snapshot, so that compaction costs no more than writing
         /// the batches.
         public var compactionThreshold = 64 << 10
+
+        /// The time after which batches are compacted even if they are below the threshold; 10 minutes.
+        ///
+        /// Replaced values leave the stored state of every member within twice this time, if all members respond.
+        public var compactionDelay: Interval = .seconds(600)
 
         /// The maximum number of batches per author that may wait for missing dependencies; 16,384.
         ///
@@ -58,6 +63,7 @@ extension Channel {
                 throw .messageLimit(maxMessageBytes)
             }
             guard compactionThreshold >= 0 else { throw .held(compactionThreshold) }
+            guard compactionDelay > .zero else { throw .compactionDelay(compactionDelay) }
             guard maxWaiting >= 1 else { throw .waiting(maxWaiting) }
             guard memberTimeout > .zero else { throw .silence(memberTimeout) }
             guard presenceInterval > .zero else { throw .presence(presenceInterval) }
@@ -79,6 +85,7 @@ extension Channel {
             try fields.field("forget", &compactionThreshold, .size)
             try fields.field("silence", &memberTimeout)
             try fields.field("presence", &presenceInterval)
+            if fields.hasFields(since: 3) { try fields.field("compaction-delay", &compactionDelay) }
             if let validationError { fields.reject(validationError) }
         }
     }
@@ -101,6 +108,8 @@ extension Channel {
         case silence(Interval)
         /// The presence interval is not positive.
         case presence(Interval)
+        /// The compaction delay is not positive.
+        case compactionDelay(Interval)
 
         public var description: String {
             switch self {
@@ -112,6 +121,8 @@ extension Channel {
             case .held(let value): "compacting at \(value) bytes is not possible; choose 0 or more, 65536 is usual"
             case .silence(let value): "a silence of \(value) is not possible; choose more than 0, 24h is usual"
             case .presence(let value): "heartbeats every \(value) are not possible; choose more than 0, 3s is usual"
+            case .compactionDelay(let value):
+                "a compaction delay of \(value) is not possible; choose more than 0, 10m is usual"
             case .waiting(let value): "\(value) waiting batches are not possible; choose 1 or more, 16384 is usual"
             }
         }

@@ -36,6 +36,17 @@ extension Channel {
             }
         }
 
+        /// All application data in the state, uncompressed, so that a test can search it for deleted values.
+        package var plaintext: [UInt8] {
+            var writer = WireWriter()
+            store.forEach { writer.field($0.item) }
+            for chunk in chunks {
+                for batch in (try? SnapshotChunk.batches(in: chunk)) ?? [] { writer.field(batch.operations) }
+            }
+            if let legacySnapshot { writer.block(legacySnapshot.bytes) }
+            return writer.take()
+        }
+
         /// - Complexity: O(log ``count``) for each batch.
         public mutating func apply(_ record: consuming Record) {
             switch record {

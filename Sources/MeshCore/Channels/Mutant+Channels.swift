@@ -6,7 +6,8 @@ extension Mutant {
             .laterBatchTakenForAll, .causesNotAwaited, .batchForgottenEarly, .sentCountedAsHeld, .verdictIgnored,
             .forkRefused, .lastArrivalWins, .unseenAdditionRemoved, .logTruncated, .statesUnited, .largerSumTaken,
             .orderNeverAskedFor, .lastHolderDistrusted, .onlyPresentAsked, .stateNotJudged, .onlyHeadsJudged,
-            .holesBelieved, .laterValueDropped, .comparisonsPausedByLiars,
+            .holesBelieved, .laterValueDropped, .comparisonsPausedByLiars, .everyBatchAcknowledged, .batchPushedForever,
+            .missingBatchConfirmed, .requestsIgnored, .sharedAppendOmitted, .quietChannelNotCompacted,
         ]
     }
 
@@ -54,5 +55,17 @@ extension Mutant {
     /// Anti-entropy pauses in most rounds while an offered snapshot is outstanding, so Byzantine nodes keep two honest
     /// members apart.
     public static var comparisonsPausedByLiars: Mutant { Mutant(118) }
+    /// Every member pushes a signed acknowledgement of every batch to all others, so traffic is quadratic.
+    public static var everyBatchAcknowledged: Mutant { Mutant(150) }
+    /// A member never stops pushing a batch.
+    public static var batchPushedForever: Mutant { Mutant(151) }
+    /// A member confirms a batch that it has not received.
+    public static var missingBatchConfirmed: Mutant { Mutant(152) }
+    /// A request for signed acknowledgements is ignored, so distant authors and those of the released protocol wait.
+    public static var requestsIgnored: Mutant { Mutant(153) }
+    /// A batch that several appends share lacks the last edit.
+    public static var sharedAppendOmitted: Mutant { Mutant(154) }
+    /// Only the size of the batches triggers compaction, so a quiet channel keeps its deleted values.
+    public static var quietChannelNotCompacted: Mutant { Mutant(155) }
 }
 #endif

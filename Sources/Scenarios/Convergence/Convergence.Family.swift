@@ -42,7 +42,7 @@ extension Convergence {
             case .antiEntropy: "no push; every second each node compares its state with a random peer"
             case .broadcast: "a message floods over 2 F links per node, chosen for few hops"
             case .plumtree: "a tree of eager links carries the message, the lazy links its id; F + 1 links per node"
-            case .journal: "members push an entry and their acknowledgements to F others, and compare every second"
+            case .journal: "members push an entry to F others on receipt and every 200ms, and compare every second"
             case .swim: "crashes in a group that probes once a second and sends rumors to F others every 200ms"
             }
         }

@@ -25,7 +25,7 @@ private func outcome<Tested: Subject>(
         case .gossip: ("gossip", "gossip mix set 70% delete 30%", "", 25)
         case .broadcast: ("broadcast", "broadcast mix broadcast 50% send 50%", "", 8)
         case .hyparview, .plumtree: ("plumtree", "broadcast", "", 70)
-        case .own: ("journal\n  journal forget 256B", "journal", "", 15)
+        case .own: ("journal\n  journal forget 256B  compaction-delay 2s", "journal values 24B", "", 15)
         }
     var text = "scenario \"t\"\nformat 2\nduration \(seconds)s\ncluster\n  nodes 3\n  run \(run)\n"
     if system == .refusing { text += "network\n  loss 100%\n" }

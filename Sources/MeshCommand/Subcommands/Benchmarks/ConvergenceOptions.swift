@@ -69,10 +69,9 @@ struct ConvergenceOptions: Sendable {
 
     /// The default cluster sizes of a protocol family.
     private static func defaultNodeCounts(_ family: Convergence.Family, isQuick: Bool) -> [Int] {
-        // Channels are meant for small groups: every member reports its progress to every other member.
-        if family == .journal { return isQuick ? [3, 10] : [3, 10, 100] }
         if isQuick { return [10, 100] }
-        return family == .swim ? [10, 100, 1_000] : [10, 100, 1_000, 10_000]
+        // Each node of these protocols keeps a list of all others.
+        return family == .swim || family == .journal ? [10, 100, 1_000] : [10, 100, 1_000, 10_000]
     }
 
     /// The number of trials per seed: many for small clusters, where they are cheap, and few for large ones.
@@ -82,7 +81,7 @@ struct ConvergenceOptions: Sendable {
         case .push, .pushPull: return min(max(budget, 5), 200)
         case .keyValue, .keyValueRounds, .broadcast, .plumtree: return min(max(budget, 5), 100)
         case .antiEntropy: return min(max(budget / 4, 3), 50)
-        case .journal: return min(max(budget / 10, 3), 100)
+        case .journal: return min(max(budget / 3, 5), 100)
         // The time to first suspicion is exponential: the median of n crashes is off by about 1 / sqrt(n) periods.
         case .swim: return isQuick ? 20 : 200
         }
@@ -97,7 +96,7 @@ struct ConvergenceOptions: Sendable {
             case .push, .pushPull: deliveries / 10
             case .keyValue, .keyValueRounds, .antiEntropy: deliveries * 50
             case .broadcast: deliveries * 15
-            case .journal: deliveries * nodes * 50
+            case .journal: deliveries * (100 + nodes / 10)
             // Building the overlay costs more than broadcasting over it.
             case .plumtree: nodes * 800
             case .swim: deliveries * (setting.loss == .zero ? 80 : 130)

@@ -35,12 +35,11 @@ struct Theory {
         case .push: setPush(setting, rounds: .max)
         case .keyValueRounds: setPush(setting, rounds: Self.pushRounds(setting))
         case .pushPull: setPushPull(setting)
-        case .keyValue: setKeyValue(setting)
+        case .keyValue, .journal: setKeyValue(setting)
         case .antiEntropy: setAntiEntropy(setting)
         case .broadcast: setBroadcast(setting)
         case .plumtree: setTree(setting)
         case .swim: setSwim(setting)
-        case .journal: break
         }
     }
 

@@ -8,7 +8,8 @@ extension Channel {
 
         init(everythingIn graph: CausalGraph) { self.clock = graph.branches.map { $0.last } }
 
-        private subscript(branch: Int) -> UInt32 { branch < clock.count ? clock[branch] : 0 }
+        /// The last operation number on a branch.
+        subscript(branch: Int) -> UInt32 { branch < clock.count ? clock[branch] : 0 }
 
         func contains(_ dot: Dot) -> Bool { self[Int(dot.branch)] >= dot.number }
 

@@ -29,7 +29,7 @@ extension Channel {
 
         /// Creates an author's next batch from edit requests, or returns `nil` if one has an invalid position.
         ///
-        /// - Complexity: O(sizes of the edited streams) for several requests, because each sees the effect of the
+        /// - Complexity: O(sizes of the edited texts and lists) for several requests, because each sees the effect of the
         ///   earlier ones.
         package func batch(_ requests: [EditRequest], by author: NodeID, time: Stamp) -> Batch? {
             let requests = requests.count > 1 ? EditRequest.coalesced(requests) : requests
@@ -38,12 +38,12 @@ extension Channel {
             let branch = Int32(graph.nextBranch(after: previous))
             var number = first
             var operations: [Operation] = []
-            var drafts = SortedMap<Bytes, Content>()
+            var drafts = Drafts()
             for request in requests {
                 let stream = request.stream
-                if requests.count > 1, !drafts.contains(stream) { drafts[stream] = contents[stream] ?? Content() }
-                let draft = drafts.position(of: stream).index
-                let changes = requests.count > 1 ? drafts[at: draft].changes(for: request.edit) : changes(for: request)
+                let draft = requests.count > 1 ? drafts.index(for: request, in: contents) : nil
+                let changes =
+                    if let draft { drafts.changes(for: request.edit, at: draft) } else { changes(for: request) }
                 guard let changes else { return nil }
                 for change in changes {
                     let referenced = change.translated({ graph.reference(to: $0, by: author) }) {
@@ -51,11 +51,11 @@ extension Channel {
                     }
                     guard let referenced else { return nil }
                     operations.append(Operation(stream, referenced))
-                    if requests.count > 1 {
+                    if let draft {
                         let version = TotalOrderKey(stamp: .limit, author: author, number: number, hash: .none)
                         let dot = Dot(branch: branch, number: number)
                         let context = OperationContext(index: graph.vertices.count, dot: dot, version: version)
-                        drafts[at: draft].apply(change, context, graph)
+                        drafts.apply(change, at: draft, context, graph)
                     }
                     number += UInt32(change.count)
                 }

@@ -5,9 +5,15 @@ extension Channel {
         var legacySnapshot: LegacySnapshot?
         /// The total size of the batches that have not been compacted.
         var uncompactedBytes = 0
-        /// The live values at the time the compaction threshold was crossed; compaction runs once their batches are
+        /// The live values at the time a compaction became due; compaction runs once their batches are
         /// stable.
         var liveValues: (of: LiveValues, at: Instant)?
+        /// The number of batches when the live values were last recorded.
+        var examinedCount: Int = 0
+        /// The time for which later batches have been waiting for a compaction, in whole rounds.
+        var age: Interval = .zero
+        /// The number of persisted records that have removed data.
+        var erasureCount: Int = 0
         /// Whether a snapshot request has already triggered an early compaction in this round.
         var hasCompactedEarly = false
         /// The last time a peer was found to have the same items.
@@ -41,8 +47,8 @@ extension Channel {
 
         /// The download of one peer's snapshot.
         struct IncomingSnapshot: Sendable {
-            /// A batch that the peer claims to have compacted, or ``BatchHash/none`` if this node is new and wants
-            /// anything.
+            /// A batch that the peer claims to have compacted, or ``BatchHash/none`` for whatever this node
+            /// lacks.
             var wanted: BatchHash
             var isRequested = false
             /// The number of rounds since the last part arrived, or since the peer's claim.

@@ -14,13 +14,13 @@ extension Channel.Node {
 
     private var canCompact: Bool { settings.compactionThreshold > 0 && members.position(of: id).isPresent }
 
-    /// Records the live values when the compaction threshold is crossed, and compacts once their batches are stable.
+    /// Records the live values when the batches are large or old enough, and compacts once they are stable.
     mutating func compact(at now: Instant, into outbox: inout Effects) {
         compaction.hasCompactedEarly = false
         guard canCompact else { return }
-        if compaction.liveValues == nil, compaction.uncompactedBytes > max(settings.compactionThreshold, snapshotBytes)
-        {
-            compaction.liveValues = (Channel.LiveValues(of: replica), now)
+        if batchCount > compaction.examinedCount { compaction.age = compaction.age + settings.interval }
+        if isOverdue || compaction.uncompactedBytes > max(settings.compactionThreshold, snapshotBytes) {
+            recordLiveValues(at: now)
         }
         guard let (liveValues, time) = compaction.liveValues else { return }
         let stable = stableFrontier(at: now)
@@ -32,6 +32,27 @@ extension Channel.Node {
         compact(batches, into: &outbox)
     }
 
+    /// Whether a batch has waited for the compaction delay.
+    private var isOverdue: Bool {
+        #if MUTANTS
+        if Mutant.quietChannelNotCompacted.isEnabled { return false }
+        #endif
+        return compaction.age >= settings.compactionDelay
+    }
+
+    /// Records the live values, unless a compaction is already waiting for acknowledgements.
+    private mutating func recordLiveValues(at now: Instant) {
+        guard compaction.liveValues == nil else { return }
+        compaction.liveValues = (Channel.LiveValues(of: replica), now)
+        (compaction.examinedCount, compaction.age) = (batchCount, .zero)
+    }
+
+    /// Continues the compaction delay from the oldest uncompacted batch, so that restarts do not postpone it.
+    mutating func resumeCompactionDelay(at now: Instant) {
+        guard let oldest = replica.graph.vertices.first(where: { !isCompacted($0) }) else { return }
+        compaction.age = max(.zero, .zero - oldest.stamp.lead(over: now))
+    }
+
     /// Compacts early, at most once per round, so that a peer that needs a snapshot has few signatures to verify.
     mutating func compactEarly(at now: Instant, into outbox: inout Effects) {
         guard canCompact, !compaction.hasCompactedEarly, compaction.uncompactedBytes > settings.compactionThreshold
@@ -40,7 +61,7 @@ extension Channel.Node {
         guard let batches = uncompactedBatches(in: stableFrontier(at: now)),
             batches.reduce(0, { $0 + $1.byteCount }) > settings.compactionThreshold
         else { return }
-        if compaction.liveValues == nil { compaction.liveValues = (Channel.LiveValues(of: replica), now) }
+        recordLiveValues(at: now)
         compact(batches, into: &outbox)
     }
 
@@ -49,8 +70,9 @@ extension Channel.Node {
         if let (liveValues, _) = compaction.liveValues, compaction.snapshot.frontier.covers(liveValues.frontier) {
             compaction.snapshot.prune(by: liveValues)
             compaction.liveValues = nil
+            if compaction.snapshot.hasChanges { compaction.erasureCount += 1 }
         }
-        dropCompacted(into: &outbox)
+        if compaction.snapshot.hasChanges { dropCompacted(into: &outbox) }
     }
 
     /// Returns the uncompacted batches within a frontier in causal order, or `nil` if one is not stored yet.

@@ -6,7 +6,7 @@
 extension Channel.Node {
     /// Requests the snapshot of a peer that has compacted a missing batch, unless another download is in progress.
     ///
-    /// - Parameter wanted: The missing batch, or `.none` if this node has no data.
+    /// - Parameter wanted: The missing batch, or `.none` for whatever this node lacks.
     mutating func requestSnapshot(
         _ wanted: Channel.BatchHash, from peer: NodeID, at now: Instant, into outbox: inout Effects
     ) {
@@ -115,7 +115,10 @@ extension Channel.Node {
         for (other, download) in compaction.incoming where other == peer || isSatisfied(download) {
             compaction.incoming[other] = nil
         }
-        if batchCount > 0 { compaction.cooldowns[peer] = now + settings.interval }
+        // An empty answer to a speculative request must not delay a request for a compacted batch.
+        if batchCount > 0, wanted != .none || !unverified.chunks.isEmpty {
+            compaction.cooldowns[peer] = now + settings.interval
+        }
         reconcile(with: peer, into: &outbox)
     }
 
@@ -143,6 +146,7 @@ extension Channel.Node {
         acknowledgementTracker.resolve(replica.graph)
         outbox.output(.recalled)
         reportAcknowledged(into: &outbox)
+        sendConfirmations(into: &outbox)
         setAcknowledgementTimer(at: now, into: &outbox)
     }
 

@@ -9,8 +9,8 @@ extension Channel.Node {
         // Create at most one snapshot per peer and round.
         if compaction.outgoing[peer].map({ $0.hash != hash && $0.createdRound != round }) ?? true {
             if hash == .none { compactEarly(at: now, into: &outbox) }
-            let excerpt = compaction.snapshot.excerpt(
-                after: versionVector.filter { !replica.graph.hasEquivocated($0.author) })
+            let known = versionVector.filter { !replica.graph.hasEquivocated($0.author) }
+            let excerpt = snapshot(extendedBeyond: known).excerpt(after: known)
             compaction.outgoing[peer] = Channel.CompactionState.OutgoingSnapshot(
                 hash: excerpt.hash, bytes: excerpt.bytes, createdRound: round, lastUsedRound: round)
         }

@@ -88,6 +88,9 @@ extension Channel {
             for index in chunks.indices where chunks[index].prune(by: liveValues) { changed.insertInOrder(index) }
         }
 
+        /// Whether any chunk has not been persisted.
+        var hasChanges: Bool { !changed.isEmpty }
+
         /// Returns the chunks that have changed since the last call.
         mutating func takeChanges() -> [SnapshotUpdate.ChunkUpdate] {
             defer { changed = [] }

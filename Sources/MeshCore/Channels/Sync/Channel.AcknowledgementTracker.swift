@@ -4,7 +4,9 @@ extension Channel {
         struct MemberProgress: Sendable {
             /// The sequence number of the member's latest acknowledgement.
             var number: UInt64 = 0
-            /// The batches that the member has acknowledged.
+            /// The purpose of that acknowledgement.
+            var purpose: Acknowledgement.Purpose = .progress
+            /// The batches that the member has acknowledged or confirmed.
             var frontier = BranchVersionVector()
             /// The heads in the member's latest acknowledgement that this node does not have yet.
             var missing: [BatchHash] = []
@@ -16,22 +18,62 @@ extension Channel {
         }
 
         struct PendingAppend: Sendable {
+            /// How far the node has gone to get the acknowledgements.
+            enum Stage: Sendable {
+                /// The members to which the batch was pushed were asked to confirm it.
+                case pushed
+                /// All peers that had not confirmed it were asked.
+                case retried
+                /// All members were asked for signed acknowledgements, which others relay.
+                case requested
+            }
+
             let id: UInt64
             let hash: BatchHash
+            /// The number of the append's first operation, which is not the batch's first if appends share the batch.
+            let first: UInt32
             /// The number of other members that must acknowledge the batch.
             let others: Int
+            let since: Instant
+            var stage: Stage = .pushed
         }
 
         private(set) var members = SortedMap<NodeID, MemberProgress>()
         var pendingAppend: [PendingAppend] = []
+        /// The members whose latest acknowledgement asks for acknowledgements, in ascending order.
+        private var requesters: [NodeID] = []
 
         /// Records an acknowledgement that is newer than the member's previous one.
         mutating func record(_ acknowledgement: Acknowledgement, _ graph: CausalGraph) {
             var progress = members[acknowledgement.author] ?? MemberProgress()
             progress.number = acknowledgement.number
-            progress.missing = acknowledgement.heads
+            progress.purpose = acknowledgement.purpose
+            progress.missing = acknowledgement.batches
             progress.resolve(graph)
             members[acknowledgement.author] = progress
+            if progress.purpose == .progress {
+                requesters.removeInOrder(acknowledgement.author)
+            } else {
+                requesters.insertInOrder(acknowledgement.author)
+            }
+        }
+
+        /// Records that a member has stored the batch at an index of the graph, and its causal past.
+        mutating func confirm(_ index: Int, by member: NodeID, _ graph: CausalGraph) {
+            members[member, default: MemberProgress()].frontier.add(index, in: graph)
+        }
+
+        /// Returns the members that ask for acknowledgements of batches of their own that a node has not acknowledged.
+        func requesters(waitingFor id: NodeID, _ graph: CausalGraph) -> [NodeID] {
+            guard !requesters.isEmpty else { return [] }
+            let acknowledged = members[id]?.frontier ?? BranchVersionVector()
+            var waiting: [NodeID] = []
+            for (index, branch) in graph.branches.enumerated() where requesters.position(of: branch.author).isPresent {
+                guard branch.author != id, let author = members[branch.author] else { continue }
+                let requested = author.purpose == .released ? branch.last : author.frontier[index]
+                if requested > acknowledged[index] { waiting.insertInOrder(branch.author) }
+            }
+            return waiting
         }
 
         /// Resolves the acknowledged heads that have arrived since the last call.

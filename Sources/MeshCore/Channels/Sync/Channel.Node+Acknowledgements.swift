@@ -1,3 +1,4 @@
+/// Signed acknowledgements, which let members compact, and which reach an author that lacks enough direct links.
 extension Channel.Node {
     /// Reports the appends that enough members have acknowledged.
     ///
@@ -27,31 +28,100 @@ extension Channel.Node {
         acknowledgementTracker.pendingAppend = remaining
     }
 
-    private func isUnsigned(_ hash: Channel.BatchHash) -> Bool {
+    func isUnsigned(_ hash: Channel.BatchHash) -> Bool {
         (0..<unsigned.count).contains { unsigned[$0].hash == hash }
     }
 
+    /// Whether there are so few members that acknowledging once per round is cheap.
+    private var isSmallGroup: Bool { members.count <= settings.fanout + 2 && reachesAllPeersAtOnce }
+
+    /// Whether this node acknowledges every batch to all members, as the released protocol does.
+    private var acknowledgesEveryBatch: Bool {
+        #if MUTANTS
+        if Mutant.everyBatchAcknowledged.isEnabled { return true }
+        #endif
+        return usesReleasedProtocol
+    }
+
+    /// The members that have asked for an acknowledgement which this node has not signed yet.
+    private var waitingRequesters: [NodeID] {
+        #if MUTANTS
+        if Mutant.requestsIgnored.isEnabled { return [] }
+        #endif
+        return acknowledgementTracker.requesters(waitingFor: id, replica.graph)
+    }
+
+    /// Schedules an acknowledgement after a change, unless it can wait for a later round.
+    mutating func acknowledgeIfUrgent(at now: Instant, into outbox: inout Effects) {
+        guard !acknowledgementSchedule.isTimerSet else { return }
+        let isCheap = !acknowledgementSchedule.hasSignedInRound && isSmallGroup
+        if isCheap || acknowledgesEveryBatch { setAcknowledgementTimer(at: now, into: &outbox) }
+    }
+
+    /// Schedules an acknowledgement if a member has asked for one.
+    mutating func answerRequests(at now: Instant, into outbox: inout Effects) {
+        guard !acknowledgementSchedule.isTimerSet, !waitingRequesters.isEmpty else { return }
+        setAcknowledgementTimer(at: now, into: &outbox)
+    }
+
+    /// Schedules the acknowledgement that is due in this round, if any, and updates the members' timeouts.
+    mutating func advanceAcknowledgements(at now: Instant, into outbox: inout Effects) {
+        if acknowledgementSchedule.advance(settings, memberCount: members.count, isSmallGroup: isSmallGroup) {
+            setAcknowledgementTimer(at: now, into: &outbox)
+        }
+        // Until this node's own first acknowledgement, none is due from the others either.
+        guard acknowledgementTracker.members.contains(id) else { return }
+        acknowledgementTracker.updateTimeouts(members, replica.graph, at: now)
+    }
+
     mutating func setAcknowledgementTimer(at now: Instant, into outbox: inout Effects) {
-        guard !hasAcknowledgementTimer else { return }
-        hasAcknowledgementTimer = true
+        guard !acknowledgementSchedule.isTimerSet else { return }
+        acknowledgementSchedule.isTimerSet = true
         outbox.setTimer(.receipt, at: now + settings.acknowledgementDelay)
     }
 
     /// Acknowledges all applied batches, unless the previous acknowledgement already does.
     mutating func handleAcknowledgementTimer(at now: Instant, into outbox: inout Effects) {
-        hasAcknowledgementTimer = false
+        acknowledgementSchedule.isTimerSet = false
         guard !replica.graph.heads.isEmpty, members.position(of: id).isPresent else { return }
-        // A local item is not durable yet.
-        guard unsigned.isEmpty else { return setAcknowledgementTimer(at: now, into: &outbox) }
+        acknowledgementSchedule.reset()
+        let isRequest = acknowledgementTracker.pendingAppend.contains { $0.stage == .requested }
+        let purpose: Channel.Acknowledgement.Purpose =
+            usesReleasedProtocol ? .released : isRequest ? .request : .progress
         // Equivocation can produce more heads than fit. The rest are acknowledged once a batch has merged them.
-        let heads = replica.graph.heads.map { replica.graph.vertices[Int($0)].hash }.sorted().prefix(
-            Channel.Batch.dependencyLimit)
-        let last = reconciler.replica.store.item(
+        let all = purpose.prefix + replica.graph.heads.map { replica.graph.vertices[Int($0)].hash }.sorted()
+        let heads = Array(all.prefix(Channel.Batch.dependencyLimit))
+        var last = reconciler.replica.store.item(
             Channel.SyncItem(Channel.Acknowledgement(author: id, number: 0, heads: [])).name)
-        if case .receipt(let acknowledgement)? = last?.kind, acknowledgement.heads == Array(heads) { return }
-        let number = acknowledgementTracker.members[id]?.number ?? 0
-        let acknowledgement = Channel.Acknowledgement(author: id, number: number + 1, heads: Array(heads))
+        var number = acknowledgementTracker.members[id]?.number ?? 0
+        for index in 0..<unsigned.count {
+            guard case .receipt(let waiting) = unsigned[index].kind else { continue }
+            (last, number) = (unsigned[index], max(number, waiting.number))
+        }
+        if case .receipt(let acknowledgement)? = last?.kind, acknowledgement.heads == heads { return }
+        // Signatures arrive in order, so the local batches are stored before the acknowledgement that covers them.
+        let acknowledgement = Channel.Acknowledgement(author: id, number: number + 1, heads: heads)
         unsigned.append(Channel.SyncItem(acknowledgement))
         outbox.output(.sign(acknowledgement.hash))
+    }
+
+    /// Sends a signed acknowledgement of this node to those that need it soon; anti-entropy reaches the others.
+    mutating func publish(_ acknowledgement: Channel.Acknowledgement, at now: Instant, into outbox: inout Effects) {
+        let (items, waiting) = ([Channel.SyncItem(acknowledgement)], waitingRequesters)
+        acknowledgementTracker.record(acknowledgement, replica.graph)
+        let isPushed = isSmallGroup || acknowledgesEveryBatch || acknowledgement.purpose == .request
+        let targets = isPushed ? push(items, except: nil, at: now, into: &outbox) : []
+        for peer in waiting where !targets.contains(peer) && (reachable?.contains(peer) ?? true) {
+            outbox.send(.push(items), to: peer)
+        }
+    }
+
+    /// Whether to forward a pushed acknowledgement that was new to this node.
+    func forwards(_ acknowledgement: Channel.Acknowledgement) -> Bool {
+        switch acknowledgement.purpose {
+        case .progress: acknowledgesEveryBatch
+        case .request: acknowledgesEveryBatch || waitingRequesters.contains(acknowledgement.author)
+        case .released: true
+        }
     }
 }

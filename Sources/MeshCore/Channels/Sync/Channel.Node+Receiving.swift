@@ -31,6 +31,7 @@ extension Channel.Node {
             }
             newItems.append(item)
         }
+        if origin != .push, isLongGap(newItems) { requestLongGap(from: peer, at: now, into: &outbox) }
         verificationQueue.lastTicket += 1
         let entry = Channel.VerificationQueue.Entry(
             ticket: verificationQueue.lastTicket, sender: peer, origin: origin, items: items, newItems: newItems)
@@ -98,6 +99,8 @@ extension Channel.Node {
             if !isKnown(item), accept(item, from: entry.sender, at: now, into: &outbox) { accepted.append(item) }
         }
         reportAcknowledged(into: &outbox)
+        sendConfirmations(into: &outbox)
+        answerRequests(at: now, into: &outbox)
         finish(entry, accepted, at: now, into: &outbox)
         guard entry.origin == .catchUp, batchCount > before else { return }
         catchUpBackoff.reset()
@@ -113,8 +116,11 @@ extension Channel.Node {
             return reconciler.handleItems(entry.items, from: entry.sender, into: &outbox)
         }
         // In a small group, the author pushes to every member directly.
-        guard entry.origin == .push, !accepted.isEmpty, preferredPeers.count > settings.fanout + 1 else { return }
-        push(accepted, except: entry.sender, at: now, into: &outbox)
+        guard entry.origin == .push, !accepted.isEmpty, !reachesAllPeersAtOnce else { return }
+        let forwarded = accepted.filter { item in
+            if case .receipt(let acknowledgement) = item.kind { forwards(acknowledgement) } else { true }
+        }
+        if !forwarded.isEmpty { spread(forwarded, except: entry.sender, at: now, into: &outbox) }
     }
 
     /// Accepts an item whose signature is valid.
@@ -149,7 +155,7 @@ extension Channel.Node {
                 store(item, into: &outbox)
                 for next in applied { report(next, into: &outbox) }
                 acknowledgementTracker.resolve(replica.graph)
-                setAcknowledgementTimer(at: now, into: &outbox)
+                acknowledgeIfUrgent(at: now, into: &outbox)
             }
             return true
         }

@@ -33,10 +33,18 @@ public struct ChannelChecker: Checker {
         Property("journal-convergence", "after a fault-free period all honest nodes have every reported append")
     }
 
+    /// Bounds the traffic; it holds under message loss, but not while members are cut off or Byzantine.
+    public static var traffic: Property {
+        Property("journal-traffic", "a batch costs at most 20 messages per member, however large the group is")
+    }
+    public static var erasure: Property {
+        Property("journal-erasure", "deleted values leave every disk within twice the compaction delay")
+    }
+
     public static var properties: [Property] {
         [equality, causality, holding, noLoss, noResurrection, stability, authenticity]
     }
-    public static var eventualProperties: [Property] { [convergence] }
+    public static var eventualProperties: [Property] { [convergence, traffic, erasure] }
     public static var toleratedFaults: [StaticString] { SimulatedChannelNode.faults }
     public static var isPartitionTolerant: Bool { true }
 
@@ -47,6 +55,10 @@ public struct ChannelChecker: Checker {
     private var contentDigests = SortedMap<UInt64, (digest: UInt64, evidence: Evidence)>()
     /// The reported appends, each with the minimum number of members that had stored it.
     private var reported: [(hash: Channel.BatchHash, replicaCount: Int, evidence: Evidence)] = []
+    /// The number of reported appends of each batch of the model.
+    private var reportCounts: SortedMap<Int, Int> = SortedMap()
+    private var trafficChecker: ChannelTrafficChecker = ChannelTrafficChecker()
+    private var erasureChecker: ChannelErasureChecker = ChannelErasureChecker()
     private var wipes = 0
     /// Whether a node has applied a batch of another node.
     private var hasReplicated: Bool = false
@@ -74,6 +86,7 @@ public struct ChannelChecker: Checker {
             if case .persist(.floor(let update), _) = effect { compacted += update.droppedHashes }
             if case .output(.recalled) = effect { hasInstalledSnapshot = true }
         }
+        erasureChecker.didStep(batchCount: model.batches.count, simulation[node].node.settings, at: simulation.now)
         if hasInstalledSnapshot { return checkRestoredState(simulation[node].node, context) }
         if !compacted.isEmpty { checkStability(of: compacted, context, simulation) }
         guard !changed.isEmpty else { return }
@@ -85,12 +98,17 @@ public struct ChannelChecker: Checker {
         _ effect: borrowing Effect<SimulatedChannelNode>, at node: NodeID,
         in simulation: borrowing Simulation<SimulatedChannelNode>
     ) {
+        if case .send(let message, to: _) = copy effect { return trafficChecker.count(message) }
         guard case .output(.held(let id, let hash, let count)) = copy effect, let index = model.indices[hash]
         else { return }
         let batch = model.batches[index]
         let evidence = EventContext(event: simulation.eventCount, time: simulation.now, node: node)
             .evidence("#\(id) is reported")
         reported.append((hash, count + 1, evidence))
+        reportCounts[index, default: 0] += 1
+        if reportCounts[index, default: 0] > batch.operations.count {
+            report(Self.noLoss, "\(batch) has fewer edits than appends were reported for it", [evidence])
+        }
         guard wipes == 0 else { return }
         var replicaCount = 0
         for id in simulation.nodes where simulation.stable(of: id).holds(batch) { replicaCount += 1 }
@@ -104,6 +122,7 @@ public struct ChannelChecker: Checker {
     ) {
         switch change {
         case .started:
+            trafficChecker.countStart()
             // A node restores its durable state before its first step.
             checkRestoredState(
                 simulation[node].node, EventContext(event: simulation.eventCount, time: simulation.now, node: node))
@@ -195,6 +214,7 @@ public struct ChannelChecker: Checker {
     public func violation(
         of property: Property, atEndOf simulation: borrowing Simulation<SimulatedChannelNode>
     ) -> Violation? {
+        if property == Self.traffic { return trafficChecker.violation(batchCount: model.batches.count, simulation) }
         var first: (node: NodeID, encoding: [UInt8])?
         var running: [NodeID] = []
         for id in simulation.nodes where simulation.status(of: id) == .running {
@@ -202,6 +222,7 @@ public struct ChannelChecker: Checker {
             for fault in Self.toleratedFaults where simulation.hasFault(fault, at: id) { isHonest = false }
             if isHonest { running.append(id) }
         }
+        if property == Self.erasure { return erasureChecker.violation(on: running, model, simulation) }
         // Batches stored only on wiped disks, stopped nodes or Byzantine nodes may be unrecoverable.
         let gone = wipes + simulation.nodeCount - running.count
         let required = reported.filter { $0.replicaCount > gone || (wipes == 0 && running.contains($0.evidence.node)) }
@@ -238,6 +259,7 @@ public struct ChannelChecker: Checker {
         if property == Self.stability, !hasCompacted {
             return UntestedReason("no batch was compacted before members could time out", "lower \"journal forget\"")
         }
+        if property == Self.erasure { return erasureChecker.untestedReason(model) }
         if property == Self.holding, reported.isEmpty {
             return UntestedReason("no append was reported", "lower \"journal others\"")
         }

@@ -48,7 +48,7 @@ extension SimulatedChannelNode: Convergence.Disseminator {
                 items.count { item in
                     if case .batch(let batch) = item.kind { containsUpdate(batch, update) } else { false }
                 })
-        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind: 0
+        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind, .confirm, .confirmed: 0
         }
     }
 
@@ -57,7 +57,7 @@ extension SimulatedChannelNode: Convergence.Disseminator {
         switch message {
         case .digest, .here: false
         case .summary(let spans): spans.first?.isCheck != true
-        case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel: true
+        case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel, .confirm, .confirmed: true
         }
     }
 

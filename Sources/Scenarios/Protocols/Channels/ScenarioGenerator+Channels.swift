@@ -10,6 +10,10 @@ extension SimulatedChannelNode {
             generator.generateEstablishedChannel()
         } else if generator.chooser.chance(15, "has false states") {
             generator.generateForgedSnapshots()
+        } else if generator.chooser.chance(12, "is large") {
+            generator.generateLargeChannel()
+        } else if generator.chooser.chance(20, "erases") {
+            generator.generateErasure()
         } else {
             generator.generateChannel()
         }
@@ -34,7 +38,7 @@ extension ScenarioGenerator {
         generateDisk(slowest: 20)
         let mixes = [
             "", "", "mix log 80% add 20%", "mix insert 35% remove 35% add 30%", "mix write 40% note 40% clear 20%",
-            "mix type 40% erase 20% place 25% drop 15%",
+            "mix type 40% erase 20% place 25% drop 15%", "mix burst 60% note 20% clear 20%",
         ]
         workloads.append(
             "workload journal\n  clients \(nodes * 2)  rate \(chooser.one(of: [10, 20, 40] as [Int64], "rate"))/s"
@@ -106,6 +110,52 @@ extension ScenarioGenerator {
         finishChannel()
     }
 
+    /// Generates a group that is large enough for quadratic traffic to show, on a network that at most loses messages.
+    fileprivate mutating func generateLargeChannel() {
+        chooseNodeCount([12, 16, 24, 32])
+        begin("A large channel", running: "journal")
+        title = "A large channel of \(nodes)"
+        faultEnd = chooser.number(10, 20, "storm") * 1_000
+        recoveryTime = 25_000
+        cluster.append("journal fanout 3  others \(chooser.one(of: [0, 0, 1, nodes / 2, nodes - 1], "others"))")
+        if chooser.chance(30, "is open") { cluster.append("journal open on") }
+        network.append("latency uniform 100us..\(chooser.one(of: ["1ms", "25ms"], "latency"))")
+        if chooser.chance(50, "is lossy") { timeline.append("at 0s  loss 5% for \(faultEnd)ms") }
+        workloads.append(
+            "workload journal\n  clients \(nodes)  rate \(chooser.one(of: ["2", "4"], "rate"))/s  until \(faultEnd)ms"
+                + "  mix log 50% note 30% burst 20%\n")
+        expect += ["always journal-safety", "always journal-convergence", "always journal-traffic"]
+        expect.append("at end: all unreported == 0")
+    }
+
+    /// Generates a channel that stays below the compaction threshold, and whose deleted values must leave all disks.
+    fileprivate mutating func generateErasure() {
+        chooseNodeCount([2, 3, 3, 5, 8])
+        begin("A quiet channel", running: "journal")
+        title = "A quiet channel of \(nodes)"
+        faultStart = 1_000
+        faultEnd = faultStart + chooser.number(6, 14, "storm") * 1_000
+        recoveryTime = 60_000
+        cluster.append(
+            "journal interval 250ms  forget 64KiB  compaction-delay \(chooser.one(of: ["1s", "3s"], "delay"))"
+                + "  silence \(chooser.one(of: ["1s", "4s", "20s"], "silence"))"
+                + "  others \(chooser.one(of: [0, 1, nodes - 1], "others"))")
+        if chooser.chance(30, "is open") { cluster.append("journal open on") }
+        generateNetwork(roundTrip: 50, timeout: 200)
+        generateDisk(slowest: 20)
+        workloads.append(
+            "workload journal\n  clients \(nodes * 2)  rate 15/s  until \(faultEnd)ms  keys 3  values 24B"
+                + "  mix write 20% note 20% clear 5% place 10% drop 10% type 10% erase 5% log 5% add 5% burst 10%\n")
+        generateSwarm(share: 25, hasDisk: false)
+        if chooser.chance(60, "long absence") {
+            let start = chooser.number(faultStart, faultEnd / 2, "absent from")
+            let fault = chooser.one(of: ["isolate random 1", "partition halves"], "absent how")
+            timeline.append("at \(start)ms  \(fault) for \(faultEnd - start)ms")
+        }
+        timeline.append("at \(faultEnd)ms  heal everything")
+        expect += ["always journal-safety", "always journal-convergence", "always journal-erasure"]
+    }
+
     private mutating func finishChannel() {
         timeline.append("at \(faultEnd)ms  heal everything")
         if nodes > 2, chooser.chance(25, "has endless lies") {
@@ -125,7 +175,7 @@ extension ScenarioGenerator {
             (70, "forget", ["256B", "1KiB", "4KiB"]), (60, "silence", ["500ms", "1s", "3s"]),
             (50, "others", ["1", "\(nodes - 1)"]), (30, "fanout", ["1", "2"]), (30, "interval", ["250ms", "500ms"]),
             (20, "receipt", ["1ms", "500ms"]), (20, "message-limit", ["8KiB"]), (10, "waiting", ["16", "64"]),
-            (25, "open", ["on"]),
+            (25, "open", ["on"]), (25, "released", ["1", "\(nodes - 1)"]), (20, "compaction-delay", ["1s", "5s"]),
         ]
         for (share, name, values) in choices where chooser.chance(share, "has " + name) {
             cluster.append("journal \(name) \(chooser.one(of: values, name))")

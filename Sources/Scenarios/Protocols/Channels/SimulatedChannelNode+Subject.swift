@@ -12,6 +12,8 @@ extension SimulatedChannelNode: Subject {
         public var others = 0
         /// Whether nodes become members with their first edit or acknowledgement, as real nodes do; off.
         public var isOpen = false
+        /// The number of nodes, counted from the last, that use the released protocol and drop newer messages; 0.
+        public var releasedCount: Int = 0
 
         public static var blank: Settings { Settings() }
 
@@ -20,6 +22,8 @@ extension SimulatedChannelNode: Subject {
             try fields.field("others", &others)
             if others < 0 { fields.reject("\(others) other holders are not possible; choose 0 or more") }
             try fields.field("open", &isOpen)
+            if fields.hasFields(since: 3) { try fields.field("released", &releasedCount) }
+            if releasedCount < 0 { fields.reject("\(releasedCount) released nodes are not possible; choose 0 or more") }
         }
     }
 
@@ -27,9 +31,10 @@ extension SimulatedChannelNode: Subject {
 
     public static func makeMachine(_ plan: NodePlan<Settings>) -> SimulatedChannelNode {
         let settings = plan.settings
-        let node = Channel.Node(
+        var node = Channel.Node(
             id: plan.id, members: settings.isOpen ? [] : plan.nodes, isOpen: settings.isOpen,
             settings: settings.channel, random: plan.random)
+        node.usesReleasedProtocol = plan.nodes.suffix(max(settings.releasedCount, 0)).contains(plan.id)
         return SimulatedChannelNode(node, others: settings.others, links: settings.isOpen ? plan.nodes : [])
     }
 
@@ -47,16 +52,20 @@ extension SimulatedChannelNode: Subject {
             Fact("logged", Int64(node.content(of: "log")?.log.entries.count ?? 0)),
             Fact("length", Int64(node.content(of: "text")?.text.count ?? 0)),
             Fact("here", Int64(node.onlineMembers.count)), Fact("held", Int64(node.uncompactedBytes)),
-            Fact("refusals", Int64(node.rejectedSnapshotCount)),
+            Fact("refusals", Int64(node.rejectedSnapshotCount)), Fact("unreported", Int64(node.unreportedCount)),
         ]
     }
 
     public static var operations: [StaticString] {
-        ["add", "write", "insert", "remove", "log", "type", "erase", "place", "drop", "note", "clear", "appear"]
+        [
+            "add", "write", "insert", "remove", "log", "type", "erase", "place", "drop", "note", "clear", "appear",
+            "burst",
+        ]
     }
 
     public static func command(for operation: CustomOperation) -> Channel.Command? {
         if operation.name == "appear" { return .appear(status: operation.value, capabilities: [operation.key]) }
+        if operation.name == "burst" { return burst(operation) }
         let index = Int(truncatingIfNeeded: Random.further(operation.number, 1) & 0xff_ffff)
         let request: Channel.EditRequest
         switch operation.name {
@@ -74,5 +83,17 @@ extension SimulatedChannelNode: Subject {
         case _: return nil
         }
         return .append(id: operation.number, [request], others: 0)
+    }
+
+    /// Returns concurrent appends, which share a batch.
+    private static func burst(_ operation: CustomOperation) -> Channel.Command {
+        func note(_ prefix: UInt8) -> Channel.EditRequest {
+            Channel.EditRequest("map", .at(operation.key, .write(Bytes([prefix] + operation.value.storage))))
+        }
+        let requests = [
+            note(UInt8(ascii: "a")), Channel.EditRequest("log", .append(operation.value)), note(UInt8(ascii: "b")),
+        ]
+        return .appendAll(
+            requests.enumerated().map { Channel.Append(id: operation.number ^ UInt64($0) << 62, [$1], others: 0) })
     }
 }

@@ -28,7 +28,10 @@ public struct SimulatedChannelNode: StateMachine {
         _ input: consuming Input<SimulatedChannelNode>, at now: Instant, into outbox: inout Effects
     ) {
         switch input {
-        case .receive(let message, let peer): perform(.receive(message, from: peer), at: now, into: &outbox)
+        case .receive(let message, let peer):
+            // A node drops the messages that it cannot decode.
+            guard message.isReleased || !node.usesReleasedProtocol else { return }
+            perform(.receive(message, from: peer), at: now, into: &outbox)
         case .timer(let timer):
             if timer == .round, outbox.fault("replays") { replay(at: now, into: &outbox) }
             perform(.timer(timer), at: now, into: &outbox)
@@ -39,6 +42,9 @@ public struct SimulatedChannelNode: StateMachine {
             let command = Channel.Command.append(id: id, clamped, others: others)
             if outbox.fault("forks") { return equivocate(id, clamped, at: now, into: &outbox) }
             perform(.command(command), at: now, into: &outbox)
+        case .command(.appendAll(let appends)):
+            let waiting = appends.map { Channel.Append(id: $0.id, $0.requests, others: others) }
+            perform(.command(.appendAll(waiting)), at: now, into: &outbox)
         case .command(let command): perform(.command(command), at: now, into: &outbox)
         case .persisted(let ticket): perform(.persisted(ticket), at: now, into: &outbox)
         case .restarted:
@@ -80,6 +86,16 @@ public struct SimulatedChannelNode: StateMachine {
         digest.field(hash)
         hasher.mix(digest.value)
         return Bytes(hexadecimalDigits(hasher.finish()))
+    }
+}
+
+extension Channel.Message {
+    /// Whether the released protocol has this kind of message.
+    fileprivate var isReleased: Bool {
+        switch self {
+        case .push, .digest, .summary, .entries, .symbols, .more, .want, .recall, .state, .here, .behind, .sequel: true
+        case .confirm, .confirmed: false
+        }
     }
 }
 
