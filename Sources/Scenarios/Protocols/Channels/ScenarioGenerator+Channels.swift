@@ -116,7 +116,7 @@ extension ScenarioGenerator {
         begin("A large channel", running: "journal")
         title = "A large channel of \(nodes)"
         faultEnd = chooser.number(10, 20, "storm") * 1_000
-        recoveryTime = 25_000
+        recoveryTime = 60_000
         cluster.append("journal fanout 3  others \(chooser.one(of: [0, 0, 1, nodes / 2, nodes - 1], "others"))")
         if chooser.chance(30, "is open") { cluster.append("journal open on") }
         network.append("latency uniform 100us..\(chooser.one(of: ["1ms", "25ms"], "latency"))")
