@@ -180,6 +180,9 @@ struct MutantSpec {
         MutantSpec(.requestsIgnored, "", .channel("released-members"), ["expectation"]),
         MutantSpec(.sharedAppendOmitted, "", .channels, ["journal-no-loss"]),
         MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
+        MutantSpec(.concurrentEditsDropped, "", .channels, ["journal-convergence", "journal-holding"]),
+        MutantSpec(.checkpointedBatchesKept, "", .channels, ["journal-erasure"]),
+        MutantSpec(.restartNotMarked, "", .channel("checkpoint-after-lost-disk"), ["journal-no-loss"]),
     ]
 }
 #endif

@@ -22,6 +22,10 @@ extension Channel {
         case appendAll([Append])
         /// Asks the peers which batches they have stored; a large group otherwise reports that only before compaction.
         case poll
+        /// Makes a checkpoint now; see ``Settings/checkpointAuthor``.
+        ///
+        /// The output ``Output/held(id:_:by:)`` follows once it is durable on this node, or ``Output/refused(id:_:)``.
+        case checkpoint(id: UInt64)
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -33,6 +37,7 @@ extension Channel {
             case .appear(let status, let capabilities): sink.tag(5, status, capabilities)
             case .appendAll(let appends): sink.tag(6, appends)
             case .poll: sink.tag(7)
+            case .checkpoint(let id): sink.tag(8, id)
             }
         }
 
@@ -56,6 +61,7 @@ extension Channel {
                 self = .appear(status: status, capabilities: try reader.byteStrings(limit: Frame.byteLimit))
             case 6: self = .appendAll(try reader.list(each: 3, limit: Frame.byteLimit))
             case 7: self = .poll
+            case 8: self = .checkpoint(id: try reader.number())
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -74,6 +80,7 @@ extension Channel {
                 appends.map { Self.append(id: $0.id, $0.requests, others: $0.others).description }
                     .joined(separator: "; ")
             case .poll: "poll"
+            case .checkpoint(let id): "checkpoint #\(id)"
             }
         }
     }

@@ -37,11 +37,21 @@ extension Channel {
         case confirm(BatchHash)
         /// The sender has durably stored these batches and their causal past.
         case confirmed([BatchHash])
+        /// Replaces ``digest(hash:ask:)`` if the sender has a checkpoint, whose hash comes first.
+        case since(BatchHash, hash: UInt64, ask: Int)
+        /// The checkpoint that the sender has installed.
+        case checkpoint(CheckpointHeader)
+        /// Requests a part of the checkpoint with this hash.
+        case fetch(BatchHash, part: Int)
+        /// A part of a checkpoint.
+        case part(Bytes)
+        /// Tells the author of the checkpoint with this hash that the sender has batches which it cannot apply to it.
+        case excluded(BatchHash)
 
         public static var kinds: [StaticString] {
             [
                 "push", "digest", "summary", "entries", "symbols", "more", "want", "recall", "state", "here", "behind",
-                "sequel", "confirm", "confirmed",
+                "sequel", "confirm", "confirmed", "since", "checkpoint", "fetch", "part", "excluded",
             ]
         }
 
@@ -66,6 +76,14 @@ extension Channel {
             case .sequel(let items): sink.tag(11, items)
             case .confirm(let hash): sink.tag(12, hash)
             case .confirmed(let hashes): sink.tag(13, hashes)
+            case .since(let checkpoint, let hash, let ask):
+                sink.tag(14, checkpoint)
+                sink.fixed64(hash)
+                sink.field(ask)
+            case .checkpoint(let header): sink.tag(15, header)
+            case .fetch(let hash, let part): sink.tag(16, hash, part)
+            case .part(let part): sink.tag(17, part)
+            case .excluded(let hash): sink.tag(18, hash)
             }
         }
 
@@ -91,6 +109,12 @@ extension Channel {
             case 11: self = .sequel(try reader.list(each: 5, limit: Frame.byteLimit))
             case 12: self = .confirm(try BatchHash(from: &reader))
             case 13: self = .confirmed(try reader.list(each: 16, limit: Batch.dependencyLimit))
+            case 14:
+                self = .since(try BatchHash(from: &reader), hash: try reader.fixed64(), ask: try reader.smallNumber())
+            case 15: self = .checkpoint(try CheckpointHeader(from: &reader))
+            case 16: self = .fetch(try BatchHash(from: &reader), part: try reader.smallNumber())
+            case 17: self = .part(try reader.bytes(limit: Frame.byteLimit))
+            case 18: self = .excluded(try BatchHash(from: &reader))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -110,6 +134,12 @@ extension Channel {
             case .here(let presence): "here \(presence)"
             case .behind(let versionVector): "behind the ends of \(versionVector.count) authors"
             case .sequel(let items): "sequel \(Self.text(items))"
+            case .since(let checkpoint, let hash, let ask):
+                "since \(checkpoint) digest \(hexadecimal(hash)) asks \(ask)"
+            case .checkpoint(let header): header.description
+            case .fetch(let hash, let part): "fetch part \(part) of \(hash)"
+            case .part(let part): "part of \(part.count) bytes"
+            case .excluded(let hash): "excluded from \(hash)"
             case .confirm(let hash): hash == .none ? "confirm the heads" : "confirm \(hash)"
             case .confirmed(let hashes): "confirmed \(hashes.map { $0.description }.joined(separator: ", "))"
             }

@@ -48,7 +48,7 @@ extension Channel.Node {
         let waitingCount = max(unsigned.count, acknowledgementTracker.pendingAppend.count) + appends.count
         guard appends.count > 1, members.position(of: id).isPresent, waitingCount <= settings.maxWaiting,
             replica.graph.heads.count <= Channel.Batch.dependencyLimit,
-            let batch = replica.batch(sharedRequests(requests), by: id, time: Channel.Stamp(wall: now)),
+            let batch = replica.batch(sharedRequests(requests), by: id, time: batchTime(at: now)),
             fitsInMessage(batch)
         else {
             for one in appends { handleAppend(one.requests, id: one.id, others: one.others, at: now, into: &outbox) }
@@ -74,7 +74,7 @@ extension Channel.Node {
 
     /// Deletes the pieces of long values that an append has replaced.
     private mutating func delete(_ orphaned: [Channel.EditRequest], at now: Instant, into outbox: inout Effects) {
-        guard !orphaned.isEmpty, let batch = replica.batch(orphaned, by: id, time: Channel.Stamp(wall: now)),
+        guard !orphaned.isEmpty, let batch = replica.batch(orphaned, by: id, time: batchTime(at: now)),
             fitsInMessage(batch)
         else { return }
         append(batch, into: &outbox)
@@ -90,7 +90,7 @@ extension Channel.Node {
     private mutating func append(
         _ requests: [Channel.EditRequest], id appendID: UInt64, others: Int, at now: Instant, into outbox: inout Effects
     ) -> Channel.RefusalReason? {
-        let stamp = Channel.Stamp(wall: now)
+        let stamp = batchTime(at: now)
         // Avoid hashing a batch that is certain to be too large.
         if requests.reduce(0, { $0 + $1.edit.valueByteCount }) <= settings.bodyLimit {
             guard let batch = replica.batch(requests, by: id, time: stamp) else { return .noSuchPlace }
@@ -113,7 +113,7 @@ extension Channel.Node {
             guard fitsInMessage(batch) else { return .tooLarge }
         }
         for (index, part) in parts.enumerated() {
-            guard let batch = replica.batch(part, by: id, time: stamp) else { return .noSuchPlace }
+            guard let batch = replica.batch(part, by: id, time: batchTime(at: now)) else { return .noSuchPlace }
             if index == parts.count - 1 {
                 acknowledgementTracker.pendingAppend.append(
                     PendingAppend(id: appendID, hash: batch.hash, first: batch.first, others: others, since: now))
@@ -128,13 +128,14 @@ extension Channel.Node {
     /// Only equivocation produces that many heads.
     private mutating func mergeHeads(at now: Instant, into outbox: inout Effects) {
         while replica.graph.heads.count > Channel.Batch.dependencyLimit {
-            guard let batch = replica.batch([], by: id, time: Channel.Stamp(wall: now)) else { return }
+            guard let batch = replica.batch([], by: id, time: batchTime(at: now)) else { return }
             append(batch, into: &outbox)
         }
     }
 
     private mutating func append(_ batch: Channel.Batch, into outbox: inout Effects) {
         _ = replica.add(batch)
+        checkpoints.lastOwnBatch = batch.hash
         unsigned.append(Channel.SyncItem(batch))
         outbox.output(.applied(batch))
         outbox.output(.sign(batch.hash))
@@ -144,6 +145,11 @@ extension Channel.Node {
     mutating func handleSigned(
         _ hash: Channel.BatchHash, _ signature: Bytes, at now: Instant, into outbox: inout Effects
     ) {
+        defer { installCheckpointIfComplete(at: now, into: &outbox) }
+        if checkpoints.next?.stage == .signing, checkpoints.next?.checkpoint.header.hash == hash {
+            checkpoints.next?.checkpoint.header.signature = signature
+            checkpoints.next?.stage = .complete
+        }
         guard let first = unsigned.first, first.hash == hash else { return }
         _ = unsigned.popFirst()
         let item = first.signed(signature)

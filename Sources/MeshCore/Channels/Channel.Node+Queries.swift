@@ -13,14 +13,13 @@ extension Channel.Node {
     ) -> (entries: [Channel.Log.Entry], position: Channel.Log.Position) {
         let all = replica.contents[stream]?.log.entries ?? []
         var next = position
-        next.batches = replica.graph.vertices.count
         next.entries = all.count
         if position.entries == 0 { return (replica.reassembled(all), next) }
         var found: [Channel.Log.Entry] = []
         var index = all.count
         while found.count < all.count - position.entries, index > 0 {
             index -= 1
-            if replica.graph.index(of: all[index].dot) >= position.batches { found.append(all[index]) }
+            if all[index].arrival >= position.entries { found.append(all[index]) }
         }
         return (replica.reassembled(found.reversed()), next)
     }
@@ -28,7 +27,7 @@ extension Channel.Node {
     /// The names of all streams, in ascending order.
     public var streams: [Bytes] { replica.streams }
 
-    /// The number of applied batches.
+    /// The number of applied batches that are in memory; a checkpoint drops most of the earlier ones.
     public var batchCount: Int { replica.graph.vertices.count }
 
     /// The number of batches that are waiting for missing dependencies.
@@ -43,8 +42,11 @@ extension Channel.Node {
     /// The total size of the batches that have not been compacted.
     public var uncompactedBytes: Int { compaction.uncompactedBytes }
 
-    /// The size of the snapshot of the compacted batches.
-    public var snapshotBytes: Int { compaction.snapshot.byteCount + (compaction.legacySnapshot?.bytes.count ?? 0) }
+    /// The size of the snapshot of the compacted batches, and of the checkpoint.
+    public var snapshotBytes: Int {
+        compaction.snapshot.byteCount
+            + (checkpoints.installed?.byteCount ?? compaction.legacySnapshot?.bytes.count ?? 0)
+    }
 
     /// How often this node has persisted a record that discards deleted data, since it started.
     ///
@@ -57,7 +59,7 @@ extension Channel.Node {
     /// A hash of the set of applied batches; nodes with equal hashes have equal contents.
     public var stateHash: UInt64 { replica.graph.sum }
 
-    /// An encoding of the contents that is identical on all nodes that have applied the same batches.
+    /// An encoding of the contents that is identical on all nodes with the same batches and checkpoint.
     ///
     /// - Complexity: O(batches log batches + size of the contents).
     public var canonicalEncoding: [UInt8] { replica.canonicalEncoding }
@@ -65,7 +67,7 @@ extension Channel.Node {
     /// The authors known to have signed two batches with the same operation number, in ascending order.
     public var equivocators: [NodeID] { members.filter { replica.graph.hasEquivocated($0) } }
 
-    /// Whether a batch has been applied.
+    /// Whether a batch has been applied, and no checkpoint has dropped its hash; see ``contains(_:)``.
     public func hasApplied(_ hash: Channel.BatchHash) -> Bool { replica.graph.index(of: hash) != nil }
 
     /// The compacted batches in causal order; only each author's last batch has a signature.

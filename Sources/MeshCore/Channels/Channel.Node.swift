@@ -33,6 +33,7 @@ extension Channel {
         var verificationQueue = VerificationQueue()
         var acknowledgementTracker = AcknowledgementTracker()
         var compaction = CompactionState()
+        var checkpoints: CheckpointState = CheckpointState()
         var presenceTracker = PresenceTracker()
         var catchUpBackoff = CatchUpBackoff()
         var acknowledgementSchedule: AcknowledgementSchedule = AcknowledgementSchedule()
@@ -70,6 +71,7 @@ extension Channel {
             case .command(.append(let id, let requests, let others)):
                 handleAppend(requests, id: id, others: others, at: now, into: &outbox)
             case .command(.appendAll(let appends)): handleAppends(appends, at: now, into: &outbox)
+            case .command(.checkpoint(let id)): handleCheckpointRequest(id: id, at: now, into: &outbox)
             case .command(.poll): handlePoll(into: &outbox)
             case .command(.signed(let hash, let signature)): handleSigned(hash, signature, at: now, into: &outbox)
             case .command(.judged(let ticket, let results)): handleVerified(ticket, results, at: now, into: &outbox)
@@ -126,11 +128,9 @@ extension Channel {
             switch message {
             case .push(let items): handleItems(items, .push, from: peer, at: now, into: &outbox)
             case .digest(let hash, let ask):
-                if hash == reconciler.replica.hash {
-                    compaction.lastSyncTime = now
-                    confirmLatestBatch(with: peer, into: &outbox)
-                }
-                reconciler.handleDigest(hash, ask: ask, from: peer, into: &outbox)
+                handleDigest(hash, ask: ask, since: nil, from: peer, at: now, into: &outbox)
+            case .since(let checkpoint, let hash, let ask):
+                handleDigest(hash, ask: ask, since: checkpoint, from: peer, at: now, into: &outbox)
             case .summary(let spans):
                 guard !isAntiEntropyPaused else { return }
                 if !reconciler.handleSummary(spans, from: peer, into: &outbox) {
@@ -154,6 +154,10 @@ extension Channel {
             case .sequel(let items): handleItems(items, .catchUp, from: peer, at: now, into: &outbox)
             case .confirm(let hash): handleConfirm(hash, from: peer, into: &outbox)
             case .confirmed(let hashes): handleConfirmed(hashes, from: peer, into: &outbox)
+            case .checkpoint(let header): handleCheckpoint(header, from: peer, into: &outbox)
+            case .fetch(let hash, let part): handleFetch(hash, part: part, by: peer, into: &outbox)
+            case .part(let part): handleCheckpointPart(part, from: peer, at: now, into: &outbox)
+            case .excluded(let hash): handleExcluded(from: hash, by: peer, at: now, into: &outbox)
             }
         }
 
@@ -170,7 +174,9 @@ extension Channel {
             outbox.setTimer(.round, at: now + settings.interval)
             advanceAcknowledgements(at: now, into: &outbox)
             retryConfirmations(at: now, into: &outbox)
-            compact(at: now, into: &outbox)
+            retryCheckpoint(into: &outbox)
+            makeCheckpointIfDue(at: now, into: &outbox)
+            if checkpoints.next?.stage != .signing { compact(at: now, into: &outbox) }
             advanceDownloads(into: &outbox)
             releaseIdleSnapshots()
             expirePresence(at: now, into: &outbox)
@@ -181,10 +187,10 @@ extension Channel {
             let free = roundCandidates.filter { reconciler.isFree($0) }
             guard let partner = randomPeer(among: free, at: now) else { return }
             // A new node first requests a snapshot, instead of receiving a placeholder for every compacted batch.
-            if isOpen, reconciler.replica.count == 0, compaction.lastSyncTime == nil {
+            if isOpen, reconciler.replica.count == 0, compaction.lastSyncTime == nil, checkpoints.installed == nil {
                 return requestSnapshot(.none, from: partner, at: now, into: &outbox)
             }
-            reconciler.open(with: partner, into: &outbox)
+            openSession(with: partner, into: &outbox)
         }
 
         /// The peers from which this round chooses its partner.
@@ -207,7 +213,7 @@ extension Channel {
 
         /// Starts a reconciliation session without waiting for the next round.
         mutating func reconcile(with peer: NodeID, into outbox: inout Effects) {
-            if reconciler.isFree(peer) { reconciler.open(with: peer, into: &outbox) }
+            if reconciler.isFree(peer) { openSession(with: peer, into: &outbox) }
         }
 
         /// Updates the reachable nodes, and sends this node's presence to the new ones.

@@ -17,7 +17,7 @@ extension Channel {
         case forked(author: NodeID, number: UInt64)
         /// Data from a peer was discarded.
         case ignored(IgnoreReason, from: NodeID)
-        /// A peer's snapshot was installed; any stream may have changed.
+        /// A peer's snapshot or a checkpoint was installed; any stream may have changed.
         case recalled
         /// A member came online, or changed its status or capabilities.
         case appeared(Presence)
@@ -76,6 +76,10 @@ extension Channel {
         case crowded
         /// Maps are nested more than 8 levels deep.
         case tooDeep
+        /// A checkpoint was requested on a node other than ``Settings/checkpointAuthor``.
+        case notCheckpointAuthor
+        /// A checkpoint was requested, but a member runs a build that could not sync afterwards.
+        case olderMember
 
         public var description: String {
             switch self {
@@ -84,6 +88,8 @@ extension Channel {
             case .notMember: "this node is not a member of the channel"
             case .crowded: "too many appends await acknowledgements; retry later, or do not wait for any"
             case .tooDeep: "maps are nested more than 8 levels deep; combine some of their keys"
+            case .notCheckpointAuthor: "this node is not the checkpoint author in the settings of the channel"
+            case .olderMember: "a member runs a build without checkpoints; upgrade it first"
             }
         }
     }
@@ -102,6 +108,10 @@ extension Channel {
         case unproven
         /// A snapshot builds on a legacy snapshot, which cannot be verified; see ``Node/hasLegacySnapshot``.
         case inherited
+        /// A peer has a checkpoint of a node other than ``Settings/checkpointAuthor``, so the two cannot sync.
+        case untrustedCheckpoint
+        /// A peer's checkpoint lacks part of this node's; see ``Node/hasConflictingCheckpoint``.
+        case conflictingCheckpoint
 
         public var description: String {
             switch self {
@@ -111,6 +121,8 @@ extension Channel {
             case .crowded: "too many batches are waiting for dependencies"
             case .unproven: "a snapshot that failed verification"
             case .inherited: "a legacy snapshot, which cannot be verified"
+            case .untrustedCheckpoint: "a checkpoint whose author is not the one in the settings of the channel"
+            case .conflictingCheckpoint: "a checkpoint that lacks part of an earlier one"
             }
         }
     }

@@ -33,6 +33,13 @@ extension Channel {
         /// Replaced values leave the stored state of every member within twice this time, if all members respond.
         public var compactionDelay: Interval = .seconds(600)
 
+        /// The member whose checkpoints replace the channel's history, or `nil` for none; `nil`.
+        ///
+        /// A checkpoint holds the contents without the batches that produced them, so deleted data leaves all disks and
+        /// memory stops growing with past edits. In return, all members trust this one: they cannot verify that a
+        /// checkpoint is the result of signed batches. It makes one whenever a compaction would be due.
+        public var checkpointAuthor: NodeID?
+
         /// The maximum number of batches per author that may wait for missing dependencies; 16,384.
         ///
         /// A member that depends on batches that nobody has fills only its own quota, and its earliest batches are
@@ -85,7 +92,10 @@ extension Channel {
             try fields.field("forget", &compactionThreshold, .size)
             try fields.field("silence", &memberTimeout)
             try fields.field("presence", &presenceInterval)
-            if fields.hasFields(since: 3) { try fields.field("compaction-delay", &compactionDelay) }
+            if fields.hasFields(since: 3) {
+                try fields.field("compaction-delay", &compactionDelay)
+                try fields.field(&checkpointAuthor)
+            }
             if let validationError { fields.reject(validationError) }
         }
     }

@@ -1,5 +1,5 @@
 extension Channel {
-    /// The durable state of a node: its stored items and its snapshot.
+    /// The durable state of a node: its stored items, its snapshot and its checkpoint.
     public struct Stable: StableState {
         /// One durable change.
         public enum Record: Hashable, Sendable {
@@ -13,6 +13,8 @@ extension Channel {
             case inheritance(LegacySnapshot)
             /// Any other record of the legacy format, which is ignored.
             case nothing
+            /// A checkpoint replaces the history that it contains.
+            case checkpoint(CheckpointUpdate)
         }
 
         private(set) var store = Reconciliation.Store<SyncItem>()
@@ -20,18 +22,21 @@ extension Channel {
         private(set) var tips: [Snapshot.SignedTip] = []
         private var versionVector: [OperationReference] = []
         private(set) var legacySnapshot: LegacySnapshot?
+        private(set) var checkpoint: Checkpoint?
+        /// The last operation of each author in the checkpoint.
+        private var checkpointVector: [OperationReference] = []
 
         public init() {}
 
         /// The number of stored batches and acknowledgements.
         public var count: Int { store.count }
 
-        /// Whether a batch is stored, either on its own or in the snapshot.
+        /// Whether a batch is stored, on its own, in the snapshot or in the checkpoint.
         ///
         /// - Complexity: O(log ``count`` + authors).
         public func holds(_ batch: Batch) -> Bool {
             if store.item(SyncItem(batch).name) != nil { return true }
-            return (versionVector + (legacySnapshot?.versionVector ?? [])).contains {
+            return (versionVector + checkpointVector + (legacySnapshot?.versionVector ?? [])).contains {
                 $0.author == batch.author && $0.number >= batch.last
             }
         }
@@ -44,6 +49,7 @@ extension Channel {
                 for batch in (try? SnapshotChunk.batches(in: chunk)) ?? [] { writer.field(batch.operations) }
             }
             if let legacySnapshot { writer.block(legacySnapshot.bytes) }
+            if let state = try? checkpoint?.state() { writer.block(state) }
             return writer.take()
         }
 
@@ -67,6 +73,11 @@ extension Channel {
                 next.dropped = []
                 legacySnapshot = next
             case .nothing: break
+            case .checkpoint(let update):
+                (checkpoint, checkpointVector, legacySnapshot, chunks) = (
+                    update.checkpoint, update.versionVector, nil, []
+                )
+                apply(.floor(update.snapshot))
             }
         }
 
@@ -77,6 +88,11 @@ extension Channel {
             var result: [Record] = []
             result.reserveCapacity(store.count + 2)
             if let legacySnapshot { result.append(.inheritance(legacySnapshot)) }
+            if let checkpoint {
+                let empty = SnapshotUpdate(changedChunks: [], tips: [], dropped: [], versionVector: [])
+                result.append(
+                    .checkpoint(CheckpointUpdate(checkpoint, versionVector: checkpointVector, snapshot: empty)))
+            }
             if !chunks.isEmpty {
                 let changedChunks = chunks.enumerated().map { SnapshotUpdate.ChunkUpdate(index: $0, bytes: $1) }
                 result.append(
@@ -98,6 +114,7 @@ extension Channel.Stable.Record: Traceable, FieldListable, WireCodable {
         case .drop(let batch): sink.tag(2, batch)
         case .nothing: sink.tag(3, [NodeID]())
         case .floor(let update): sink.tag(4, update)
+        case .checkpoint(let update): sink.tag(5, update)
         }
     }
 
@@ -113,6 +130,7 @@ extension Channel.Stable.Record: Traceable, FieldListable, WireCodable {
             _ = try [NodeID](from: &reader)
             self = .nothing
         case 4: self = .floor(try Channel.SnapshotUpdate(from: &reader))
+        case 5: self = .checkpoint(try Channel.CheckpointUpdate(from: &reader))
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }
@@ -124,6 +142,7 @@ extension Channel.Stable.Record: Traceable, FieldListable, WireCodable {
         case .drop(let batch): "drop \(batch)"
         case .inheritance(let legacy): "inherit \(legacy.bytes.count) bytes"
         case .nothing: "nothing"
+        case .checkpoint(let update): "\(update.checkpoint.header) with \(update.checkpoint.byteCount) bytes"
         }
     }
 }

@@ -12,7 +12,7 @@
 /// - An author that signs two batches with the same number has equivocated. Both are applied, so that nodes still
 ///   converge.
 /// - Batches that all members have stored are compacted into a self-verifying snapshot, which omits most signatures and
-///   replaced values.
+///   replaced values. Members that trust one of them can replace the history with its checkpoints instead.
 /// - Concurrent operations commute, so their order of arrival does not matter.
 ///
 /// Source: Kleppmann, "Making CRDTs Byzantine Fault Tolerant", PaPoC 2022.

@@ -8,6 +8,7 @@ extension Mutant {
             .orderNeverAskedFor, .lastHolderDistrusted, .onlyPresentAsked, .stateNotJudged, .onlyHeadsJudged,
             .holesBelieved, .laterValueDropped, .comparisonsPausedByLiars, .everyBatchAcknowledged, .batchPushedForever,
             .missingBatchConfirmed, .requestsIgnored, .sharedAppendOmitted, .quietChannelNotCompacted,
+            .concurrentEditsDropped, .checkpointedBatchesKept, .restartNotMarked,
         ]
     }
 
@@ -67,5 +68,11 @@ extension Mutant {
     public static var sharedAppendOmitted: Mutant { Mutant(154) }
     /// Only the size of the batches triggers compaction, so a quiet channel keeps its deleted values.
     public static var quietChannelNotCompacted: Mutant { Mutant(155) }
+    /// A member installs a checkpoint although it thereby loses edits that are concurrent with it.
+    public static var concurrentEditsDropped: Mutant { Mutant(156) }
+    /// The batches that a checkpoint replaces stay on the disk.
+    public static var checkpointedBatchesKept: Mutant { Mutant(157) }
+    /// A checkpoint claims the batches that an author wrote before it lost its disk and reused their numbers.
+    public static var restartNotMarked: Mutant { Mutant(158) }
 }
 #endif

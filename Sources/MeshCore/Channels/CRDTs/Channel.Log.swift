@@ -6,6 +6,8 @@ extension Channel {
             let dot: Dot
             let version: TotalOrderKey
             public internal(set) var value: Bytes
+            /// The number of entries that the log had on this node when this one arrived; 0 if it was loaded with them.
+            var arrival: Int = 0
 
             public var author: NodeID { version.author }
             /// The effective timestamp: the author's time, or later if the entry depends on a later batch.
@@ -14,7 +16,6 @@ extension Channel {
 
         /// A reader's cursor in a log, based on the order in which entries arrived at the reader's node.
         public struct Position: Hashable, Sendable {
-            var batches = 0
             var entries = 0
 
             /// Creates the position before the first entry.
@@ -26,7 +27,7 @@ extension Channel {
 
         /// - Complexity: O(1) for an entry that is later than all others.
         mutating func append(_ value: Bytes, _ context: OperationContext) {
-            let entry = Entry(dot: context.dot, version: context.version, value: value)
+            let entry = Entry(dot: context.dot, version: context.version, value: value, arrival: entries.count)
             if let last = entries.last, context.version < last.version {
                 entries.insert(entry, at: entries.lowerBound { $0.version < context.version })
             } else {

@@ -24,6 +24,27 @@ extension Channel {
             for branch in clock.indices { clock[branch] = max(clock[branch], graph.clock(of: index, branch)) }
         }
 
+        /// Adds the operations of one branch up to a number; the caller keeps the set causally closed.
+        mutating func raise(_ branch: Int, to number: UInt32) {
+            while clock.count <= branch { clock.append(0) }
+            clock[branch] = max(clock[branch], number)
+        }
+
+        /// Returns the same batches as a frontier of another graph, omitting those that it cannot identify.
+        func translated(from old: CausalGraph, to new: CausalGraph) -> BranchVersionVector {
+            var result = BranchVersionVector()
+            for (branch, number) in clock.enumerated() where number > old.branches[branch].start {
+                let author = old.branches[branch].author
+                if !old.hasEquivocated(author), new.branches(of: author).count == 1 {
+                    result.raise(Int(new.branches(of: author)[0]), to: number)
+                    continue
+                }
+                let vertex = old.vertices[old.index(of: Dot(branch: Int32(branch), number: number))]
+                if vertex.last == number, let index = new.index(of: vertex.hash) { result.add(index, in: new) }
+            }
+            return result
+        }
+
         /// Intersects this frontier with another.
         mutating func intersect(to other: BranchVersionVector) {
             for branch in clock.indices { clock[branch] = min(clock[branch], other[branch]) }

@@ -2,9 +2,13 @@ extension Channel {
     /// Decodes a state that a ``CanonicalEncoder`` wrote, possibly on another node.
     struct CanonicalDecoder {
         private var reader: WireReader
-        private(set) var graph = CausalGraph()
+        private(set) var graph: CausalGraph
 
-        init(_ bytes: Bytes) { self.reader = WireReader(bytes) }
+        /// - Parameter graph: The graph of the contents, if the bytes do not start with it.
+        init(_ bytes: Bytes, _ graph: CausalGraph = CausalGraph()) {
+            self.reader = WireReader(bytes)
+            self.graph = graph
+        }
 
         mutating func contents() throws(WireError) -> SortedMap<Bytes, Content> {
             try readGraph()
@@ -67,7 +71,7 @@ extension Channel {
             return Dot(branch: vertex.branch, number: vertex.first + UInt32(offset))
         }
 
-        private mutating func map(depth: Int) throws(WireError) -> SortedMap<Bytes, Content> {
+        mutating func map(depth: Int) throws(WireError) -> SortedMap<Bytes, Content> {
             guard depth <= Change<OperationReference>.depthLimit + 1 else {
                 throw .invalid("the nesting depth of a map")
             }

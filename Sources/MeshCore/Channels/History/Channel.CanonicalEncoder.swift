@@ -12,14 +12,16 @@ extension Channel {
 
         init(_ graph: CausalGraph) {
             self.graph = graph
-            let order = graph.vertices.indices.sorted { left, right in
-                let (one, other) = (graph.vertices[left], graph.vertices[right])
-                if one.stamp != other.stamp { return one.stamp < other.stamp }
-                return one.author == other.author ? one.hash < other.hash : one.author < other.author
-            }
+            let order = graph.vertices.indices.sorted { Self.precedes(graph.vertices[$0], graph.vertices[$1]) }
             self.order = order
             self.ranks = [Int32](repeating: 0, count: order.count)
             for (rank, index) in order.enumerated() { ranks[index] = Int32(rank) }
+        }
+
+        /// Whether a batch is encoded before another.
+        static func precedes(_ one: CausalGraph.Vertex, _ other: CausalGraph.Vertex) -> Bool {
+            if one.stamp != other.stamp { return one.stamp < other.stamp }
+            return one.author == other.author ? one.hash < other.hash : one.author < other.author
         }
 
         mutating func write(_ contents: SortedMap<Bytes, Content>) {
@@ -57,7 +59,7 @@ extension Channel {
             }
         }
 
-        private mutating func write(map: SortedMap<Bytes, Content>) {
+        mutating func write(map: SortedMap<Bytes, Content>) {
             writer.number(map.count)
             for (name, content) in zip(map.keys, map.values) {
                 writer.bytes(name)

@@ -12,6 +12,8 @@ extension Channel {
             let last: UInt32
             /// The effective timestamp, which is later than those of all dependencies.
             let stamp: Stamp
+            /// The time on the author's clock; zero if it is unknown.
+            let time: Stamp
             let branch: Int32
             /// The offset of the batch's vector clock in ``clocks``, and its length.
             fileprivate let clock: Int32
@@ -28,6 +30,8 @@ extension Channel {
             var last: UInt32
             /// The time on the author's clock, or the effective timestamp.
             var stamp: Stamp
+            /// The time on the author's clock, if it is known.
+            var time: Stamp = .zero
         }
 
         struct Branch: Sendable {
@@ -50,6 +54,10 @@ extension Channel {
         private(set) var heads: [Int32] = []
         /// The sum of all batch hashes, which is equal for equal graphs.
         private(set) var sum: UInt64 = 0
+        private(set) var forgotten: ForgottenHistory = ForgottenHistory()
+
+        /// Returns the indices of an author's branches.
+        func branches(of author: NodeID) -> [Int32] { authors[author] ?? [] }
 
         /// Returns the index of a batch, or `nil` if it is unknown.
         ///
@@ -82,7 +90,8 @@ extension Channel {
             }
             return add(
                 BatchHeader(
-                    hash: batch.hash, author: batch.author, first: batch.first, last: batch.last, stamp: batch.time),
+                    hash: batch.hash, author: batch.author, first: batch.first, last: batch.last, stamp: batch.time,
+                    time: batch.time),
                 after: previous, dependencies: dependencies)
         }
 
@@ -93,7 +102,7 @@ extension Channel {
             index: Int, isEquivocation: Bool
         ) {
             let index = vertices.count
-            let (branch, isEquivocation) = branch(after: previous, of: name.author)
+            let (branch, isEquivocation) = branch(after: previous, for: name)
             let start = clocks.count
             let width = branches.count
             for _ in 0..<width { clocks.append(0) }
@@ -106,6 +115,7 @@ extension Channel {
             vertices.append(
                 Vertex(
                     hash: name.hash, author: name.author, first: name.first, last: name.last, stamp: stamp,
+                    time: name.time,
                     branch: Int32(branch), clock: Int32(start), width: Int32(width), parentsOffset: Int32(parentsOffset)
                 ))
             table.insert(at: index, vertices)
@@ -127,10 +137,10 @@ extension Channel {
         }
 
         /// Returns the branch that an author's next batch extends, creating it if necessary.
-        private mutating func branch(after previous: Int?, of author: NodeID) -> (Int, isEquivocation: Bool) {
+        private mutating func branch(after previous: Int?, for name: BatchHeader) -> (Int, isEquivocation: Bool) {
             let number = nextBranch(after: previous)
             if number < branches.count { return (number, false) }
-            let start = previous.map { vertices[$0].last } ?? 0
+            let (author, start) = (name.author, name.first - 1)
             branches.append(Branch(author: author, start: start, last: start))
             authors[author, default: []].append(Int32(number))
             return (number, authors[author, default: []].count > 1)
@@ -217,6 +227,35 @@ extension Channel {
     }
 }
 
+// MARK: - Restoring
+
+extension Channel.CausalGraph {
+    /// Creates a graph whose branches are still empty.
+    init(branches list: [(author: NodeID, start: UInt32)], _ history: Channel.ForgottenHistory) {
+        self.init()
+        for (author, start) in list {
+            authors[author, default: []].append(Int32(branches.count))
+            branches.append(Branch(author: author, start: start, last: start))
+        }
+        forgotten = history
+    }
+
+    /// Adds the next vertex of a branch, with a clock instead of dependencies.
+    mutating func restore(_ name: BatchHeader, on branch: Int, clock: [UInt32]) {
+        branches[branch].vertices.append(Int32(vertices.count))
+        branches[branch].last = name.last
+        vertices.append(
+            Vertex(
+                hash: name.hash, author: name.author, first: name.first, last: name.last, stamp: name.stamp,
+                time: name.time, branch: Int32(branch), clock: Int32(clocks.count), width: Int32(clock.count),
+                parentsOffset: 0))
+        clocks += clock
+        table.insert(at: vertices.count - 1, vertices)
+    }
+
+    mutating func restore(heads: [Int], sum: UInt64) { (self.heads, self.sum) = (heads.map { Int32($0) }, sum) }
+}
+
 // MARK: - References
 
 extension Channel.CausalGraph {
@@ -224,11 +263,21 @@ extension Channel.CausalGraph {
     func resolve(_ reference: Channel.OperationReference, in index: Int) -> Channel.Dot? {
         guard let list = authors[reference.author] else { return nil }
         if list.count == 1 {
-            guard reference.number <= clock(of: index, Int(list[0])), reference.fork == 0 else { return nil }
+            guard branches[Int(list[0])].start < reference.number,
+                reference.number <= lastSeen(by: index, on: Int(list[0])), reference.fork == 0
+            else { return nil }
             return Channel.Dot(branch: list[0], number: reference.number)
         }
-        let found = candidates(reference.author, reference.number) { clock(of: index, $0) }
+        var found = candidates(reference.author, reference.number) { clock(of: index, $0) }
+        if found.count <= Int(reference.fork) {
+            found = candidates(reference.author, reference.number) { lastSeen(by: index, on: $0) }
+        }
         return Int(reference.fork) < found.count ? found[Int(reference.fork)] : nil
+    }
+
+    /// Returns the last operation on a branch that a batch may refer to; its clock omits forgotten dependencies.
+    private func lastSeen(by index: Int, on branch: Int) -> UInt32 {
+        max(clock(of: index, branch), forgotten.floor[branch])
     }
 
     /// Returns the reference to an operation for use in a new batch that depends on the whole graph.
@@ -256,7 +305,7 @@ extension Channel.CausalGraph {
         while number <= end {
             let name = Channel.OperationReference(first.author, number, fork: first.fork)
             guard let dot = resolve(name, in: index) else { break }
-            let reach = lastContiguousNumber(of: dot, upTo: end) { clock(of: index, $0) }
+            let reach = lastContiguousNumber(of: dot, upTo: end) { lastSeen(by: index, on: $0) }
             found.append(Channel.Span(first: dot, count: Int(reach - number) + 1))
             number = reach + 1
         }

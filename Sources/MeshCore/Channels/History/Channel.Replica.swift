@@ -29,8 +29,8 @@ extension Channel {
 
         /// Creates an author's next batch from edit requests, or returns `nil` if one has an invalid position.
         ///
-        /// - Complexity: O(sizes of the edited texts and lists) for several requests, because each sees the effect of the
-        ///   earlier ones.
+        /// - Complexity: O(sizes of the edited texts and lists) for several requests, because each sees the effect of
+        ///   the earlier ones.
         package func batch(_ requests: [EditRequest], by author: NodeID, time: Stamp) -> Batch? {
             let requests = requests.count > 1 ? EditRequest.coalesced(requests) : requests
             let previous = graph.latest(of: author)
@@ -76,7 +76,7 @@ extension Channel {
 
         /// Applies a batch, or buffers it until all of its dependencies have been applied.
         package mutating func add(_ batch: Batch) -> AddResult {
-            guard graph.index(of: batch.hash) == nil else { return .duplicate }
+            guard !graph.contains(batch) else { return .duplicate }
             #if MUTANTS
             if Mutant.causesNotAwaited.isEnabled { return .applied([applyReady(batch)]) }
             if Mutant.forkRefused.isEnabled, let last = graph.latest(of: batch.author),
@@ -105,7 +105,8 @@ extension Channel {
             return .applied(applied)
         }
 
-        private mutating func applyReady(_ batch: Batch) -> AppliedBatch {
+        /// Applies a batch without checking its dependencies.
+        mutating func applyReady(_ batch: Batch) -> AppliedBatch {
             let (index, isEquivocation) = graph.add(batch)
             let vertex = graph.vertices[index]
             var number = batch.first

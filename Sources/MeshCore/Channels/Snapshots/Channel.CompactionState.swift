@@ -33,6 +33,13 @@ extension Channel {
         var rejectionCount = 0
         var pauseBudget = AntiEntropyPauseBudget()
 
+        /// Replaces the snapshot after a checkpoint, and abandons everything that refers to the previous one.
+        mutating func restart(with next: Snapshot, examinedCount count: Int) {
+            (snapshot, legacySnapshot, liveValues, examinedCount, age) = (next, nil, nil, count, .zero)
+            (incoming, outgoing, needsFullSnapshot) = (SortedMap(), SortedMap(), [])
+            erasureCount += 1
+        }
+
         /// Limits how long anti-entropy pauses for incoming snapshots, which a Byzantine peer can offer indefinitely.
         ///
         /// The budget allows 8 consecutive rounds, and one round in four in the long run, so any two members have

@@ -6,10 +6,12 @@
 extension Channel.Node {
     /// Returns the batches that all members have acknowledged, ignoring members that have timed out.
     private func stableFrontier(at now: Instant) -> Channel.BranchVersionVector {
-        let responsive = members.filter {
-            $0 == id || !acknowledgementTracker.hasTimedOut($0, since: now - settings.memberTimeout)
-        }
-        return acknowledgementTracker.frontier(heldBy: responsive, replica.graph)
+        acknowledgementTracker.frontier(heldBy: responsiveMembers(at: now), replica.graph)
+    }
+
+    /// Returns the members that have not timed out.
+    func responsiveMembers(at now: Instant) -> [NodeID] {
+        members.filter { $0 == id || !acknowledgementTracker.hasTimedOut($0, since: now - settings.memberTimeout) }
     }
 
     private var canCompact: Bool { settings.compactionThreshold > 0 && members.position(of: id).isPresent }
@@ -49,6 +51,9 @@ extension Channel.Node {
 
     /// Continues the compaction delay from the oldest uncompacted batch, so that restarts do not postpone it.
     mutating func resumeCompactionDelay(at now: Instant) {
+        if batchCount > checkpoints.baseCount {
+            checkpoints.age = max(.zero, .zero - replica.graph.vertices[checkpoints.baseCount].stamp.lead(over: now))
+        }
         guard let oldest = replica.graph.vertices.first(where: { !isCompacted($0) }) else { return }
         compaction.age = max(.zero, .zero - oldest.stamp.lead(over: now))
     }
@@ -125,9 +130,11 @@ extension Channel.Node {
     /// Rebuilds the replica from the stored snapshot and the stored batches.
     mutating func rebuild(from stable: Channel.Stable) {
         compaction.legacySnapshot = stable.legacySnapshot
-        replica = legacyReplica
-        compaction.snapshot = Channel.Snapshot(stable.chunks, stable.tips, into: &replica)
-        addPlaceholders(from: 0)
+        checkpoints.installed = stable.checkpoint
+        replica = baseReplica
+        checkpoints.baseCount = batchCount
+        compaction.snapshot = Channel.Snapshot(stable.chunks, stable.tips, isLegacy: hasLegacySnapshot, into: &replica)
+        addPlaceholders(from: stable.checkpoint == nil ? 0 : checkpoints.baseCount)
         var acknowledgements: [Channel.Acknowledgement] = []
         var authors = replica.graph.versionVector.map { $0.author }
         stable.store.forEach { slot in
@@ -147,19 +154,22 @@ extension Channel.Node {
         if isOpen { for author in authors { admit(author) } }
     }
 
-    /// The replica in the legacy snapshot, which always decodes because this node wrote it and storage has verified it.
-    private var legacyReplica: Channel.Replica { (try? compaction.legacySnapshot?.replica()) ?? Channel.Replica() }
+    /// The replica in the checkpoint or the legacy snapshot, which always decodes because storage has verified it.
+    private var baseReplica: Channel.Replica {
+        (try? checkpoints.installed?.replica() ?? compaction.legacySnapshot?.replica()) ?? Channel.Replica()
+    }
 }
 
 extension Channel.Node {
     /// Returns the CRDTs of a stream as of an earlier time, or `nil` if compaction has elided a value visible then.
     ///
-    /// A batch counts from its effective timestamp: its author's time, or later if it depends on a later batch.
+    /// A batch counts from its effective timestamp: its author's time, or later if it depends on a later batch. The
+    /// result is also `nil` for a time before the last batch of the checkpoint.
     ///
     /// - Complexity: O(all batches).
     public func content(of stream: Bytes, at time: Instant) -> Channel.Content? {
         let stamp = Channel.Stamp(wall: time)
-        var past = legacyReplica
+        var past = baseReplica
         guard !past.graph.vertices.contains(where: { $0.stamp > stamp }) else { return nil }
         var batches = compactedBatches
         for vertex in replica.graph.vertices where !isCompacted(vertex) {

@@ -65,7 +65,7 @@ extension Channel.Node {
         else {
             return rejectSnapshot(of: peer, as: .unproven, at: now, into: &outbox)
         }
-        guard unverified.isRooted(in: replica) else {
+        guard unverified.isRooted(in: replica) || checkpoints.excluded.contains(peer) else {
             return rejectSnapshot(of: peer, as: .inherited, at: now, into: &outbox)
         }
         #if MUTANTS
@@ -101,6 +101,12 @@ extension Channel.Node {
     private mutating func accept(
         _ unverified: Channel.UnverifiedSnapshot, of peer: NodeID, at now: Instant, into outbox: inout Effects
     ) {
+        if checkpoints.excluded.contains(peer) {
+            checkpoints.excluded.removeInOrder(peer)
+            compaction.incoming[peer] = nil
+            if !include(unverified, into: &outbox) { rejectSnapshot(of: peer, as: .unproven, at: now, into: &outbox) }
+            return
+        }
         let wanted = compaction.incoming[peer]?.wanted ?? .none
         do throws(Channel.UnverifiedSnapshot.ValidationError) {
             try install(unverified, at: now, into: &outbox)

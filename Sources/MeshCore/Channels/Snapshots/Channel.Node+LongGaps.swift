@@ -23,9 +23,9 @@ extension Channel.Node {
     }
 
     /// Returns this node's snapshot, extended by the uncompacted batches beyond a version vector if they are many.
-    func snapshot(extendedBeyond versionVector: [Channel.OperationReference]) -> Channel.Snapshot {
+    func snapshot(extendedBeyond versionVector: [Channel.OperationReference], always: Bool) -> Channel.Snapshot {
         var snapshot = compaction.snapshot
-        guard settings.compactionThreshold > 0, !usesReleasedProtocol else { return snapshot }
+        guard always || settings.compactionThreshold > 0 && !usesReleasedProtocol else { return snapshot }
         var known = SortedMap<NodeID, UInt32>()
         for end in versionVector { known[end.author] = end.number }
         var (batches, byteCount) = ([Channel.Batch](), 0)
@@ -37,7 +37,7 @@ extension Channel.Node {
             batches.append(batch)
             byteCount += batch.byteCount
         }
-        if batches.count >= Self.longGap, byteCount > settings.compactionThreshold {
+        if always || batches.count >= Self.longGap && byteCount > settings.compactionThreshold {
             snapshot.add(batches, of: replica)
         }
         return snapshot

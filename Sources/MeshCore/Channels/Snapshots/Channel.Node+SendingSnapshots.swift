@@ -6,11 +6,14 @@ extension Channel.Node {
         into outbox: inout Effects
     ) {
         let round = reconciler.round
+        if hash == .none, let header = checkpoints.installed?.header { outbox.send(.checkpoint(header), to: peer) }
         // Create at most one snapshot per peer and round.
         if compaction.outgoing[peer].map({ $0.hash != hash && $0.createdRound != round }) ?? true {
             if hash == .none { compactEarly(at: now, into: &outbox) }
-            let known = versionVector.filter { !replica.graph.hasEquivocated($0.author) }
-            let excerpt = snapshot(extendedBeyond: known).excerpt(after: known)
+            // The excluded batches may be one side of an equivocation, which a version vector does not reveal.
+            let sendsAll = isExcludedFromCheckpoint && peer == settings.checkpointAuthor
+            let known = sendsAll ? [] : versionVector.filter { !replica.graph.hasEquivocated($0.author) }
+            let excerpt = snapshot(extendedBeyond: known, always: sendsAll).excerpt(after: known)
             compaction.outgoing[peer] = Channel.CompactionState.OutgoingSnapshot(
                 hash: excerpt.hash, bytes: excerpt.bytes, createdRound: round, lastUsedRound: round)
         }

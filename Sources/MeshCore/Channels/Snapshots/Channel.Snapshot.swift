@@ -33,9 +33,12 @@ extension Channel {
 
         package init() {}
 
-        /// Loads stored chunks and applies them to a replica that contains at most a legacy snapshot.
-        init(_ stored: [Bytes], _ tips: [SignedTip], into replica: inout Replica) {
-            roots = replica.graph.heads.map { replica.graph.vertices[Int($0)].hash }
+        /// Creates an empty snapshot that builds on the replica of a checkpoint.
+        init(after checkpoint: Replica) { frontier = BranchVersionVector(everythingIn: checkpoint.graph) }
+
+        /// Loads stored chunks and applies them to a replica that contains at most a legacy snapshot or a checkpoint.
+        init(_ stored: [Bytes], _ tips: [SignedTip], isLegacy: Bool, into replica: inout Replica) {
+            if isLegacy { roots = replica.graph.heads.map { replica.graph.vertices[Int($0)].hash } }
             for bytes in stored {
                 // Decoding cannot fail: this node wrote the record, and storage has verified it.
                 let batches = (try? SnapshotChunk.batches(in: bytes)) ?? []

@@ -67,7 +67,7 @@ extension Channel {
             replica.pending = PendingBatches()
             var newBatches: NewBatches = []
             for (bytes, batches) in zip(excerpt.chunks, chunks) {
-                let new = batches.filter { old.graph.index(of: $0.hash) == nil }
+                let new = batches.filter { !old.graph.contains($0) }
                 for batch in new {
                     switch replica.add(batch) {
                     case .applied: break

@@ -83,6 +83,17 @@ extension Channel {
             }
         }
 
+        /// Converts the frontiers after a checkpoint has replaced the graph.
+        mutating func translate(from old: CausalGraph, to new: CausalGraph) {
+            for index in 0..<members.count {
+                var progress = members[at: index]
+                progress.frontier = progress.frontier.translated(from: old, to: new)
+                progress.outstanding = progress.outstanding.map { ($0.translated(from: old, to: new), $1) }
+                progress.resolve(new)
+                members[at: index] = progress
+            }
+        }
+
         /// Starts the timeout of each member that has fallen behind, and clears it for those that have caught up.
         mutating func updateTimeouts(_ list: [NodeID], _ graph: CausalGraph, at now: Instant) {
             let all = BranchVersionVector(everythingIn: graph)

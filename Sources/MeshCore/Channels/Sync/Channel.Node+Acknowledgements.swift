@@ -8,7 +8,10 @@ extension Channel.Node {
         var remaining: [Channel.AcknowledgementTracker.PendingAppend] = []
         for pendingAppend in acknowledgementTracker.pendingAppend {
             // A batch is not stored until it is signed.
-            guard let index = replica.graph.index(of: pendingAppend.hash), !isUnsigned(pendingAppend.hash) else {
+            // If a checkpoint has dropped its hash, this node's latest batch stands for it.
+            guard let index = replica.graph.index(of: pendingAppend.hash) ?? replica.graph.latest(of: id),
+                !isUnsigned(pendingAppend.hash)
+            else {
                 remaining.append(pendingAppend)
                 continue
             }

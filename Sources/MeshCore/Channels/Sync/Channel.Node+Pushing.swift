@@ -50,17 +50,21 @@ extension Channel.Node {
         into outbox: inout Effects
     ) -> [NodeID] {
         let count = max(count, settings.fanout + (sender == nil ? 1 : 0))
+        let chosen = targets(count, except: sender, salt: items[0].hash.low, at: now)
+        for peer in chosen { outbox.send(.push(items), to: peer) }
+        return chosen
+    }
+
+    /// Chooses distinct random peers.
+    func targets(_ count: Int, except sender: NodeID?, salt: UInt64, at now: Instant) -> [NodeID] {
         var targets = preferredPeers.filter { $0 != sender }
-        if targets.count > count {
-            let moment = UInt64(bitPattern: now.nanoseconds)
-            for turn in 0..<count {
-                let bits = random.bits(.channelTarget, id.rawValue, moment, items[0].hash.low &+ UInt64(UInt(turn)))
-                targets.swapAt(turn, turn + Random.index(in: targets.count - turn, from: bits))
-            }
-            targets.removeLast(targets.count - count)
+        guard targets.count > count else { return targets }
+        let moment = UInt64(bitPattern: now.nanoseconds)
+        for turn in 0..<count {
+            let bits = random.bits(.channelTarget, id.rawValue, moment, salt &+ UInt64(UInt(turn)))
+            targets.swapAt(turn, turn + Random.index(in: targets.count - turn, from: bits))
         }
-        for peer in targets { outbox.send(.push(items), to: peer) }
-        return targets
+        return Array(targets[..<count])
     }
 
     mutating func handlePushTimer(at now: Instant, into outbox: inout Effects) {

@@ -65,7 +65,10 @@ extension Channel.Node {
         #if MUTANTS
         if Mutant.laterBatchTakenForAll.isEnabled, holdsLater(than: item) { return true }
         #endif
-        guard let stored = reconciler.replica.store.item(item.name) else { return false }
+        guard let stored = reconciler.replica.store.item(item.name) else {
+            guard checkpoints.installed != nil, case .batch(let batch) = item.kind else { return false }
+            return replica.graph.contains(batch)
+        }
         return !item.supersedes(stored)
     }
 
@@ -84,6 +87,7 @@ extension Channel.Node {
 
     mutating func handleVerified(_ ticket: UInt64, _ results: [Bool], at now: Instant, into outbox: inout Effects) {
         if handleSnapshotVerified(ticket: ticket, results, at: now, into: &outbox) { return }
+        if handleCheckpointVerified(ticket: ticket, results, into: &outbox) { return }
         guard let index = verificationQueue.entries.firstIndex(where: { $0.ticket == ticket }) else { return }
         let entry = verificationQueue.entries.remove(at: index)
         let before = batchCount

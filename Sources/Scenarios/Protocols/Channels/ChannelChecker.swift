@@ -228,7 +228,8 @@ public struct ChannelChecker: Checker {
         let required = reported.filter { $0.replicaCount > gone || (wipes == 0 && running.contains($0.evidence.node)) }
         for id in running {
             let node = simulation[id].node
-            for (hash, _, evidence) in required where !node.hasApplied(hash) {
+            for (hash, _, evidence) in required
+            where !(model.indices[hash].map { node.contains(model.batches[$0]) } ?? false) {
                 return Violation(property, "\(id) lacks \(hash)", evidence: [evidence])
             }
             let evidence = EventContext(event: simulation.eventCount, time: simulation.now, node: id)

@@ -34,8 +34,10 @@ struct ChannelErasureChecker: Sendable {
         for id in nodes {
             let node = simulation[id].node
             var written: [Bytes] = []
-            for batch in model.batches where node.hasApplied(batch.hash) {
-                for operation in batch.operations { written += Self.values(of: operation.change) }
+            for batch in model.batches where node.contains(batch) {
+                for operation in batch.operations {
+                    written += Self.values(of: operation.change, hasCheckpoints: node.settings.checkpointAuthor != nil)
+                }
             }
             let live = Self.find(written, in: node.canonicalEncoding)
             let deleted = written.filter { !live.contains($0) }
@@ -49,13 +51,17 @@ struct ChannelErasureChecker: Sendable {
     }
 
     /// Returns the values of a change that must leave the disks once they are deleted.
-    private static func values(of change: Channel.Change<Channel.OperationReference>) -> [Bytes] {
+    private static func values(of change: Channel.Change<Channel.OperationReference>, hasCheckpoints: Bool = false)
+        -> [Bytes]
+    {
         let all: [Bytes] =
             switch change {
             case .write(let value?, over: _): [value]
             case .place(let elements, under: _, isLeft: _): elements
-            case .at(_, let nested): values(of: nested)
-            case .pass, .write(nil, over: _), .add, .reset, .insert, .remove, .append, .type, .erase, .drop: []
+            case .at(_, let nested): values(of: nested, hasCheckpoints: hasCheckpoints)
+            case .type(let value, under: _, isLeft: _), .insert(let value, over: _), .remove(let value, over: _):
+                hasCheckpoints ? [value] : []
+            case .pass, .write(nil, over: _), .add, .reset, .append, .erase, .drop: []
             }
         return all.filter { $0.count >= shortestValue }
     }

@@ -46,7 +46,7 @@ struct ChannelModel: Sendable {
     /// Computes the model state of a node that has just restarted or installed a snapshot.
     func nodeState(of node: Channel.Node) -> NodeState {
         var nodeState = NodeState()
-        for index in batches.indices where node.hasApplied(batches[index].hash) { apply(index, in: &nodeState) }
+        for index in batches.indices where node.contains(batches[index]) { apply(index, in: &nodeState) }
         return nodeState
     }
 

@@ -48,16 +48,20 @@ extension SimulatedChannelNode: Convergence.Disseminator {
                 items.count { item in
                     if case .batch(let batch) = item.kind { containsUpdate(batch, update) } else { false }
                 })
-        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind, .confirm, .confirmed: 0
+        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind, .confirm, .confirmed, .since,
+            .checkpoint, .fetch, .part, .excluded:
+            0
         }
     }
 
     /// Acknowledgements count towards the cost of the update.
     static func isCounted(_ message: Channel.Message) -> Bool {
         switch message {
-        case .digest, .here: false
+        case .digest, .since, .here: false
         case .summary(let spans): spans.first?.isCheck != true
-        case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel, .confirm, .confirmed: true
+        case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel, .confirm, .confirmed,
+            .checkpoint, .fetch, .part, .excluded:
+            true
         }
     }
 

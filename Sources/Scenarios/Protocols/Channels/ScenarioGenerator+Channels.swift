@@ -12,7 +12,7 @@ extension SimulatedChannelNode {
             generator.generateForgedSnapshots()
         } else if generator.chooser.chance(12, "is large") {
             generator.generateLargeChannel()
-        } else if generator.chooser.chance(20, "erases") {
+        } else if generator.chooser.chance(30, "erases") {
             generator.generateErasure()
         } else {
             generator.generateChannel()
@@ -128,7 +128,7 @@ extension ScenarioGenerator {
         expect.append("at end: all unreported == 0")
     }
 
-    /// Generates a channel that stays below the compaction threshold, and whose deleted values must leave all disks.
+    /// Generates a channel whose deleted values must leave all disks, with or without checkpoints.
     fileprivate mutating func generateErasure() {
         chooseNodeCount([2, 3, 3, 5, 8])
         begin("A quiet channel", running: "journal")
@@ -136,8 +136,11 @@ extension ScenarioGenerator {
         faultStart = 1_000
         faultEnd = faultStart + chooser.number(6, 14, "storm") * 1_000
         recoveryTime = 60_000
+        let hasCheckpoints = chooser.chance(65, "has checkpoints")
+        if hasCheckpoints { cluster.append("journal checkpoints on") }
+        let threshold = hasCheckpoints ? chooser.one(of: ["256B", "2KiB", "64KiB"], "forget") : "64KiB"
         cluster.append(
-            "journal interval 250ms  forget 64KiB  compaction-delay \(chooser.one(of: ["1s", "3s"], "delay"))"
+            "journal interval 250ms  forget \(threshold)  compaction-delay \(chooser.one(of: ["1s", "3s"], "delay"))"
                 + "  silence \(chooser.one(of: ["1s", "4s", "20s"], "silence"))"
                 + "  others \(chooser.one(of: [0, 1, nodes - 1], "others"))")
         if chooser.chance(30, "is open") { cluster.append("journal open on") }
@@ -147,6 +150,7 @@ extension ScenarioGenerator {
             "workload journal\n  clients \(nodes * 2)  rate 15/s  until \(faultEnd)ms  keys 3  values 24B"
                 + "  mix write 20% note 20% clear 5% place 10% drop 10% type 10% erase 5% log 5% add 5% burst 10%\n")
         generateSwarm(share: 25, hasDisk: false)
+        if hasCheckpoints { generateCheckpointFaults() }
         if chooser.chance(60, "long absence") {
             let start = chooser.number(faultStart, faultEnd / 2, "absent from")
             let fault = chooser.one(of: ["isolate random 1", "partition halves"], "absent how")
@@ -154,6 +158,16 @@ extension ScenarioGenerator {
         }
         timeline.append("at \(faultEnd)ms  heal everything")
         expect += ["always journal-safety", "always journal-convergence", "always journal-erasure"]
+    }
+
+    /// Generates faults of the members other than the checkpoint author, which all of them trust.
+    private mutating func generateCheckpointFaults() {
+        for fault in ["withholds", "forges", "replays"] where chooser.chance(25, fault) {
+            timeline.append("at \(faultStart)ms  byzantine n\(nodes) \(fault) for \(faultEnd - faultStart)ms")
+        }
+        if chooser.chance(40, "loses a disk") {
+            timeline.append("at \(chooser.number(2_000, faultEnd - 2_000, "wiped at"))ms  crash n2 wiped for 500ms")
+        }
     }
 
     private mutating func finishChannel() {

@@ -10,6 +10,10 @@ extension SimulatedChannelNode {
                 return outbox.send(.state(hash, size: snapshotBytes.count, from: 0, snapshotBytes), to: peer)
             }
         }
+        if case .part(let part) = message {
+            if outbox.fault("withholds") { return }
+            if outbox.fault("forges") { return outbox.send(.part(Bytes(part.storage + [0])), to: peer) }
+        }
         guard case .push(let items) = message else { return outbox.send(message, to: peer) }
         if outbox.fault("withholds") {
             // Withhold half of this node's batches, so that the rest depend on batches that nobody can get.

@@ -14,6 +14,8 @@ extension SimulatedChannelNode: Subject {
         public var isOpen = false
         /// The number of nodes, counted from the last, that use the released protocol and drop newer messages; 0.
         public var releasedCount: Int = 0
+        /// Whether the first node makes checkpoints; off.
+        public var hasCheckpoints: Bool = false
 
         public static var blank: Settings { Settings() }
 
@@ -22,7 +24,10 @@ extension SimulatedChannelNode: Subject {
             try fields.field("others", &others)
             if others < 0 { fields.reject("\(others) other holders are not possible; choose 0 or more") }
             try fields.field("open", &isOpen)
-            if fields.hasFields(since: 3) { try fields.field("released", &releasedCount) }
+            if fields.hasFields(since: 3) {
+                try fields.field("released", &releasedCount)
+                try fields.field("checkpoints", &hasCheckpoints)
+            }
             if releasedCount < 0 { fields.reject("\(releasedCount) released nodes are not possible; choose 0 or more") }
         }
     }
@@ -30,7 +35,8 @@ extension SimulatedChannelNode: Subject {
     public static var name: StaticString { "journal" }
 
     public static func makeMachine(_ plan: NodePlan<Settings>) -> SimulatedChannelNode {
-        let settings = plan.settings
+        var settings = plan.settings
+        if settings.hasCheckpoints { settings.channel.checkpointAuthor = plan.nodes.first }
         var node = Channel.Node(
             id: plan.id, members: settings.isOpen ? [] : plan.nodes, isOpen: settings.isOpen,
             settings: settings.channel, random: plan.random)
@@ -53,6 +59,7 @@ extension SimulatedChannelNode: Subject {
             Fact("length", Int64(node.content(of: "text")?.text.count ?? 0)),
             Fact("here", Int64(node.onlineMembers.count)), Fact("held", Int64(node.uncompactedBytes)),
             Fact("refusals", Int64(node.rejectedSnapshotCount)), Fact("unreported", Int64(node.unreportedCount)),
+            Fact("checkpoint", Int64(clamping: node.checkpoint?.number ?? 0)),
         ]
     }
 

@@ -94,7 +94,7 @@ extension Channel.Message {
     fileprivate var isReleased: Bool {
         switch self {
         case .push, .digest, .summary, .entries, .symbols, .more, .want, .recall, .state, .here, .behind, .sequel: true
-        case .confirm, .confirmed: false
+        case .confirm, .confirmed, .since, .checkpoint, .fetch, .part, .excluded: false
         }
     }
 }
