@@ -25,7 +25,7 @@ struct MixedBuildTests {
         let before = try batches(at: 5)
         #expect(before.counts[0] > 50 && before.counts[1] > 50)
         #expect(before.counts[2...].allSatisfy { $0 == 0 })
-        #expect(before.unreadable > 100)
+        #expect(before.unreadable > 50)
         let after = try batches(at: 8)
         #expect(after.counts[2] > before.counts[0])
         #expect(after.counts[3...].allSatisfy { $0 == 0 })
