@@ -28,9 +28,23 @@ public struct ChannelCluster {
     private var rng: RandomStream
     private let settings: Channel.Settings
     private let isOpen: Bool
+    /// For each node, the creator of the closed channel that it has joined, or `nil` if it has joined the open one.
+    private let creators: [Int?]
+    /// The key with which each node signs, from its next start; empty if signatures have no keys.
+    public var identities: [Channel.Identity]
+    /// The number of messages that were sent to each node.
+    public private(set) var addressed: [Int]
 
-    /// - Parameter isOpen: Whether nodes become members with their first item.
-    public init(_ count: Int, seed: UInt64, settings: Channel.Settings = Channel.Settings(), isOpen: Bool = false) {
+    /// - Parameters:
+    ///   - isOpen: Whether nodes become members with their first item.
+    ///   - creators: If it is not empty, nodes sign with keys, and each joins the closed channel of this node, if any.
+    public init(
+        _ count: Int, seed: UInt64, settings: Channel.Settings = Channel.Settings(), isOpen: Bool = false,
+        creators: [Int?] = []
+    ) {
+        self.creators = creators
+        self.identities = creators.indices.compactMap { Self.identity($0) }
+        self.addressed = [Int](repeating: 0, count: count)
         self.isOpen = isOpen
         self.rng = RandomStream(seed: seed)
         self.settings = settings
@@ -43,9 +57,23 @@ public struct ChannelCluster {
     }
 
     private func machine(_ index: Int) -> Channel.Node {
-        Channel.Node(
-            id: members[index], members: isOpen ? [] : members, isOpen: isOpen, settings: settings,
-            random: Random(seed: rng.seed &+ UInt64(index)))
+        let random = Random(seed: rng.seed &+ UInt64(index))
+        if !creators.isEmpty, let creator = creators[index].flatMap({ Self.identity($0) }) {
+            return Channel.Node(identities[index], creator: creator, settings: settings, random: random)
+        }
+        return Channel.Node(
+            id: members[index], members: isOpen ? [] : members, isOpen: isOpen, settings: settings, random: random)
+    }
+
+    /// Returns a node's ID with its key, or with another key that has the same ID.
+    public static func identity(_ index: Int, isImpostor: Bool = false) -> Channel.Identity? {
+        let filler = [UInt8](repeating: UInt8(truncatingIfNeeded: index), count: Channel.Identity.keyByteCount - 1)
+        return Channel.Identity(id: NodeID(UInt64(index + 1)), key: Bytes(filler + [isImpostor ? 1 : 0]))
+    }
+
+    /// Returns a signature that the nodes find valid.
+    public static func signature(of hash: Channel.BatchHash, by author: NodeID, key: Bytes?) -> Bytes {
+        Bytes((key?.storage ?? []) + Array("\(author.rawValue) signs \(hash)".utf8))
     }
 
     public var members: [NodeID] { disks.indices.map { NodeID(UInt64($0 + 1)) } }
@@ -75,13 +103,16 @@ public struct ChannelCluster {
     }
 
     /// Starts a node from its disk.
-    public mutating func start(_ index: Int) {
+    ///
+    /// - Parameter knowsKeys: Whether the node is told the keys of the others.
+    public mutating func start(_ index: Int, knowsKeys: Bool = true) {
         isUp[index] = true
         nodes[index] = machine(index)
         nodes[index].usesReleasedProtocol = released.contains(index)
         nodes[index].restore(disks[index])
         step(index, .restarted)
         if isOpen { step(index, .command(.reach(members))) }
+        if !creators.isEmpty { step(index, .command(.identify(knowsKeys ? identities : [identities[index]]))) }
     }
 
     /// Writes a record to the disk of a stopped node.
@@ -134,10 +165,14 @@ public struct ChannelCluster {
             case .persist(let record, _): disks[index].apply(record)
             case .output(.sign(let hash)):
                 counts.signed += 1
-                answers.append(.signed(hash, Bytes("\(index + 1) signs \(hash)")))
+                let key = identities.isEmpty ? nil : identities[index].key
+                answers.append(.signed(hash, Self.signature(of: hash, by: nodes[index].id, key: key)))
             case .output(.judge(let ticket, let claims)):
                 counts.verified += claims.count
-                let verdicts = claims.map { $0.signature == Bytes("\($0.author.rawValue) signs \($0.hash)") }
+                let verdicts = claims.map {
+                    $0.signature
+                        == Self.signature(of: $0.hash, by: $0.author, key: Channel.Identity.key(in: $0.signature))
+                }
                 answers.append(.judged(ticket: ticket, verdicts))
             case .output(.applied): break
             case .output(let output): outputs.append((index, output))
@@ -148,6 +183,7 @@ public struct ChannelCluster {
 
     private mutating func send(_ message: Channel.Message, from: Int, to: Int) {
         sentBytes += message.byteCount
+        addressed[to] += 1
         if case .digest = message {} else { counts.messages += 1 }
         // The released protocol has twelve kinds of messages, and drops the others.
         if released.contains(to), message.kind.rawValue >= 12 { return }

@@ -157,7 +157,7 @@ struct MutantSpec {
         MutantSpec(.batchForgottenEarly, "", .channels, ["journal-stability"]),
         MutantSpec(.sentCountedAsHeld, "", .channels, ["journal-holding"]),
         MutantSpec(.verdictIgnored, "", .channels, ["journal-authenticity"]),
-        MutantSpec(.forkRefused, "", .channels, ["journal-convergence"]),
+        MutantSpec(.forkRefused, "", .channels, ["journal-convergence", "journal-authorization"]),
         MutantSpec(.lastArrivalWins, "", .channels, ["journal-equality", "journal-convergence"]),
         MutantSpec(
             .unseenAdditionRemoved, "heckj/CRDT", .channels,
@@ -180,9 +180,22 @@ struct MutantSpec {
         MutantSpec(.requestsIgnored, "", .channel("released-members"), ["expectation"]),
         MutantSpec(.sharedAppendOmitted, "", .channels, ["journal-no-loss"]),
         MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
-        MutantSpec(.concurrentEditsDropped, "", .channels, ["journal-convergence", "journal-holding"]),
+        MutantSpec(
+            .concurrentEditsDropped, "", .channels, ["journal-convergence", "journal-holding", "journal-authorization"]),
         MutantSpec(.checkpointedBatchesKept, "", .channels, ["journal-erasure"]),
         MutantSpec(.restartNotMarked, "", .channel("checkpoint-after-lost-disk"), ["journal-no-loss"]),
+        MutantSpec(.onlyIDCompared, "", .channel("impostor"), ["journal-authenticity"]),
+        MutantSpec(.formerWriterAccepted, "", .channels, ["journal-authorization"]),
+        MutantSpec(.unendorsedBatchKept, "", .channel("removed-writer"), ["journal-authorization"]),
+        MutantSpec(.endorsedBatchRefused, "", .channel("removed-writer"), ["journal-convergence"]),
+        MutantSpec(.removalNotSealed, "", .channels, ["journal-no-loss"]),
+        MutantSpec(.unsealedBatchCompacted, "", .channel("removed-writer"), ["journal-authorization"]),
+        MutantSpec(.unsealedSnapshotInstalled, "", .channels, ["journal-authenticity", "journal-authorization"]),
+        MutantSpec(.removedReaderServed, "", .channel("closed"), ["journal-confidentiality"]),
+        MutantSpec(.rostersNotCompared, "", .channels, ["journal-confidentiality"]),
+        MutantSpec(
+            .firstMembershipChangeWins, "", .channel("creator-forks"),
+            ["journal-convergence", "journal-authorization", "journal-confidentiality"]),
     ]
 }
 #endif

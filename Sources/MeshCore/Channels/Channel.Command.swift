@@ -26,6 +26,15 @@ extension Channel {
         ///
         /// The output ``Output/held(id:_:by:)`` follows once it is durable on this node, or ``Output/refused(id:_:)``.
         case checkpoint(id: UInt64)
+        /// Gives a node a role in a closed channel, on its creator.
+        ///
+        /// The output ``Output/held(id:_:by:)`` follows once it is durable on this node, or ``Output/refused(id:_:)``.
+        case assign(id: UInt64, Role, to: Identity)
+        /// Names the keys that the application knows, including this node's and those that authenticate its links.
+        ///
+        /// From then on, each signature must start with the public key that verifies it, and the node accepts only one key
+        /// per author. Repeat the command after a restart. A closed channel syncs only with the nodes that are named here.
+        case identify([Identity])
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -38,6 +47,8 @@ extension Channel {
             case .appendAll(let appends): sink.tag(6, appends)
             case .poll: sink.tag(7)
             case .checkpoint(let id): sink.tag(8, id)
+            case .assign(let id, let role, let member): sink.tag(9, id, role, member)
+            case .identify(let identities): sink.tag(10, identities)
             }
         }
 
@@ -62,6 +73,8 @@ extension Channel {
             case 6: self = .appendAll(try reader.list(each: 3, limit: Frame.byteLimit))
             case 7: self = .poll
             case 8: self = .checkpoint(id: try reader.number())
+            case 9: self = .assign(id: try reader.number(), try Role(from: &reader), to: try Identity(from: &reader))
+            case 10: self = .identify(try reader.list(each: 34, limit: Frame.byteLimit))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -81,6 +94,8 @@ extension Channel {
                     .joined(separator: "; ")
             case .poll: "poll"
             case .checkpoint(let id): "checkpoint #\(id)"
+            case .assign(let id, let role, let member): "assign #\(id) \(role) to \(member)"
+            case .identify(let identities): "identify \(identities.count) nodes"
             }
         }
     }

@@ -47,11 +47,16 @@ extension Channel {
         case part(Bytes)
         /// Tells the author of the checkpoint with this hash that the sender has batches which it cannot apply to it.
         case excluded(BatchHash)
+        /// Any of the above in a closed channel, with the hash of the sender's roster.
+        indirect case closed(BatchHash, Message)
+        /// Changes of a closed channel's roster; a receiver whose roster has another hash than a nonzero one replies.
+        case roster(BatchHash, [MembershipChange])
 
         public static var kinds: [StaticString] {
             [
                 "push", "digest", "summary", "entries", "symbols", "more", "want", "recall", "state", "here", "behind",
-                "sequel", "confirm", "confirmed", "since", "checkpoint", "fetch", "part", "excluded",
+                "sequel", "confirm", "confirmed", "since", "checkpoint", "fetch", "part", "excluded", "closed",
+                "roster",
             ]
         }
 
@@ -84,6 +89,8 @@ extension Channel {
             case .fetch(let hash, let part): sink.tag(16, hash, part)
             case .part(let part): sink.tag(17, part)
             case .excluded(let hash): sink.tag(18, hash)
+            case .closed(let hash, let message): sink.tag(19, hash, message)
+            case .roster(let hash, let changes): sink.tag(20, hash, changes)
             }
         }
 
@@ -115,6 +122,12 @@ extension Channel {
             case 16: self = .fetch(try BatchHash(from: &reader), part: try reader.smallNumber())
             case 17: self = .part(try reader.bytes(limit: Frame.byteLimit))
             case 18: self = .excluded(try BatchHash(from: &reader))
+            case 19:
+                let hash = try BatchHash(from: &reader)
+                var ahead = reader
+                guard try ahead.byte() < 19 else { throw .invalid("the content of a closed channel's message") }
+                self = .closed(hash, try Message(from: &reader))
+            case 20: self = .roster(try BatchHash(from: &reader), try reader.list(each: 37, limit: Frame.byteLimit))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -140,6 +153,9 @@ extension Channel {
             case .fetch(let hash, let part): "fetch part \(part) of \(hash)"
             case .part(let part): "part of \(part.count) bytes"
             case .excluded(let hash): "excluded from \(hash)"
+            case .closed(let hash, let message): "\(message.description) under roster \(hash)"
+            case .roster(let hash, let changes):
+                "roster \(hash) with \(changes.count == 1 ? changes[0].description : "\(changes.count) changes")"
             case .confirm(let hash): hash == .none ? "confirm the heads" : "confirm \(hash)"
             case .confirmed(let hashes): "confirmed \(hashes.map { $0.description }.joined(separator: ", "))"
             }

@@ -5,7 +5,9 @@ extension Channel.Node {
     mutating func handleAppend(
         _ requests: [Channel.EditRequest], id appendID: UInt64, others: Int, at now: Instant, into outbox: inout Effects
     ) {
-        guard members.position(of: id).isPresent else { return outbox.output(.refused(id: appendID, .notMember)) }
+        guard role == .writer else {
+            return outbox.output(.refused(id: appendID, role == .reader ? .notWriter : .notMember))
+        }
         // An isolated member can still make appends that need no acknowledgements.
         guard unsigned.count < settings.maxWaiting,
             others == 0 || acknowledgementTracker.pendingAppend.count < settings.maxWaiting
@@ -46,7 +48,7 @@ extension Channel.Node {
     ) {
         let requests = appends.flatMap { $0.requests }
         let waitingCount = max(unsigned.count, acknowledgementTracker.pendingAppend.count) + appends.count
-        guard appends.count > 1, members.position(of: id).isPresent, waitingCount <= settings.maxWaiting,
+        guard appends.count > 1, role == .writer, waitingCount <= settings.maxWaiting,
             replica.graph.heads.count <= Channel.Batch.dependencyLimit,
             let batch = replica.batch(sharedRequests(requests), by: id, time: batchTime(at: now)),
             fitsInMessage(batch)
@@ -133,6 +135,12 @@ extension Channel.Node {
         }
     }
 
+    /// Appends a batch without edits that depends on all applied batches.
+    mutating func appendEmptyBatch(at now: Instant, into outbox: inout Effects) {
+        mergeHeads(at: now, into: &outbox)
+        if let batch = replica.batch([], by: id, time: batchTime(at: now)) { append(batch, into: &outbox) }
+    }
+
     private mutating func append(_ batch: Channel.Batch, into outbox: inout Effects) {
         _ = replica.add(batch)
         checkpoints.lastOwnBatch = batch.hash
@@ -145,6 +153,7 @@ extension Channel.Node {
     mutating func handleSigned(
         _ hash: Channel.BatchHash, _ signature: Bytes, at now: Instant, into outbox: inout Effects
     ) {
+        if handleChangeSigned(hash, signature, into: &outbox) { return }
         defer { installCheckpointIfComplete(at: now, into: &outbox) }
         if checkpoints.next?.stage == .signing, checkpoints.next?.checkpoint.header.hash == hash {
             checkpoints.next?.checkpoint.header.signature = signature

@@ -11,15 +11,16 @@ extension Channel.Node {
     public func entries(
         of stream: Bytes, after position: Channel.Log.Position
     ) -> (entries: [Channel.Log.Entry], position: Channel.Log.Position) {
-        let all = replica.contents[stream]?.log.entries ?? []
+        let log = replica.contents[stream]?.log ?? Channel.Log()
+        let (all, offset) = (log.entries, access.arrivalOffsets[stream] ?? 0)
         var next = position
-        next.entries = all.count
+        next.entries = offset + log.arrivalCount
         if position.entries == 0 { return (replica.reassembled(all), next) }
         var found: [Channel.Log.Entry] = []
         var index = all.count
-        while found.count < all.count - position.entries, index > 0 {
+        while found.count < next.entries - position.entries, index > 0 {
             index -= 1
-            if all[index].arrival >= position.entries { found.append(all[index]) }
+            if offset + all[index].arrival >= position.entries { found.append(all[index]) }
         }
         return (replica.reassembled(found.reversed()), next)
     }

@@ -15,7 +15,7 @@ extension Channel {
         public let settings: Settings
         /// The nodes whose acknowledgements count, in ascending order.
         ///
-        /// In an open channel, every author becomes a member.
+        /// In an open channel, every author becomes a member. In a closed one, these are its readers and writers.
         public private(set) var members: [NodeID]
         /// Whether any node with a valid signature may write.
         public let isOpen: Bool
@@ -40,6 +40,7 @@ extension Channel {
         /// For each peer, the oldest and the latest missing batch that it has asked this node to confirm.
         var unconfirmed: SortedMap<NodeID, [BatchHash]> = SortedMap()
         var rumors: Rumors = Rumors()
+        var access: AccessState = AccessState()
         /// Whether to acknowledge, push and catch up as the released protocol does, for simulating mixed groups.
         package var usesReleasedProtocol: Bool = false
         private var lastTicket: UInt64 = 0
@@ -62,6 +63,10 @@ extension Channel {
         }
 
         public mutating func step(_ input: consuming Input<Node>, at now: Instant, into outbox: inout Effects) {
+            if isClosed { stepClosed(input, at: now, into: &outbox) } else { dispatch(input, at: now, into: &outbox) }
+        }
+
+        mutating func dispatch(_ input: consuming Input<Node>, at now: Instant, into outbox: inout Effects) {
             switch input {
             case .receive(let message, let peer): handle(message, from: peer, at: now, into: &outbox)
             case .timer(.round): handleRound(at: now, into: &outbox)
@@ -72,6 +77,9 @@ extension Channel {
                 handleAppend(requests, id: id, others: others, at: now, into: &outbox)
             case .command(.appendAll(let appends)): handleAppends(appends, at: now, into: &outbox)
             case .command(.checkpoint(let id)): handleCheckpointRequest(id: id, at: now, into: &outbox)
+            case .command(.assign(let id, let role, let member)):
+                handleAssign(role, to: member, id: id, at: now, into: &outbox)
+            case .command(.identify(let identities)): handleIdentify(identities)
             case .command(.poll): handlePoll(into: &outbox)
             case .command(.signed(let hash, let signature)): handleSigned(hash, signature, at: now, into: &outbox)
             case .command(.judged(let ticket, let results)): handleVerified(ticket, results, at: now, into: &outbox)
@@ -90,13 +98,17 @@ extension Channel {
         public mutating func restore(_ stable: Stable) {
             reconciler.replica = Reconciliation.Replica(stable.store, reconciler.limits.key)
             rebuild(from: stable)
+            restoreAccess(from: stable)
         }
 
         /// Replaces the random generator for all later choices.
         public mutating func reseed(_ random: Random) { self.random = random }
 
         /// The other nodes that this node can sync with.
-        var peers: [NodeID] { (reachable ?? members).filter { $0 != id } }
+        var peers: [NodeID] {
+            let others = (reachable ?? members).filter { $0 != id }
+            return isClosed ? others.filter { serves($0) } : others
+        }
 
         /// The peers to push to: those that are online, or all peers if none is known to be.
         var preferredPeers: [NodeID] {
@@ -114,12 +126,20 @@ extension Channel {
             return compaction.pauseBudget.isAvailable && isDownloadingSnapshot
         }
 
-        /// Whether an author may write.
-        func admits(_ author: NodeID) -> Bool { isOpen || members.position(of: author).isPresent }
+        /// Whether the items of an author are worth verifying.
+        func admits(_ author: NodeID) -> Bool {
+            isOpen || members.position(of: author).isPresent || roster?.key(of: author, onceAtLeast: .reader) != nil
+        }
 
-        /// Makes the author of a validly signed item a member, unless it was dismissed.
+        /// Makes the author of a validly signed item a member, unless it was dismissed or the channel is closed.
         mutating func admit(_ author: NodeID) {
-            if !dismissed.position(of: author).isPresent { members.insertInOrder(author) }
+            if !isClosed, !dismissed.position(of: author).isPresent { members.insertInOrder(author) }
+        }
+
+        /// Takes the members of a closed channel from its roster.
+        mutating func updateMembers() {
+            guard let roster else { return }
+            members = roster.readers.filter { $0 == id ? role != .outsider : !dismissed.position(of: $0).isPresent }
         }
 
         private mutating func handle(
@@ -158,6 +178,7 @@ extension Channel {
             case .fetch(let hash, let part): handleFetch(hash, part: part, by: peer, into: &outbox)
             case .part(let part): handleCheckpointPart(part, from: peer, at: now, into: &outbox)
             case .excluded(let hash): handleExcluded(from: hash, by: peer, at: now, into: &outbox)
+            case .closed, .roster: outbox.output(.ignored(.stranger, from: peer))
             }
         }
 
@@ -227,6 +248,7 @@ extension Channel {
         /// Stores and persists an item; call it before sending anything that depends on the item.
         mutating func store(_ item: SyncItem, into outbox: inout Effects) {
             reconciler.replica.put(item)
+            pinKey(in: item.signature, of: item.author)
             if case .batch(let batch) = item.kind {
                 compaction.uncompactedBytes += batch.byteCount
                 acknowledgementSchedule.add(byteCount: batch.byteCount)

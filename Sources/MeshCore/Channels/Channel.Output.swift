@@ -3,7 +3,7 @@ extension Channel {
     public enum Output: Traceable, FieldListable {
         /// Requests this node's signature of a hash; reply with ``Command/signed(_:_:)``.
         ///
-        /// Include the channel name in the signed data, so that a batch cannot be replayed in another channel.
+        /// Include ``Address/qualifiedName`` in the signed data, so that a batch cannot be replayed in another channel.
         case sign(BatchHash)
         /// Requests the verification of signatures; reply with ``Command/judged(ticket:_:)``.
         case judge(ticket: UInt64, [SignatureClaim])
@@ -11,13 +11,13 @@ extension Channel {
         case applied(Batch)
         /// An append is durable on this node and on the given number of other members.
         case held(id: UInt64, BatchHash, by: Int)
-        /// An append was rejected and had no effect.
+        /// An append was rejected and had no effect, unless the reason is ``RefusalReason/revoked``.
         case refused(id: UInt64, RefusalReason)
         /// An author equivocated by signing two batches with the same number; both are applied.
         case forked(author: NodeID, number: UInt64)
         /// Data from a peer was discarded.
         case ignored(IgnoreReason, from: NodeID)
-        /// A peer's snapshot or a checkpoint was installed; any stream may have changed.
+        /// A peer's snapshot or a checkpoint was installed, or edits were withdrawn; any stream may have changed.
         case recalled
         /// A member came online, or changed its status or capabilities.
         case appeared(Presence)
@@ -80,6 +80,16 @@ extension Channel {
         case notCheckpointAuthor
         /// A checkpoint was requested, but a member runs a build that could not sync afterwards.
         case olderMember
+        /// The node may only read the closed channel.
+        case notWriter
+        /// The node lost the right to write while the append was waiting; the edits remain if a writer has built on them.
+        case revoked
+        /// A role was assigned on a node other than the creator of a closed channel.
+        case notCreator
+        /// The roster has another key with the same ID.
+        case idTaken
+        /// A role was assigned to the creator.
+        case fixedRole
 
         public var description: String {
             switch self {
@@ -90,6 +100,11 @@ extension Channel {
             case .tooDeep: "maps are nested more than 8 levels deep; combine some of their keys"
             case .notCheckpointAuthor: "this node is not the checkpoint author in the settings of the channel"
             case .olderMember: "a member runs a build without checkpoints; upgrade it first"
+            case .notWriter: "this node may only read the channel; its creator can make it a writer"
+            case .revoked: "this node is no longer a writer, so it is unknown whether the edits will be kept"
+            case .notCreator: "only the creator of a closed channel can change its members"
+            case .idTaken: "the channel already knows another key with the same node id; use a new key"
+            case .fixedRole: "the creator of a closed channel is always a writer"
             }
         }
     }
@@ -112,6 +127,8 @@ extension Channel {
         case untrustedCheckpoint
         /// A peer's checkpoint lacks part of this node's; see ``Node/hasConflictingCheckpoint``.
         case conflictingCheckpoint
+        /// The signature is valid, but its key is not the one that this node knows for the author.
+        case impostor
 
         public var description: String {
             switch self {
@@ -123,6 +140,7 @@ extension Channel {
             case .inherited: "a legacy snapshot, which cannot be verified"
             case .untrustedCheckpoint: "a checkpoint whose author is not the one in the settings of the channel"
             case .conflictingCheckpoint: "a checkpoint that lacks part of an earlier one"
+            case .impostor: "a signature by another key than the author's"
             }
         }
     }

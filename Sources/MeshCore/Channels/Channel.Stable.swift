@@ -1,5 +1,5 @@
 extension Channel {
-    /// The durable state of a node: its stored items, its snapshot and its checkpoint.
+    /// The durable state of a node: its stored items, its snapshot, its checkpoint and its roster.
     public struct Stable: StableState {
         /// One durable change.
         public enum Record: Hashable, Sendable {
@@ -15,6 +15,8 @@ extension Channel {
             case nothing
             /// A checkpoint replaces the history that it contains.
             case checkpoint(CheckpointUpdate)
+            /// Stores a change of a closed channel's roster, which replaces one with the same member and role.
+            case membership(MembershipChange)
         }
 
         private(set) var store = Reconciliation.Store<SyncItem>()
@@ -25,11 +27,14 @@ extension Channel {
         private(set) var checkpoint: Checkpoint?
         /// The last operation of each author in the checkpoint.
         private var checkpointVector: [OperationReference] = []
+        private var roles: SortedMap<NodeID, [MembershipChange]> = SortedMap()
 
         public init() {}
 
         /// The number of stored batches and acknowledgements.
         public var count: Int { store.count }
+
+        package var membershipChanges: [MembershipChange] { roles.values.flatMap { $0 } }
 
         /// Whether a batch is stored, on its own, in the snapshot or in the checkpoint.
         ///
@@ -78,6 +83,8 @@ extension Channel {
                     update.checkpoint, update.versionVector, nil, []
                 )
                 apply(.floor(update.snapshot))
+            case .membership(let change):
+                roles[change.member.id] = (roles[change.member.id] ?? []).filter { $0.role != change.role } + [change]
             }
         }
 
@@ -85,7 +92,7 @@ extension Channel {
         ///
         /// - Complexity: O(``count``).
         public var records: [Record] {
-            var result: [Record] = []
+            var result: [Record] = membershipChanges.map { .membership($0) }
             result.reserveCapacity(store.count + 2)
             if let legacySnapshot { result.append(.inheritance(legacySnapshot)) }
             if let checkpoint {
@@ -115,6 +122,7 @@ extension Channel.Stable.Record: Traceable, FieldListable, WireCodable {
         case .nothing: sink.tag(3, [NodeID]())
         case .floor(let update): sink.tag(4, update)
         case .checkpoint(let update): sink.tag(5, update)
+        case .membership(let change): sink.tag(6, change)
         }
     }
 
@@ -131,6 +139,7 @@ extension Channel.Stable.Record: Traceable, FieldListable, WireCodable {
             self = .nothing
         case 4: self = .floor(try Channel.SnapshotUpdate(from: &reader))
         case 5: self = .checkpoint(try Channel.CheckpointUpdate(from: &reader))
+        case 6: self = .membership(try Channel.MembershipChange(from: &reader))
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }
@@ -143,6 +152,7 @@ extension Channel.Stable.Record: Traceable, FieldListable, WireCodable {
         case .inheritance(let legacy): "inherit \(legacy.bytes.count) bytes"
         case .nothing: "nothing"
         case .checkpoint(let update): "\(update.checkpoint.header) with \(update.checkpoint.byteCount) bytes"
+        case .membership(let change): change.description
         }
     }
 }

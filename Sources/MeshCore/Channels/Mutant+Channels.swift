@@ -8,7 +8,10 @@ extension Mutant {
             .orderNeverAskedFor, .lastHolderDistrusted, .onlyPresentAsked, .stateNotJudged, .onlyHeadsJudged,
             .holesBelieved, .laterValueDropped, .comparisonsPausedByLiars, .everyBatchAcknowledged, .batchPushedForever,
             .missingBatchConfirmed, .requestsIgnored, .sharedAppendOmitted, .quietChannelNotCompacted,
-            .concurrentEditsDropped, .checkpointedBatchesKept, .restartNotMarked,
+            .concurrentEditsDropped, .checkpointedBatchesKept, .restartNotMarked, .onlyIDCompared,
+            .formerWriterAccepted, .unendorsedBatchKept, .endorsedBatchRefused, .removalNotSealed,
+            .unsealedBatchCompacted, .unsealedSnapshotInstalled, .removedReaderServed, .rostersNotCompared,
+            .firstMembershipChangeWins,
         ]
     }
 
@@ -74,5 +77,25 @@ extension Mutant {
     public static var checkpointedBatchesKept: Mutant { Mutant(157) }
     /// A checkpoint claims the batches that an author wrote before it lost its disk and reused their numbers.
     public static var restartNotMarked: Mutant { Mutant(158) }
+    /// Any key with the author's 64-bit ID is accepted.
+    public static var onlyIDCompared: Mutant { Mutant(160) }
+    /// A closed channel applies the new batches of a writer that was removed.
+    public static var formerWriterAccepted: Mutant { Mutant(161) }
+    /// A member keeps the batches of a removed writer that arrived before the removal, although others reject them.
+    public static var unendorsedBatchKept: Mutant { Mutant(162) }
+    /// A removed writer's batch is rejected even if a writer's batch depends on it.
+    public static var endorsedBatchRefused: Mutant { Mutant(163) }
+    /// A removal withdraws edits that the creator had already seen.
+    public static var removalNotSealed: Mutant { Mutant(164) }
+    /// A batch is compacted although a removal can still withdraw it.
+    public static var unsealedBatchCompacted: Mutant { Mutant(165) }
+    /// A snapshot may contain batches of a removed writer that nothing depends on.
+    public static var unsealedSnapshotInstalled: Mutant { Mutant(166) }
+    /// A removed reader is still sent the channel.
+    public static var removedReaderServed: Mutant { Mutant(167) }
+    /// A member accepts batches before it knows the removals that their author knew, and relays them.
+    public static var rostersNotCompared: Mutant { Mutant(168) }
+    /// Of two membership changes with the same number, each node keeps the first that it received.
+    public static var firstMembershipChangeWins: Mutant { Mutant(169) }
 }
 #endif

@@ -12,6 +12,10 @@ extension Scenario {
         case forges
         /// Resends old batches repeatedly.
         case replays
+        /// Sends backdated edits while it is no writer of a closed channel, and changes its own role.
+        case intrudes
+        /// Signs as another member, with a key that has the same ID.
+        case impersonates
 
         /// The name of the corresponding fault injection point in the nodes' code.
         public var fault: Bytes {
@@ -20,6 +24,8 @@ extension Scenario {
             case .withholds: "withholds"
             case .forges: "forges"
             case .replays: "replays"
+            case .intrudes: "intrudes"
+            case .impersonates: "impersonates"
             }
         }
     }

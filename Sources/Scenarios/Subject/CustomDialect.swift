@@ -39,7 +39,8 @@ public struct CustomDialect<Tested: Subject>: SubjectDialect {
         var names: [Bytes] = []
         for workload in scenario.workloads where workload.kind == .own {
             let mix = workload.customMix
-            let asked = mix.isEmpty ? Tested.operations.map { Bytes(stringLiteral: $0) } : mix.map { $0.operation }
+            let asked =
+                mix.isEmpty ? Tested.defaultOperations.map { Bytes(stringLiteral: $0) } : mix.map { $0.operation }
             for name in asked where !names.contains(name) { names.append(name) }
         }
         return names

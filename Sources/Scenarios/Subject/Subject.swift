@@ -47,6 +47,9 @@ public protocol Subject: Sendable {
     /// The operations of `workload own`.
     static var operations: [StaticString] { get }
 
+    /// Those of the ``operations`` from which a workload without a `mix` chooses.
+    static var defaultOperations: [StaticString] { get }
+
     /// The command for one of ``operations``.
     static func command(for operation: CustomOperation) -> Machine.Command?
 
@@ -110,6 +113,8 @@ extension Subject {
         return reply.map { ($0.request, $0.result) }
     }
     public static var operations: [StaticString] { [] }
+    /// All operations.
+    public static var defaultOperations: [StaticString] { operations }
     /// `nil`: there are no such operations.
     public static func command(for operation: CustomOperation) -> Machine.Command? { nil }
     /// `nil`: there are no leaders.

@@ -6,7 +6,7 @@ extension Channel {
             let dot: Dot
             let version: TotalOrderKey
             public internal(set) var value: Bytes
-            /// The number of entries that the log had on this node when this one arrived; 0 if it was loaded with them.
+            /// The number of entries that had arrived on this node before this one; 0 if it was loaded with them.
             var arrival: Int = 0
 
             public var author: NodeID { version.author }
@@ -24,10 +24,14 @@ extension Channel {
 
         /// The entries, in the same order on all nodes.
         public internal(set) var entries: [Entry] = []
+        /// The number of entries that arrived on this node and were withdrawn with their author's right to write.
+        var withdrawnCount: Int = 0
+
+        var arrivalCount: Int { entries.count + withdrawnCount }
 
         /// - Complexity: O(1) for an entry that is later than all others.
         mutating func append(_ value: Bytes, _ context: OperationContext) {
-            let entry = Entry(dot: context.dot, version: context.version, value: value, arrival: entries.count)
+            let entry = Entry(dot: context.dot, version: context.version, value: value, arrival: arrivalCount)
             if let last = entries.last, context.version < last.version {
                 entries.insert(entry, at: entries.lowerBound { $0.version < context.version })
             } else {

@@ -56,8 +56,8 @@ extension Channel.Node {
         guard let index = checkpoints.verifying.values.firstIndex(where: { $0.ticket == ticket }) else { return false }
         let (peer, header) = (checkpoints.verifying.keys[index], checkpoints.verifying.values[index].header)
         checkpoints.verifying[peer] = nil
-        if results != [true] {
-            outbox.output(.ignored(.forged, from: peer))
+        if let reason = results == [true] ? objection(to: header.signature, of: header.author, as: .writer) : .forged {
+            outbox.output(.ignored(reason, from: peer))
         } else if header.isNewer(than: checkpoints.installed?.header),
             header.isNewer(than: checkpoints.next?.checkpoint.header)
         {

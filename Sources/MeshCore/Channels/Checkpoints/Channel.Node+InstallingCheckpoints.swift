@@ -21,7 +21,9 @@ extension Channel.Node {
         guard let (checkpoint, stage) = checkpoints.next, stage == .complete, unsigned.isEmpty,
             let stored = uncompactedBatches(in: Channel.BranchVersionVector(everythingIn: replica.graph))
         else { return }
-        guard let base = try? checkpoint.replica(), base.graph.contains(first: checkpoints.baseCount, of: replica.graph)
+        guard let base = try? checkpoint.replica(),
+            base.graph.contains(first: checkpoints.baseCount, of: replica.graph),
+            agrees(with: base.keys)
         else {
             checkpoints.next = (Channel.Checkpoint(checkpoint.header), .conflicting)
             for request in takeServedRequests() { outbox.output(.refused(id: request, .tooLarge)) }
@@ -37,7 +39,9 @@ extension Channel.Node {
         for batch in replica.pending.all { _ = next.add(batch) }
         next.keepArrivalOrder(of: replica)
         acknowledgementTracker.translate(from: replica.graph, to: next.graph)
+        next.keys.pin(replica.keys.identities)
         replica = next
+        pinKey(in: checkpoint.header.signature, of: checkpoint.header.author)
         let dropped = replaceItems(base: base.graph, compacted: compacted)
         let update = Channel.SnapshotUpdate(
             changedChunks: snapshot.takeChanges(), tips: snapshot.tips, dropped: dropped,
@@ -49,6 +53,8 @@ extension Channel.Node {
             .checkpoint(
                 Channel.CheckpointUpdate(checkpoint, versionVector: base.graph.versionVector, snapshot: update)),
             into: &outbox)
+        // The checkpoint may have forgotten the hashes by which these are linked.
+        access.unendorsed = SortedMap()
         announce(checkpoint.header, at: now, into: &outbox)
     }
 
@@ -65,6 +71,7 @@ extension Channel.Node {
         into outbox: inout Effects
     ) {
         var state = base
+        state.keys.pin(replica.keys.identities)
         if isCheckpointAuthor, !state.attach(batches).isEmpty {
             return sign(state, floor: Channel.BranchVersionVector(), into: &outbox)
         }

@@ -97,7 +97,7 @@ extension Channel.Node {
         // The member asks again.
         guard !isCheckpointInProgress else { return true }
         var state = replica
-        let added = state.attach(snapshot.batches)
+        let added = state.attach(endorsed(among: snapshot.batches))
         guard !added.isEmpty else { return true }
         guard !state.exposesElidedValue(of: added) else { return false }
         checkpoints.nextInclusionRound = reconciler.round + 2

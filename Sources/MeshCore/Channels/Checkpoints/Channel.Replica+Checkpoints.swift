@@ -1,4 +1,4 @@
-/// The encoding of a replica in a checkpoint: its pruned graph, followed by its contents.
+/// The encoding of a replica in a checkpoint: its pruned graph, followed by its contents and its authors' keys.
 extension Channel.Replica {
     /// Encodes the contents, and of the batches below a frontier only those that still have a visible value.
     func checkpointEncoding(floor: Channel.BranchVersionVector) -> Bytes {
@@ -9,6 +9,7 @@ extension Channel.Replica {
         graph.write(to: &writer)
         encoder.write(map: contents)
         writer.block(Bytes(encoder.writer.bytes))
+        if !keys.identities.isEmpty { writer.field(keys.identities) }
         return Bytes(writer.take())
     }
 
@@ -37,6 +38,7 @@ extension Channel.Replica {
         self.graph = try Channel.CausalGraph.read(from: &reader, sum: hash.low)
         var decoder = Channel.CanonicalDecoder(reader.rest(), graph)
         self.contents = try decoder.map(depth: 0)
+        keys.pin(try decoder.identities())
     }
 
     /// Applies batches in causal order, assuming that their missing dependencies have been forgotten.
@@ -55,18 +57,18 @@ extension Channel.Replica {
     /// Numbers the log entries so that a ``Channel/Log/Position`` in an earlier replica remains valid.
     mutating func keepArrivalOrder(of old: Channel.Replica) {
         for index in 0..<contents.count {
-            let earlier = old.contents[contents.keys[index]]?.log.entries ?? []
+            let earlier = old.contents[contents.keys[index]]?.log ?? Channel.Log()
             contents[at: index].log.keepArrivalOrder(of: earlier)
         }
     }
 }
 
 extension Channel.Log {
-    fileprivate mutating func keepArrivalOrder(of earlier: [Entry]) {
+    fileprivate mutating func keepArrivalOrder(of earlier: Channel.Log) {
         // The effective timestamps may differ between checkpoints.
         func name(_ entry: Entry) -> (Channel.BatchHash, UInt32) { (entry.version.hash, entry.version.number) }
-        let sorted = earlier.sorted { name($0) < name($1) }
-        var next = earlier.count
+        let sorted = earlier.entries.sorted { name($0) < name($1) }
+        var next = earlier.arrivalCount
         for index in entries.indices {
             let wanted = name(entries[index])
             let slot = sorted.lowerBound { name($0) < wanted }
@@ -74,5 +76,6 @@ extension Channel.Log {
             entries[index].arrival = isOld ? sorted[slot].arrival : next
             if !isOld { next += 1 }
         }
+        withdrawnCount = next - entries.count
     }
 }

@@ -18,6 +18,11 @@ extension Channel {
             return contents
         }
 
+        /// Decodes the keys that may follow the contents of a checkpoint.
+        mutating func identities() throws(WireError) -> [Identity] {
+            reader.remaining == 0 ? [] : try reader.list(each: 34, limit: Int(Int32.max))
+        }
+
         private mutating func readParts(of map: inout SortedMap<Bytes, Content>) throws(WireError) {
             for index in 0..<map.count {
                 if map[at: index].counter.sums.count > 0 {

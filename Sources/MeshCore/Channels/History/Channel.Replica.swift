@@ -4,6 +4,7 @@ extension Channel {
         var graph = CausalGraph()
         package internal(set) var contents = SortedMap<Bytes, Content>()
         var pending = PendingBatches()
+        var keys: AuthorKeys = AuthorKeys()
 
         package var waitingCount: Int { pending.count }
 

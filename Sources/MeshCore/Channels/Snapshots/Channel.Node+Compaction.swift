@@ -4,9 +4,9 @@
 /// have equal items regardless of what each has compacted, and a batch that depends on compacted batches can still be
 /// applied.
 extension Channel.Node {
-    /// Returns the batches that all members have acknowledged, ignoring members that have timed out.
+    /// Returns the sealed batches that all members have acknowledged, ignoring members that have timed out.
     private func stableFrontier(at now: Instant) -> Channel.BranchVersionVector {
-        acknowledgementTracker.frontier(heldBy: responsiveMembers(at: now), replica.graph)
+        sealed(within: acknowledgementTracker.frontier(heldBy: responsiveMembers(at: now), replica.graph))
     }
 
     /// Returns the members that have not timed out.
@@ -29,7 +29,7 @@ extension Channel.Node {
         // Compact after the timeout anyway: a Byzantine node that keeps creating new identities never times out.
         let frontier =
             stable.covers(liveValues.frontier)
-            ? stable : now - time > settings.memberTimeout ? liveValues.frontier : nil
+            ? stable : now - time > settings.memberTimeout ? sealed(within: liveValues.frontier) : nil
         guard let frontier, let batches = uncompactedBatches(in: frontier) else { return }
         compact(batches, into: &outbox)
     }
@@ -155,7 +155,7 @@ extension Channel.Node {
     }
 
     /// The replica in the checkpoint or the legacy snapshot, which always decodes because storage has verified it.
-    private var baseReplica: Channel.Replica {
+    var baseReplica: Channel.Replica {
         (try? checkpoints.installed?.replica() ?? compaction.legacySnapshot?.replica()) ?? Channel.Replica()
     }
 }

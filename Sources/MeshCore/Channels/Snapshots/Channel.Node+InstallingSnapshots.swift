@@ -88,10 +88,11 @@ extension Channel.Node {
     ) -> Bool {
         for (peer, download) in compaction.incoming {
             guard let verifying = download.verifying, verifying.ticket == ticket else { continue }
-            if results.count == verifying.claimCount, !results.contains(false) {
-                accept(verifying.snapshot, of: peer, at: now, into: &outbox)
+            let isValid = results.count == verifying.claimCount && !results.contains(false)
+            if let reason = isValid ? pinKeys(of: verifying.snapshot) : .unproven {
+                rejectSnapshot(of: peer, as: reason, at: now, into: &outbox)
             } else {
-                rejectSnapshot(of: peer, as: .unproven, at: now, into: &outbox)
+                accept(verifying.snapshot, of: peer, at: now, into: &outbox)
             }
             return true
         }
@@ -138,6 +139,7 @@ extension Channel.Node {
     ) throws(Channel.UnverifiedSnapshot.ValidationError) {
         let (next, newBatches) = try unverified.applied(to: replica)
         guard !newBatches.isEmpty else { return }
+        guard isSealed(additionsIn: next.graph) else { throw .missingDependency }
         var past = Channel.BranchVersionVector()
         for index in (batchCount..<next.graph.vertices.count).reversed() { past.add(index, in: next.graph) }
         guard let dependencies = uncompactedBatches(in: past) else { throw .invalid }

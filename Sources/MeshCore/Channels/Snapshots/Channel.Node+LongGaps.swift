@@ -29,8 +29,10 @@ extension Channel.Node {
         var known = SortedMap<NodeID, UInt32>()
         for end in versionVector { known[end.author] = end.number }
         var (batches, byteCount) = ([Channel.Batch](), 0)
+        let all = Channel.BranchVersionVector(everythingIn: replica.graph)
+        let limit = always ? all : sealed(within: all)
         for vertex in replica.graph.vertices
-        where vertex.last > known[vertex.author] ?? 0 && !snapshot.frontier.contains(vertex) {
+        where vertex.last > known[vertex.author] ?? 0 && !snapshot.frontier.contains(vertex) && limit.contains(vertex) {
             // A local batch is not stored until it is signed.
             guard case .batch(let batch)? = reconciler.replica.store.item(Channel.SyncItem.name(of: vertex))?.kind
             else { break }

@@ -54,11 +54,16 @@ extension Channel.Node {
     private mutating func evictExcessPending(of author: NodeID, into outbox: inout Effects) {
         while replica.pending.count(of: author) > settings.maxWaiting, let last = replica.pending.removeLast(of: author)
         {
-            let name = Channel.BatchID(last)
-            _ = reconciler.replica.remove(Channel.SyncItem.name(name))
-            compaction.uncompactedBytes -= last.byteCount
-            persist(.drop(name), into: &outbox)
+            drop(last, into: &outbox)
         }
+    }
+
+    /// Removes a batch from the stored items.
+    mutating func drop(_ batch: Channel.Batch, into outbox: inout Effects) {
+        let name = Channel.BatchID(batch)
+        _ = reconciler.replica.remove(Channel.SyncItem.name(name))
+        compaction.uncompactedBytes -= batch.byteCount
+        persist(.drop(name), into: &outbox)
     }
 
     private func isKnown(_ item: Channel.SyncItem) -> Bool {
@@ -88,6 +93,7 @@ extension Channel.Node {
     mutating func handleVerified(_ ticket: UInt64, _ results: [Bool], at now: Instant, into outbox: inout Effects) {
         if handleSnapshotVerified(ticket: ticket, results, at: now, into: &outbox) { return }
         if handleCheckpointVerified(ticket: ticket, results, into: &outbox) { return }
+        if handleChangesVerified(ticket: ticket, results, at: now, into: &outbox) { return }
         guard let index = verificationQueue.entries.firstIndex(where: { $0.ticket == ticket }) else { return }
         let entry = verificationQueue.entries.remove(at: index)
         let before = batchCount
@@ -96,12 +102,13 @@ extension Channel.Node {
             #if MUTANTS
             let isValid = isValid || Mutant.verdictIgnored.isEnabled
             #endif
-            guard isValid else {
-                outbox.output(.ignored(.forged, from: entry.sender))
+            if let reason = isValid ? objection(to: item) : .forged {
+                outbox.output(.ignored(reason, from: entry.sender))
                 continue
             }
             if !isKnown(item), accept(item, from: entry.sender, at: now, into: &outbox) { accepted.append(item) }
         }
+        applyEndorsedBatches(at: now, into: &outbox)
         reportAcknowledged(into: &outbox)
         sendConfirmations(into: &outbox)
         answerRequests(at: now, into: &outbox)
@@ -143,6 +150,7 @@ extension Channel.Node {
             return true
         case .forgotten: return false
         case .batch(let batch):
+            if holdBack(batch) { return false }
             guard hasRoom(for: batch) else {
                 outbox.output(.ignored(.crowded, from: peer))
                 return false
@@ -157,17 +165,20 @@ extension Channel.Node {
                 evictExcessPending(of: batch.author, into: &outbox)
             case .applied(let applied):
                 store(item, into: &outbox)
-                for next in applied { report(next, into: &outbox) }
-                acknowledgementTracker.resolve(replica.graph)
-                acknowledgeIfUrgent(at: now, into: &outbox)
+                report(applied, at: now, into: &outbox)
             }
             return true
         }
     }
 
-    private func report(_ applied: Channel.Replica.AppliedBatch, into outbox: inout Effects) {
-        let batch = applied.batch
-        if applied.isEquivocation { outbox.output(.forked(author: batch.author, number: UInt64(batch.first))) }
-        outbox.output(.applied(batch))
+    /// Reports and acknowledges received batches that have been applied and stored.
+    mutating func report(_ applied: [Channel.Replica.AppliedBatch], at now: Instant, into outbox: inout Effects) {
+        for next in applied {
+            let batch = next.batch
+            if next.isEquivocation { outbox.output(.forked(author: batch.author, number: UInt64(batch.first))) }
+            outbox.output(.applied(batch))
+        }
+        acknowledgementTracker.resolve(replica.graph)
+        acknowledgeIfUrgent(at: now, into: &outbox)
     }
 }

@@ -29,6 +29,14 @@ public struct ChannelChecker: Checker {
     public static var authenticity: Property {
         Property("journal-authenticity", "a batch is stored only with the signature of its author")
     }
+    /// Holds in a closed channel, on every node that may read it.
+    public static var authorization: Property {
+        Property("journal-authorization", "only the creator changes roles, and a batch counts only if a writer had it")
+    }
+    /// Holds in a closed channel.
+    public static var confidentiality: Property {
+        Property("journal-confidentiality", "a node that is no reader is sent nothing but its own removal")
+    }
     public static var convergence: Property {
         Property("journal-convergence", "after a fault-free period all honest nodes have every reported append")
     }
@@ -42,7 +50,7 @@ public struct ChannelChecker: Checker {
     }
 
     public static var properties: [Property] {
-        [equality, causality, holding, noLoss, noResurrection, stability, authenticity]
+        [equality, causality, holding, noLoss, noResurrection, stability, authenticity, authorization, confidentiality]
     }
     public static var eventualProperties: [Property] { [convergence, traffic, erasure] }
     public static var toleratedFaults: [StaticString] { SimulatedChannelNode.faults }
@@ -59,6 +67,7 @@ public struct ChannelChecker: Checker {
     private var reportCounts: SortedMap<Int, Int> = SortedMap()
     private var trafficChecker: ChannelTrafficChecker = ChannelTrafficChecker()
     private var erasureChecker: ChannelErasureChecker = ChannelErasureChecker()
+    private var accessChecker: ChannelAccessChecker = ChannelAccessChecker()
     private var wipes = 0
     /// Whether a node has applied a batch of another node.
     private var hasReplicated: Bool = false
@@ -72,6 +81,20 @@ public struct ChannelChecker: Checker {
         in simulation: borrowing Simulation<SimulatedChannelNode>
     ) {
         let context = EventContext(event: simulation.eventCount, time: simulation.now, node: node)
+        checkReplica(effects, context, simulation)
+        guard accessChecker.isClosed else { return }
+        accessChecker.didStep(effects, applied: nodeStates[node]?.applied ?? BitSet(), model, context, simulation)
+        for violation in accessChecker.violations
+        where !violations.contains(where: { $0.property == violation.property }) {
+            violations.append(violation)
+        }
+    }
+
+    private mutating func checkReplica(
+        _ effects: borrowing Outbox<Effect<SimulatedChannelNode>>, _ context: EventContext,
+        _ simulation: borrowing Simulation<SimulatedChannelNode>
+    ) {
+        let node = context.node
         var changed: [Bytes] = []
         var compacted: [Channel.BatchHash] = []
         var hasInstalledSnapshot = false
@@ -81,7 +104,7 @@ public struct ChannelChecker: Checker {
                 for operation in batch.operations { changed.insertInOrder(operation.stream) }
             }
             if case .persist(.keep(let item), _) = effect, case .batch(let batch) = item.kind {
-                checkStored(batch, context)
+                checkStored(batch, signature: simulation[node].signature(of: batch.hash, by: batch.author), context)
             }
             if case .persist(.floor(let update), _) = effect { compacted += update.droppedHashes }
             if case .output(.recalled) = effect { hasInstalledSnapshot = true }
@@ -109,7 +132,7 @@ public struct ChannelChecker: Checker {
         if reportCounts[index, default: 0] > batch.operations.count {
             report(Self.noLoss, "\(batch) has fewer edits than appends were reported for it", [evidence])
         }
-        guard wipes == 0 else { return }
+        guard wipes == 0, !accessChecker.mayBeWithdrawn(batch.author) else { return }
         var replicaCount = 0
         for id in simulation.nodes where simulation.stable(of: id).holds(batch) { replicaCount += 1 }
         if replicaCount < count + 1 {
@@ -126,6 +149,7 @@ public struct ChannelChecker: Checker {
             // A node restores its durable state before its first step.
             checkRestoredState(
                 simulation[node].node, EventContext(event: simulation.eventCount, time: simulation.now, node: node))
+            accessChecker.didStart(node, applied: nodeStates[node]?.applied ?? BitSet(), simulation)
         case .crashed(.wiped): wipes += 1
         case .crashed, .paused, .resumed, .storageFailed, .refused, .salvaged: break
         }
@@ -142,9 +166,9 @@ public struct ChannelChecker: Checker {
         checkContents(nodeState.streams.keys, of: machine, context)
     }
 
-    private mutating func checkStored(_ batch: Channel.Batch, _ context: EventContext) {
+    private mutating func checkStored(_ batch: Channel.Batch, signature: Bytes, _ context: EventContext) {
         model.record(batch)
-        guard batch.signature != SimulatedChannelNode.signature(of: batch.hash, by: batch.author) else { return }
+        guard batch.signature != signature else { return }
         report(Self.authenticity, "\(batch.author) never signed \(batch)", [context.evidence("stores \(batch)")])
     }
 
@@ -222,10 +246,14 @@ public struct ChannelChecker: Checker {
             for fault in Self.toleratedFaults where simulation.hasFault(fault, at: id) { isHonest = false }
             if isHonest { running.append(id) }
         }
+        running = accessChecker.readers(among: running, simulation)
         if property == Self.erasure { return erasureChecker.violation(on: running, model, simulation) }
         // Batches stored only on wiped disks, stopped nodes or Byzantine nodes may be unrecoverable.
         let gone = wipes + simulation.nodeCount - running.count
-        let required = reported.filter { $0.replicaCount > gone || (wipes == 0 && running.contains($0.evidence.node)) }
+        let required = reported.filter { append in
+            guard !accessChecker.mayBeWithdrawn(append.evidence.node) else { return false }
+            return append.replicaCount > gone || (wipes == 0 && running.contains(append.evidence.node))
+        }
         for id in running {
             let node = simulation[id].node
             for (hash, _, evidence) in required
@@ -238,7 +266,8 @@ public struct ChannelChecker: Checker {
                 first = (id, node.canonicalEncoding)
                 continue
             }
-            if first.encoding != node.canonicalEncoding {
+            if first.encoding != node.canonicalEncoding || simulation[first.node].node.roster?.hash != node.roster?.hash
+            {
                 return Violation(property, "\(first.node) and \(id) differ", evidence: [evidence])
             }
         }
@@ -261,6 +290,9 @@ public struct ChannelChecker: Checker {
             return UntestedReason("no batch was compacted before members could time out", "lower \"journal forget\"")
         }
         if property == Self.erasure { return erasureChecker.untestedReason(model) }
+        if property == Self.authorization || property == Self.confidentiality, !accessChecker.isClosed {
+            return UntestedReason("the channel is not closed", "write \"journal closed on\"")
+        }
         if property == Self.holding, reported.isEmpty {
             return UntestedReason("no append was reported", "lower \"journal others\"")
         }

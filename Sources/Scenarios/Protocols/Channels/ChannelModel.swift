@@ -9,7 +9,7 @@ struct ChannelModel: Sendable {
     private(set) var batches: [Channel.Batch] = []
     private(set) var indices = SortedMap<Channel.BatchHash, Int>()
     /// The causal past of each batch, including the batch itself.
-    private var pasts: [BitSet] = []
+    private(set) var pasts: [BitSet] = []
 
     /// The expected content of a stream or of a map key.
     struct ExpectedContent: Sendable {

@@ -49,15 +49,17 @@ extension SimulatedChannelNode: Convergence.Disseminator {
                     if case .batch(let batch) = item.kind { containsUpdate(batch, update) } else { false }
                 })
         case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind, .confirm, .confirmed, .since,
-            .checkpoint, .fetch, .part, .excluded:
+            .checkpoint, .fetch, .part, .excluded, .roster:
             0
+        case .closed(_, let content): copies(of: update, in: content)
         }
     }
 
     /// Acknowledgements count towards the cost of the update.
     static func isCounted(_ message: Channel.Message) -> Bool {
         switch message {
-        case .digest, .since, .here: false
+        case .digest, .since, .here, .roster: false
+        case .closed(_, let content): isCounted(content)
         case .summary(let spans): spans.first?.isCheck != true
         case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel, .confirm, .confirmed,
             .checkpoint, .fetch, .part, .excluded:

@@ -6,7 +6,9 @@ extension SimulatedChannelNode {
     /// absences.
     package static func generateScenario(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
         var generator = ScenarioGenerator(seed: seed)
-        if generator.chooser.chance(25, "is settled") {
+        if generator.chooser.chance(15, "is closed") {
+            generator.generateClosedChannel()
+        } else if generator.chooser.chance(25, "is settled") {
             generator.generateEstablishedChannel()
         } else if generator.chooser.chance(15, "has false states") {
             generator.generateForgedSnapshots()
@@ -56,6 +58,10 @@ extension ScenarioGenerator {
                 "every \(faultInterval(fault)) \(window)  byzantine random \(byzantineNodes) "
                     + "\(fault) for \(faultDuration(fault))"
             )
+        }
+        if nodes > 2, chooser.chance(20, "has impostors") {
+            cluster.append("journal full-keys on")
+            timeline.append("at \(faultStart)ms  byzantine random 1 impersonates for \(faultEnd - faultStart)ms")
         }
         finishChannel()
     }

@@ -4,25 +4,31 @@ import MeshCore
 extension SimulatedChannelNode {
     /// Sends a message, or withholds or forges it if this node has that fault.
     func send(_ message: consuming Channel.Message, to peer: NodeID, into outbox: inout Effects) {
-        if case .state(let hash, _, let start, _) = message {
+        if case .state(let hash, _, let start, _) = message.content {
             if outbox.fault("withholds") { return }
+            if start == 0, let author = disguise(for: peer, &outbox), let bytes = snapshot(withEditBy: author) {
+                return outbox.send(node.enclosed(.state(hash, size: bytes.count, from: 0, bytes)), to: peer)
+            }
             if start == 0, outbox.fault("forges"), let snapshotBytes = forgedSnapshot(hash, for: peer) {
-                return outbox.send(.state(hash, size: snapshotBytes.count, from: 0, snapshotBytes), to: peer)
+                return outbox.send(
+                    node.enclosed(.state(hash, size: snapshotBytes.count, from: 0, snapshotBytes)), to: peer)
             }
         }
-        if case .part(let part) = message {
+        if case .part(let part) = message.content {
             if outbox.fault("withholds") { return }
-            if outbox.fault("forges") { return outbox.send(.part(Bytes(part.storage + [0])), to: peer) }
+            if outbox.fault("forges") { return outbox.send(node.enclosed(.part(Bytes(part.storage + [0]))), to: peer) }
         }
-        guard case .push(let items) = message else { return outbox.send(message, to: peer) }
+        guard case .push(let items) = message.content else { return outbox.send(message, to: peer) }
         if outbox.fault("withholds") {
             // Withhold half of this node's batches, so that the rest depend on batches that nobody can get.
             let shown = items.filter { !Self.isWithheld($0, by: node.id) }
-            if !shown.isEmpty { outbox.send(.push(shown), to: peer) }
+            if !shown.isEmpty { outbox.send(node.enclosed(.push(shown)), to: peer) }
             return
         }
-        if outbox.fault("forges"), let forged = Self.forged(items[0]) { outbox.send(.push([forged]), to: peer) }
-        outbox.send(.push(items), to: peer)
+        if outbox.fault("forges"), let forged = Self.forged(items[0]) {
+            outbox.send(node.enclosed(.push([forged])), to: peer)
+        }
+        outbox.send(message, to: peer)
     }
 
     private static func isWithheld(_ item: Channel.SyncItem, by author: NodeID) -> Bool {
@@ -51,7 +57,7 @@ extension SimulatedChannelNode {
         for batch in batches { _ = replica.add(batch) }
         func add(_ requests: [Channel.EditRequest], as author: NodeID) -> [Channel.Batch] {
             guard var batch = replica.batch(requests, by: author, time: .zero) else { return [] }
-            batch.signature = Self.signature(of: batch.hash, by: node.id)
+            batch.signature = signature(of: batch.hash, by: node.id)
             _ = replica.add(batch)
             return [batch]
         }
@@ -80,24 +86,29 @@ extension SimulatedChannelNode {
     func replay(at now: Instant, into outbox: inout Effects) {
         let items = node.items(8, from: UInt64(bitPattern: now.nanoseconds))
         guard !items.isEmpty else { return }
-        for peer in node.members where peer != node.id { outbox.send(.push(items), to: peer) }
+        for peer in node.members where peer != node.id { outbox.send(node.enclosed(.push(items)), to: peer) }
     }
 
     /// Signs two batches with the same number, and sends each to half of the members.
     mutating func equivocate(
         _ id: UInt64, _ requests: [Channel.EditRequest], at now: Instant, into outbox: inout Effects
     ) {
-        var twin = self
         let other = requests + [Channel.EditRequest("log", .append("another content"))]
+        equivocate(.append(id: id, requests, others: others), .append(id: id, other, others: 0), at: now, into: &outbox)
+    }
+
+    /// Performs a command, but sends half of the members the messages that another command would have caused.
+    mutating func equivocate(_ command: Command, _ other: Command, at now: Instant, into outbox: inout Effects) {
+        var twin = self
         var sends: [(Channel.Message, NodeID)] = []
         var inner = outbox.lend(Effect<SimulatedChannelNode>.self)
-        twin.perform(.command(.append(id: id, other, others: 0)), at: now, into: &inner)
+        twin.perform(.command(other), at: now, into: &inner)
         while !inner.isEmpty {
             if case .send(let message, to: let peer) = inner.take(), peer.rawValue % 2 == 0 {
                 sends.append((message, peer))
             }
         }
-        perform(.command(.append(id: id, requests, others: others)), at: now, into: &inner)
+        perform(.command(command), at: now, into: &inner)
         while !inner.isEmpty {
             let effect = inner.take()
             if case .send(_, to: let peer) = effect, peer.rawValue % 2 == 0 { continue }

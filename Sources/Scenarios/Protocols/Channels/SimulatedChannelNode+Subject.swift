@@ -16,6 +16,16 @@ extension SimulatedChannelNode: Subject {
         public var releasedCount: Int = 0
         /// Whether the first node makes checkpoints; off.
         public var hasCheckpoints: Bool = false
+        /// Whether signatures start with a key that nodes compare, as they do in every closed channel; off.
+        public var hasKeys: Bool = false
+        /// Whether the channel is closed, with the first node as its creator; off.
+        ///
+        /// Nodes of the released protocol then join the open channel with the same name.
+        public var isClosed: Bool = false
+        /// The number of nodes, counted from the last, that are initially no members of a closed channel; 0.
+        public var outsiderCount: Int = 0
+        /// The number of nodes before those that initially only read; 0.
+        public var readerCount: Int = 0
 
         public static var blank: Settings { Settings() }
 
@@ -27,7 +37,12 @@ extension SimulatedChannelNode: Subject {
             if fields.hasFields(since: 3) {
                 try fields.field("released", &releasedCount)
                 try fields.field("checkpoints", &hasCheckpoints)
+                try fields.field("full-keys", &hasKeys)
+                try fields.field("closed", &isClosed)
+                try fields.field("outsiders", &outsiderCount)
+                try fields.field("readers", &readerCount)
             }
+            if min(outsiderCount, readerCount) < 0 { fields.reject("readers and outsiders must be 0 or more") }
             if releasedCount < 0 { fields.reject("\(releasedCount) released nodes are not possible; choose 0 or more") }
         }
     }
@@ -37,16 +52,30 @@ extension SimulatedChannelNode: Subject {
     public static func makeMachine(_ plan: NodePlan<Settings>) -> SimulatedChannelNode {
         var settings = plan.settings
         if settings.hasCheckpoints { settings.channel.checkpointAuthor = plan.nodes.first }
+        let isReleased = plan.nodes.suffix(max(settings.releasedCount, 0)).contains(plan.id)
+        let isOpen = settings.isOpen || settings.isClosed
         var node = Channel.Node(
-            id: plan.id, members: settings.isOpen ? [] : plan.nodes, isOpen: settings.isOpen,
-            settings: settings.channel, random: plan.random)
-        node.usesReleasedProtocol = plan.nodes.suffix(max(settings.releasedCount, 0)).contains(plan.id)
-        return SimulatedChannelNode(node, others: settings.others, links: settings.isOpen ? plan.nodes : [])
+            id: plan.id, members: isOpen ? [] : plan.nodes, isOpen: isOpen, settings: settings.channel,
+            random: plan.random)
+        node.usesReleasedProtocol = isReleased
+        if settings.isClosed, !isReleased, let own = identity(of: plan.id), let creator = identity(of: plan.nodes[0]) {
+            node = Channel.Node(own, creator: creator, settings: settings.channel, random: plan.random)
+        }
+        var machine = SimulatedChannelNode(node, others: settings.others, links: plan.nodes)
+        machine.hasKeys = settings.hasKeys || settings.isClosed
+        guard settings.isClosed else { return machine }
+        machine.initialRoles = plan.nodes.indices.reversed().map { following in
+            following < settings.outsiderCount
+                ? .outsider : following - settings.outsiderCount < settings.readerCount ? .reader : .writer
+        }
+        return machine
     }
 
     public static func reseed(_ machine: inout SimulatedChannelNode, _ random: Random) { machine.node.reseed(random) }
 
-    public static var faults: [StaticString] { ["forks", "withholds", "forges", "replays"] }
+    public static var faults: [StaticString] {
+        ["forks", "withholds", "forges", "replays", "intrudes", "impersonates"]
+    }
 
     public static func facts(of machine: borrowing SimulatedChannelNode) -> [Fact] {
         let node = machine.node
@@ -60,10 +89,14 @@ extension SimulatedChannelNode: Subject {
             Fact("here", Int64(node.onlineMembers.count)), Fact("held", Int64(node.uncompactedBytes)),
             Fact("refusals", Int64(node.rejectedSnapshotCount)), Fact("unreported", Int64(node.unreportedCount)),
             Fact("checkpoint", Int64(clamping: node.checkpoint?.number ?? 0)),
+            Fact("access", Bytes(node.role.description)),
         ]
     }
 
-    public static var operations: [StaticString] {
+    public static var operations: [StaticString] { defaultOperations + ["admit", "demote", "expel"] }
+
+    /// The operations that do not change the members.
+    public static var defaultOperations: [StaticString] {
         [
             "add", "write", "insert", "remove", "log", "type", "erase", "place", "drop", "note", "clear", "appear",
             "burst",
@@ -87,6 +120,9 @@ extension SimulatedChannelNode: Subject {
         case "drop": request = Channel.EditRequest("list", .drop(at: index, count: 1))
         case "note": request = Channel.EditRequest("map", .at(operation.key, .write(operation.value)))
         case "clear": request = Channel.EditRequest("map", .clear(operation.key))
+        case "admit": return assignment(of: .writer, operation)
+        case "demote": return assignment(of: .reader, operation)
+        case "expel": return assignment(of: .outsider, operation)
         case _: return nil
         }
         return .append(id: operation.number, [request], others: 0)

@@ -13,8 +13,12 @@ public struct SimulatedChannelNode: StateMachine {
     public internal(set) var node: Channel.Node
     /// The number of other members that must acknowledge an append before it is reported.
     let others: Int
-    /// The nodes that a member of an open channel can reach.
-    private let links: [NodeID]
+    /// The nodes that a member of an open or closed channel can reach.
+    let links: [NodeID]
+    /// Whether signatures start with a key.
+    var hasKeys: Bool = false
+    /// The roles that the creator of a closed channel first gives to the linked nodes.
+    var initialRoles: [Channel.Role] = []
 
     init(_ node: Channel.Node, others: Int, links: [NodeID] = []) {
         self.links = links
@@ -32,6 +36,7 @@ public struct SimulatedChannelNode: StateMachine {
             // A node drops the messages that it cannot decode.
             guard message.isReleased || !node.usesReleasedProtocol else { return }
             perform(.receive(message, from: peer), at: now, into: &outbox)
+            if hasKeys { attack(peer, after: message, into: &outbox) }
         case .timer(let timer):
             if timer == .round, outbox.fault("replays") { replay(at: now, into: &outbox) }
             perform(.timer(timer), at: now, into: &outbox)
@@ -45,11 +50,15 @@ public struct SimulatedChannelNode: StateMachine {
         case .command(.appendAll(let appends)):
             let waiting = appends.map { Channel.Append(id: $0.id, $0.requests, others: others) }
             perform(.command(.appendAll(waiting)), at: now, into: &outbox)
+        case .command(.assign(let id, let role, let member)):
+            if outbox.fault("forks") { return equivocate(id, role, to: member, at: now, into: &outbox) }
+            perform(.command(.assign(id: id, role, to: member)), at: now, into: &outbox)
         case .command(let command): perform(.command(command), at: now, into: &outbox)
         case .persisted(let ticket): perform(.persisted(ticket), at: now, into: &outbox)
         case .restarted:
             perform(.restarted, at: now, into: &outbox)
-            if node.isOpen { perform(.command(.reach(links)), at: now, into: &outbox) }
+            if node.isOpen || node.roster != nil { perform(.command(.reach(links)), at: now, into: &outbox) }
+            introduceNodes(at: now, into: &outbox)
         }
     }
 
@@ -66,9 +75,12 @@ public struct SimulatedChannelNode: StateMachine {
             case .setTimer(let timer, at: let instant): outbox.setTimer(timer, at: instant)
             case .cancelTimer(let timer): outbox.cancelTimer(timer)
             case .persist(let record, let ticket): outbox.persist(record, ticket)
-            case .output(.sign(let hash)): answers.append(.signed(hash, Self.signature(of: hash, by: node.id)))
+            case .output(.sign(let hash)): answers.append(.signed(hash, signature(of: hash, by: node.id)))
             case .output(.judge(let ticket, let claims)):
-                let results = claims.map { $0.signature == Self.signature(of: $0.hash, by: $0.author) }
+                let results = claims.map { claim in
+                    let key = Channel.Identity.key(in: claim.signature) ?? Bytes()
+                    return claim.signature == Self.signature(of: claim.hash, by: claim.author, key: key)
+                }
                 answers.append(.judged(ticket: ticket, results))
             case .output(let output): outbox.output(output)
             }
@@ -77,24 +89,30 @@ public struct SimulatedChannelNode: StateMachine {
         for answer in answers { perform(.command(answer), at: now, into: &outbox) }
     }
 
-    /// Returns a simulated signature, which is a keyed hash.
+    /// Returns the signature that an honest author makes.
+    func signature(of hash: Channel.BatchHash, by author: NodeID) -> Bytes {
+        Self.signature(of: hash, by: author, key: key(of: author))
+    }
+
+    /// Returns a simulated signature, which is a public key followed by a keyed hash.
     ///
-    /// Simulated nodes only sign with their own key, so none can forge a signature.
-    static func signature(of hash: Channel.BatchHash, by author: NodeID) -> Bytes {
+    /// Simulated nodes never sign with another node's key, so none can forge a signature.
+    static func signature(of hash: Channel.BatchHash, by author: NodeID, key: Bytes) -> Bytes {
         var hasher = KeyedHash(KeyedHash.Key(author.rawValue, 0x6a6f_7572_6e61_6c))
         var digest = Digest()
         digest.field(hash)
+        if !key.isEmpty { digest.mix(key) }
         hasher.mix(digest.value)
-        return Bytes(hexadecimalDigits(hasher.finish()))
+        return Bytes(key.storage + hexadecimalDigits(hasher.finish()))
     }
 }
 
 extension Channel.Message {
     /// Whether the released protocol has this kind of message.
-    fileprivate var isReleased: Bool {
+    var isReleased: Bool {
         switch self {
         case .push, .digest, .summary, .entries, .symbols, .more, .want, .recall, .state, .here, .behind, .sequel: true
-        case .confirm, .confirmed, .since, .checkpoint, .fetch, .part, .excluded: false
+        case .confirm, .confirmed, .since, .checkpoint, .fetch, .part, .excluded, .closed, .roster: false
         }
     }
 }

@@ -236,9 +236,9 @@ extension BasicRun {
         let mix = workloads[index].workload.customMix
         let name: Bytes
         if mix.isEmpty {
-            guard !Tested.operations.isEmpty else { return nil }
-            let choice = Random.index(below: Tested.operations.count, from: bits(index, 3))
-            name = Bytes(stringLiteral: Tested.operations[choice])
+            guard !Tested.defaultOperations.isEmpty else { return nil }
+            let choice = Random.index(below: Tested.defaultOperations.count, from: bits(index, 3))
+            name = Bytes(stringLiteral: Tested.defaultOperations[choice])
         } else {
             name = mix[weightedChoice(of: mix.count, index) { mix[$0].share }].operation
         }
