@@ -284,7 +284,10 @@ extension Scenario.ActionKind {
                 (.lie(.withholds, by: n3), "withholds half of its batches, and its snapshot"),
                 (.lie(.forges, by: n3), "sends altered batches and snapshots with their original signatures"),
                 (.lie(.replays, by: n3), "resends old batches repeatedly"),
-                (.lie(.intrudes, by: n3), "backdates edits while it is no writer of a closed channel, and promotes itself"),
+                (
+                    .lie(.intrudes, by: n3),
+                    "backdates edits while it is no writer of a closed channel, and promotes itself"
+                ),
                 (.lie(.impersonates, by: n3), "signs with a key that has another member's id, if signatures have keys"))
         case .upgrade:
             ActionInfo(
