@@ -157,7 +157,7 @@ struct MutantSpec {
         MutantSpec(.batchForgottenEarly, "", .channels, ["journal-stability"]),
         MutantSpec(.sentCountedAsHeld, "", .channels, ["journal-holding"]),
         MutantSpec(.verdictIgnored, "", .channels, ["journal-authenticity"]),
-        MutantSpec(.forkRefused, "", .channels, ["journal-convergence"]),
+        MutantSpec(.forkRefused, "", .channels, ["journal-convergence", "journal-authorization"]),
         MutantSpec(.lastArrivalWins, "", .channels, ["journal-equality", "journal-convergence"]),
         MutantSpec(
             .unseenAdditionRemoved, "heckj/CRDT", .channels,
@@ -174,6 +174,28 @@ struct MutantSpec {
         MutantSpec(.onlyHeadsJudged, "", .channels, ["journal-authenticity", "journal-no-loss"]),
         MutantSpec(.holesBelieved, "", .channels, ["journal-no-loss", "journal-equality"]),
         MutantSpec(.laterValueDropped, "", .channels, ["journal-no-loss", "journal-convergence"]),
+        MutantSpec(.everyBatchAcknowledged, "", .channels, ["journal-traffic"]),
+        MutantSpec(.batchPushedForever, "", .channels, ["journal-traffic"]),
+        MutantSpec(.missingBatchConfirmed, "", .channels, ["journal-holding", "journal-stability"]),
+        MutantSpec(.requestsIgnored, "", .channel("released-members"), ["expectation"]),
+        MutantSpec(.sharedAppendOmitted, "", .channels, ["journal-no-loss"]),
+        MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
+        MutantSpec(
+            .concurrentEditsDropped, "", .channels, ["journal-convergence", "journal-holding", "journal-authorization"]),
+        MutantSpec(.checkpointedBatchesKept, "", .channels, ["journal-erasure"]),
+        MutantSpec(.restartNotMarked, "", .channel("checkpoint-after-lost-disk"), ["journal-no-loss"]),
+        MutantSpec(.onlyIDCompared, "", .channel("impostor"), ["journal-authenticity"]),
+        MutantSpec(.formerWriterAccepted, "", .channels, ["journal-authorization"]),
+        MutantSpec(.unendorsedBatchKept, "", .channel("removed-writer"), ["journal-authorization"]),
+        MutantSpec(.endorsedBatchRefused, "", .channel("removed-writer"), ["journal-convergence"]),
+        MutantSpec(.removalNotSealed, "", .channels, ["journal-no-loss"]),
+        MutantSpec(.unsealedBatchCompacted, "", .channel("removed-writer"), ["journal-authorization"]),
+        MutantSpec(.unsealedSnapshotInstalled, "", .channels, ["journal-authenticity", "journal-authorization"]),
+        MutantSpec(.removedReaderServed, "", .channel("closed"), ["journal-confidentiality"]),
+        MutantSpec(.rostersNotCompared, "", .channels, ["journal-confidentiality"]),
+        MutantSpec(
+            .firstMembershipChangeWins, "", .channel("creator-forks"),
+            ["journal-convergence", "journal-authorization", "journal-confidentiality"]),
     ]
 }
 #endif

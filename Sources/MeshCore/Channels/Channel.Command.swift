@@ -16,6 +16,25 @@ extension Channel {
         case dismiss([NodeID])
         /// Announces this node's presence, with a status and capabilities, for as long as the node runs.
         case appear(status: Bytes, capabilities: [Bytes])
+        /// Performs appends in order, each with its own ``Output/held(id:_:by:)`` or ``Output/refused(id:_:)``.
+        ///
+        /// Consecutive appends share a batch, and thus a signature, unless they edit a text or a list or clear a key.
+        case appendAll([Append])
+        /// Asks the peers which batches they have stored; a large group otherwise reports that only before compaction.
+        case poll
+        /// Makes a checkpoint now; see ``Settings/checkpointAuthor``.
+        ///
+        /// The output ``Output/held(id:_:by:)`` follows once it is durable on this node, or ``Output/refused(id:_:)``.
+        case checkpoint(id: UInt64)
+        /// Gives a node a role in a closed channel, on its creator.
+        ///
+        /// The output ``Output/held(id:_:by:)`` follows once it is durable on this node, or ``Output/refused(id:_:)``.
+        case assign(id: UInt64, Role, to: Identity)
+        /// Names the keys that the application knows, including this node's and those that authenticate its links.
+        ///
+        /// From then on, each signature must start with the public key that verifies it, and the node accepts only one key
+        /// per author. Repeat the command after a restart. A closed channel syncs only with the nodes that are named here.
+        case identify([Identity])
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -25,6 +44,11 @@ extension Channel {
             case .reach(let nodes): sink.tag(3, nodes)
             case .dismiss(let nodes): sink.tag(4, nodes)
             case .appear(let status, let capabilities): sink.tag(5, status, capabilities)
+            case .appendAll(let appends): sink.tag(6, appends)
+            case .poll: sink.tag(7)
+            case .checkpoint(let id): sink.tag(8, id)
+            case .assign(let id, let role, let member): sink.tag(9, id, role, member)
+            case .identify(let identities): sink.tag(10, identities)
             }
         }
 
@@ -46,6 +70,11 @@ extension Channel {
             case 5:
                 let status = try reader.bytes(limit: Frame.byteLimit)
                 self = .appear(status: status, capabilities: try reader.byteStrings(limit: Frame.byteLimit))
+            case 6: self = .appendAll(try reader.list(each: 3, limit: Frame.byteLimit))
+            case 7: self = .poll
+            case 8: self = .checkpoint(id: try reader.number())
+            case 9: self = .assign(id: try reader.number(), try Role(from: &reader), to: try Identity(from: &reader))
+            case 10: self = .identify(try reader.list(each: 34, limit: Frame.byteLimit))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -60,6 +89,13 @@ extension Channel {
             case .reach(let nodes): "reach \(nodes.count) nodes"
             case .dismiss(let nodes): "dismiss \(nodes.map { $0.description }.joined(separator: ", "))"
             case .appear(let status, _): "appear \(status)"
+            case .appendAll(let appends):
+                appends.map { Self.append(id: $0.id, $0.requests, others: $0.others).description }
+                    .joined(separator: "; ")
+            case .poll: "poll"
+            case .checkpoint(let id): "checkpoint #\(id)"
+            case .assign(let id, let role, let member): "assign #\(id) \(role) to \(member)"
+            case .identify(let identities): "identify \(identities.count) nodes"
             }
         }
     }

@@ -33,11 +33,30 @@ extension Channel {
         case behind([OperationReference])
         /// The first of the requested batches, in causal order.
         case sequel([Channel.SyncItem])
+        /// Asks the receiver to confirm a batch once it has stored it, or its current heads if the hash is zero.
+        case confirm(BatchHash)
+        /// The sender has durably stored these batches and their causal past.
+        case confirmed([BatchHash])
+        /// Replaces ``digest(hash:ask:)`` if the sender has a checkpoint, whose hash comes first.
+        case since(BatchHash, hash: UInt64, ask: Int)
+        /// The checkpoint that the sender has installed.
+        case checkpoint(CheckpointHeader)
+        /// Requests a part of the checkpoint with this hash.
+        case fetch(BatchHash, part: Int)
+        /// A part of a checkpoint.
+        case part(Bytes)
+        /// Tells the author of the checkpoint with this hash that the sender has batches which it cannot apply to it.
+        case excluded(BatchHash)
+        /// Any of the above in a closed channel, with the hash of the sender's roster.
+        indirect case closed(BatchHash, Message)
+        /// Changes of a closed channel's roster; a receiver whose roster has another hash than a nonzero one replies.
+        case roster(BatchHash, [MembershipChange])
 
         public static var kinds: [StaticString] {
             [
                 "push", "digest", "summary", "entries", "symbols", "more", "want", "recall", "state", "here", "behind",
-                "sequel",
+                "sequel", "confirm", "confirmed", "since", "checkpoint", "fetch", "part", "excluded", "closed",
+                "roster",
             ]
         }
 
@@ -60,6 +79,18 @@ extension Channel {
             case .here(let presence): sink.tag(9, presence)
             case .behind(let versionVector): sink.tag(10, versionVector)
             case .sequel(let items): sink.tag(11, items)
+            case .confirm(let hash): sink.tag(12, hash)
+            case .confirmed(let hashes): sink.tag(13, hashes)
+            case .since(let checkpoint, let hash, let ask):
+                sink.tag(14, checkpoint)
+                sink.fixed64(hash)
+                sink.field(ask)
+            case .checkpoint(let header): sink.tag(15, header)
+            case .fetch(let hash, let part): sink.tag(16, hash, part)
+            case .part(let part): sink.tag(17, part)
+            case .excluded(let hash): sink.tag(18, hash)
+            case .closed(let hash, let message): sink.tag(19, hash, message)
+            case .roster(let hash, let changes): sink.tag(20, hash, changes)
             }
         }
 
@@ -83,6 +114,20 @@ extension Channel {
             case 9: self = .here(try Presence(from: &reader))
             case 10: self = .behind(try reader.list(each: 3, limit: Frame.byteLimit))
             case 11: self = .sequel(try reader.list(each: 5, limit: Frame.byteLimit))
+            case 12: self = .confirm(try BatchHash(from: &reader))
+            case 13: self = .confirmed(try reader.list(each: 16, limit: Batch.dependencyLimit))
+            case 14:
+                self = .since(try BatchHash(from: &reader), hash: try reader.fixed64(), ask: try reader.smallNumber())
+            case 15: self = .checkpoint(try CheckpointHeader(from: &reader))
+            case 16: self = .fetch(try BatchHash(from: &reader), part: try reader.smallNumber())
+            case 17: self = .part(try reader.bytes(limit: Frame.byteLimit))
+            case 18: self = .excluded(try BatchHash(from: &reader))
+            case 19:
+                let hash = try BatchHash(from: &reader)
+                var ahead = reader
+                guard try ahead.byte() < 19 else { throw .invalid("the content of a closed channel's message") }
+                self = .closed(hash, try Message(from: &reader))
+            case 20: self = .roster(try BatchHash(from: &reader), try reader.list(each: 37, limit: Frame.byteLimit))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -102,6 +147,17 @@ extension Channel {
             case .here(let presence): "here \(presence)"
             case .behind(let versionVector): "behind the ends of \(versionVector.count) authors"
             case .sequel(let items): "sequel \(Self.text(items))"
+            case .since(let checkpoint, let hash, let ask):
+                "since \(checkpoint) digest \(hexadecimal(hash)) asks \(ask)"
+            case .checkpoint(let header): header.description
+            case .fetch(let hash, let part): "fetch part \(part) of \(hash)"
+            case .part(let part): "part of \(part.count) bytes"
+            case .excluded(let hash): "excluded from \(hash)"
+            case .closed(let hash, let message): "\(message.description) under roster \(hash)"
+            case .roster(let hash, let changes):
+                "roster \(hash) with \(changes.count == 1 ? changes[0].description : "\(changes.count) changes")"
+            case .confirm(let hash): hash == .none ? "confirm the heads" : "confirm \(hash)"
+            case .confirmed(let hashes): "confirmed \(hashes.map { $0.description }.joined(separator: ", "))"
             }
         }
 

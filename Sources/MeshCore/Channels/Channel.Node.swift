@@ -15,7 +15,7 @@ extension Channel {
         public let settings: Settings
         /// The nodes whose acknowledgements count, in ascending order.
         ///
-        /// In an open channel, every author becomes a member.
+        /// In an open channel, every author becomes a member. In a closed one, these are its readers and writers.
         public private(set) var members: [NodeID]
         /// Whether any node with a valid signature may write.
         public let isOpen: Bool
@@ -33,9 +33,16 @@ extension Channel {
         var verificationQueue = VerificationQueue()
         var acknowledgementTracker = AcknowledgementTracker()
         var compaction = CompactionState()
+        var checkpoints: CheckpointState = CheckpointState()
         var presenceTracker = PresenceTracker()
         var catchUpBackoff = CatchUpBackoff()
-        var hasAcknowledgementTimer = false
+        var acknowledgementSchedule: AcknowledgementSchedule = AcknowledgementSchedule()
+        /// For each peer, the oldest and the latest missing batch that it has asked this node to confirm.
+        var unconfirmed: SortedMap<NodeID, [BatchHash]> = SortedMap()
+        var rumors: Rumors = Rumors()
+        var access: AccessState = AccessState()
+        /// Whether to acknowledge, push and catch up as the released protocol does, for simulating mixed groups.
+        package var usesReleasedProtocol: Bool = false
         private var lastTicket: UInt64 = 0
 
         /// Creates a node without data.
@@ -56,13 +63,24 @@ extension Channel {
         }
 
         public mutating func step(_ input: consuming Input<Node>, at now: Instant, into outbox: inout Effects) {
+            if isClosed { stepClosed(input, at: now, into: &outbox) } else { dispatch(input, at: now, into: &outbox) }
+        }
+
+        mutating func dispatch(_ input: consuming Input<Node>, at now: Instant, into outbox: inout Effects) {
             switch input {
             case .receive(let message, let peer): handle(message, from: peer, at: now, into: &outbox)
             case .timer(.round): handleRound(at: now, into: &outbox)
             case .timer(.receipt): handleAcknowledgementTimer(at: now, into: &outbox)
             case .timer(.presence): handlePresenceTimer(at: now, into: &outbox)
+            case .timer(.push): handlePushTimer(at: now, into: &outbox)
             case .command(.append(let id, let requests, let others)):
                 handleAppend(requests, id: id, others: others, at: now, into: &outbox)
+            case .command(.appendAll(let appends)): handleAppends(appends, at: now, into: &outbox)
+            case .command(.checkpoint(let id)): handleCheckpointRequest(id: id, at: now, into: &outbox)
+            case .command(.assign(let id, let role, let member)):
+                handleAssign(role, to: member, id: id, at: now, into: &outbox)
+            case .command(.identify(let identities)): handleIdentify(identities)
+            case .command(.poll): handlePoll(into: &outbox)
             case .command(.signed(let hash, let signature)): handleSigned(hash, signature, at: now, into: &outbox)
             case .command(.judged(let ticket, let results)): handleVerified(ticket, results, at: now, into: &outbox)
             case .command(.reach(let nodes)): handleReach(nodes, at: now, into: &outbox)
@@ -80,13 +98,17 @@ extension Channel {
         public mutating func restore(_ stable: Stable) {
             reconciler.replica = Reconciliation.Replica(stable.store, reconciler.limits.key)
             rebuild(from: stable)
+            restoreAccess(from: stable)
         }
 
         /// Replaces the random generator for all later choices.
         public mutating func reseed(_ random: Random) { self.random = random }
 
         /// The other nodes that this node can sync with.
-        var peers: [NodeID] { (reachable ?? members).filter { $0 != id } }
+        var peers: [NodeID] {
+            let others = (reachable ?? members).filter { $0 != id }
+            return isClosed ? others.filter { serves($0) } : others
+        }
 
         /// The peers to push to: those that are online, or all peers if none is known to be.
         var preferredPeers: [NodeID] {
@@ -104,12 +126,20 @@ extension Channel {
             return compaction.pauseBudget.isAvailable && isDownloadingSnapshot
         }
 
-        /// Whether an author may write.
-        func admits(_ author: NodeID) -> Bool { isOpen || members.position(of: author).isPresent }
+        /// Whether the items of an author are worth verifying.
+        func admits(_ author: NodeID) -> Bool {
+            isOpen || members.position(of: author).isPresent || roster?.key(of: author, onceAtLeast: .reader) != nil
+        }
 
-        /// Makes the author of a validly signed item a member, unless it was dismissed.
+        /// Makes the author of a validly signed item a member, unless it was dismissed or the channel is closed.
         mutating func admit(_ author: NodeID) {
-            if !dismissed.position(of: author).isPresent { members.insertInOrder(author) }
+            if !isClosed, !dismissed.position(of: author).isPresent { members.insertInOrder(author) }
+        }
+
+        /// Takes the members of a closed channel from its roster.
+        mutating func updateMembers() {
+            guard let roster else { return }
+            members = roster.readers.filter { $0 == id ? role != .outsider : !dismissed.position(of: $0).isPresent }
         }
 
         private mutating func handle(
@@ -118,15 +148,21 @@ extension Channel {
             switch message {
             case .push(let items): handleItems(items, .push, from: peer, at: now, into: &outbox)
             case .digest(let hash, let ask):
-                if hash == reconciler.replica.hash { compaction.lastSyncTime = now }
-                reconciler.handleDigest(hash, ask: ask, from: peer, into: &outbox)
+                handleDigest(hash, ask: ask, since: nil, from: peer, at: now, into: &outbox)
+            case .since(let checkpoint, let hash, let ask):
+                handleDigest(hash, ask: ask, since: checkpoint, from: peer, at: now, into: &outbox)
             case .summary(let spans):
                 guard !isAntiEntropyPaused else { return }
                 if !reconciler.handleSummary(spans, from: peer, into: &outbox) {
                     outbox.output(.ignored(.malformed, from: peer))
                 }
             case .entries(let items): handleItems(items, .reconciliation, from: peer, at: now, into: &outbox)
-            case .symbols(let piece): reconciler.handleSymbols(piece, from: peer, into: &outbox)
+            case .symbols(let piece):
+                if piece.count - reconciler.replica.count >= Self.longGap {
+                    requestLongGap(from: peer, at: now, into: &outbox)
+                }
+                guard !isAntiEntropyPaused else { return }
+                reconciler.handleSymbols(piece, from: peer, into: &outbox)
             case .more(let request): reconciler.handleMore(request, from: peer, into: &outbox)
             case .want(let hashes): reconciler.handleWant(hashes, from: peer, into: &outbox)
             case .recall(let mark, let start, let versionVector):
@@ -136,6 +172,13 @@ extension Channel {
             case .here(let presence): handleHeartbeat(presence, from: peer, at: now, into: &outbox)
             case .behind(let versionVector): handleCatchUpRequest(versionVector, from: peer, into: &outbox)
             case .sequel(let items): handleItems(items, .catchUp, from: peer, at: now, into: &outbox)
+            case .confirm(let hash): handleConfirm(hash, from: peer, into: &outbox)
+            case .confirmed(let hashes): handleConfirmed(hashes, from: peer, into: &outbox)
+            case .checkpoint(let header): handleCheckpoint(header, from: peer, into: &outbox)
+            case .fetch(let hash, let part): handleFetch(hash, part: part, by: peer, into: &outbox)
+            case .part(let part): handleCheckpointPart(part, from: peer, at: now, into: &outbox)
+            case .excluded(let hash): handleExcluded(from: hash, by: peer, at: now, into: &outbox)
+            case .closed, .roster: outbox.output(.ignored(.stranger, from: peer))
             }
         }
 
@@ -143,14 +186,18 @@ extension Channel {
             // Add jitter, so that nodes that start together do not run their rounds at the same time.
             let bits = random.bits(.channelPhase, id.rawValue, UInt64(bitPattern: now.nanoseconds))
             outbox.setTimer(.round, at: now + Random.interval(.zero, settings.interval, from: bits))
+            resumeCompactionDelay(at: now)
             setAcknowledgementTimer(at: now, into: &outbox)
         }
 
         /// Runs an anti-entropy round: continues a reconciliation session, or starts one with a random member.
         private mutating func handleRound(at now: Instant, into outbox: inout Effects) {
             outbox.setTimer(.round, at: now + settings.interval)
-            acknowledgementTracker.updateTimeouts(members, replica.graph, at: now)
-            compact(at: now, into: &outbox)
+            advanceAcknowledgements(at: now, into: &outbox)
+            retryConfirmations(at: now, into: &outbox)
+            retryCheckpoint(into: &outbox)
+            makeCheckpointIfDue(at: now, into: &outbox)
+            if checkpoints.next?.stage != .signing { compact(at: now, into: &outbox) }
             advanceDownloads(into: &outbox)
             releaseIdleSnapshots()
             expirePresence(at: now, into: &outbox)
@@ -161,10 +208,10 @@ extension Channel {
             let free = roundCandidates.filter { reconciler.isFree($0) }
             guard let partner = randomPeer(among: free, at: now) else { return }
             // A new node first requests a snapshot, instead of receiving a placeholder for every compacted batch.
-            if isOpen, reconciler.replica.count == 0, compaction.lastSyncTime == nil {
+            if isOpen, reconciler.replica.count == 0, compaction.lastSyncTime == nil, checkpoints.installed == nil {
                 return requestSnapshot(.none, from: partner, at: now, into: &outbox)
             }
-            reconciler.open(with: partner, into: &outbox)
+            openSession(with: partner, into: &outbox)
         }
 
         /// The peers from which this round chooses its partner.
@@ -187,7 +234,7 @@ extension Channel {
 
         /// Starts a reconciliation session without waiting for the next round.
         mutating func reconcile(with peer: NodeID, into outbox: inout Effects) {
-            if reconciler.isFree(peer) { reconciler.open(with: peer, into: &outbox) }
+            if reconciler.isFree(peer) { openSession(with: peer, into: &outbox) }
         }
 
         /// Updates the reachable nodes, and sends this node's presence to the new ones.
@@ -198,23 +245,14 @@ extension Channel {
             for node in nodes where node != id && !before.contains(node) { outbox.send(.here(own), to: node) }
         }
 
-        /// Pushes new items to ``Settings/fanout`` distinct random members.
-        func push(_ items: [SyncItem], except sender: NodeID?, at now: Instant, into outbox: inout Effects) {
-            var others = preferredPeers.filter { $0 != sender }
-            let moment = UInt64(bitPattern: now.nanoseconds)
-            var turn: UInt64 = 0
-            while others.count > settings.fanout + (sender == nil ? 1 : 0) {
-                let bits = random.bits(.channelTarget, id.rawValue, moment, items[0].hash.low &+ turn)
-                others.remove(at: Random.index(in: others.count, from: bits))
-                turn += 1
-            }
-            for peer in others { outbox.send(.push(items), to: peer) }
-        }
-
         /// Stores and persists an item; call it before sending anything that depends on the item.
         mutating func store(_ item: SyncItem, into outbox: inout Effects) {
             reconciler.replica.put(item)
-            if case .batch(let batch) = item.kind { compaction.uncompactedBytes += batch.byteCount }
+            pinKey(in: item.signature, of: item.author)
+            if case .batch(let batch) = item.kind {
+                compaction.uncompactedBytes += batch.byteCount
+                acknowledgementSchedule.add(byteCount: batch.byteCount)
+            }
             persist(.keep(item), into: &outbox)
         }
 

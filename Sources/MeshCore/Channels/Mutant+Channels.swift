@@ -6,7 +6,12 @@ extension Mutant {
             .laterBatchTakenForAll, .causesNotAwaited, .batchForgottenEarly, .sentCountedAsHeld, .verdictIgnored,
             .forkRefused, .lastArrivalWins, .unseenAdditionRemoved, .logTruncated, .statesUnited, .largerSumTaken,
             .orderNeverAskedFor, .lastHolderDistrusted, .onlyPresentAsked, .stateNotJudged, .onlyHeadsJudged,
-            .holesBelieved, .laterValueDropped, .comparisonsPausedByLiars,
+            .holesBelieved, .laterValueDropped, .comparisonsPausedByLiars, .everyBatchAcknowledged, .batchPushedForever,
+            .missingBatchConfirmed, .requestsIgnored, .sharedAppendOmitted, .quietChannelNotCompacted,
+            .concurrentEditsDropped, .checkpointedBatchesKept, .restartNotMarked, .onlyIDCompared,
+            .formerWriterAccepted, .unendorsedBatchKept, .endorsedBatchRefused, .removalNotSealed,
+            .unsealedBatchCompacted, .unsealedSnapshotInstalled, .removedReaderServed, .rostersNotCompared,
+            .firstMembershipChangeWins,
         ]
     }
 
@@ -54,5 +59,43 @@ extension Mutant {
     /// Anti-entropy pauses in most rounds while an offered snapshot is outstanding, so Byzantine nodes keep two honest
     /// members apart.
     public static var comparisonsPausedByLiars: Mutant { Mutant(118) }
+    /// Every member pushes a signed acknowledgement of every batch to all others, so traffic is quadratic.
+    public static var everyBatchAcknowledged: Mutant { Mutant(150) }
+    /// A member never stops pushing a batch.
+    public static var batchPushedForever: Mutant { Mutant(151) }
+    /// A member confirms a batch that it has not received.
+    public static var missingBatchConfirmed: Mutant { Mutant(152) }
+    /// A request for signed acknowledgements is ignored, so distant authors and those of the released protocol wait.
+    public static var requestsIgnored: Mutant { Mutant(153) }
+    /// A batch that several appends share lacks the last edit.
+    public static var sharedAppendOmitted: Mutant { Mutant(154) }
+    /// Only the size of the batches triggers compaction, so a quiet channel keeps its deleted values.
+    public static var quietChannelNotCompacted: Mutant { Mutant(155) }
+    /// A member installs a checkpoint although it thereby loses edits that are concurrent with it.
+    public static var concurrentEditsDropped: Mutant { Mutant(156) }
+    /// The batches that a checkpoint replaces stay on the disk.
+    public static var checkpointedBatchesKept: Mutant { Mutant(157) }
+    /// A checkpoint claims the batches that an author wrote before it lost its disk and reused their numbers.
+    public static var restartNotMarked: Mutant { Mutant(158) }
+    /// Any key with the author's 64-bit ID is accepted.
+    public static var onlyIDCompared: Mutant { Mutant(160) }
+    /// A closed channel applies the new batches of a writer that was removed.
+    public static var formerWriterAccepted: Mutant { Mutant(161) }
+    /// A member keeps the batches of a removed writer that arrived before the removal, although others reject them.
+    public static var unendorsedBatchKept: Mutant { Mutant(162) }
+    /// A removed writer's batch is rejected even if a writer's batch depends on it.
+    public static var endorsedBatchRefused: Mutant { Mutant(163) }
+    /// A removal withdraws edits that the creator had already seen.
+    public static var removalNotSealed: Mutant { Mutant(164) }
+    /// A batch is compacted although a removal can still withdraw it.
+    public static var unsealedBatchCompacted: Mutant { Mutant(165) }
+    /// A snapshot may contain batches of a removed writer that nothing depends on.
+    public static var unsealedSnapshotInstalled: Mutant { Mutant(166) }
+    /// A removed reader is still sent the channel.
+    public static var removedReaderServed: Mutant { Mutant(167) }
+    /// A member accepts batches before it knows the removals that their author knew, and relays them.
+    public static var rostersNotCompared: Mutant { Mutant(168) }
+    /// Of two membership changes with the same number, each node keeps the first that it received.
+    public static var firstMembershipChangeWins: Mutant { Mutant(169) }
 }
 #endif

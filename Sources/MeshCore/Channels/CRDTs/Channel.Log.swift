@@ -6,6 +6,8 @@ extension Channel {
             let dot: Dot
             let version: TotalOrderKey
             public internal(set) var value: Bytes
+            /// The number of entries that had arrived on this node before this one; 0 if it was loaded with them.
+            var arrival: Int = 0
 
             public var author: NodeID { version.author }
             /// The effective timestamp: the author's time, or later if the entry depends on a later batch.
@@ -14,7 +16,6 @@ extension Channel {
 
         /// A reader's cursor in a log, based on the order in which entries arrived at the reader's node.
         public struct Position: Hashable, Sendable {
-            var batches = 0
             var entries = 0
 
             /// Creates the position before the first entry.
@@ -23,10 +24,14 @@ extension Channel {
 
         /// The entries, in the same order on all nodes.
         public internal(set) var entries: [Entry] = []
+        /// The number of entries that arrived on this node and were withdrawn with their author's right to write.
+        var withdrawnCount: Int = 0
+
+        var arrivalCount: Int { entries.count + withdrawnCount }
 
         /// - Complexity: O(1) for an entry that is later than all others.
         mutating func append(_ value: Bytes, _ context: OperationContext) {
-            let entry = Entry(dot: context.dot, version: context.version, value: value)
+            let entry = Entry(dot: context.dot, version: context.version, value: value, arrival: arrivalCount)
             if let last = entries.last, context.version < last.version {
                 entries.insert(entry, at: entries.lowerBound { $0.version < context.version })
             } else {

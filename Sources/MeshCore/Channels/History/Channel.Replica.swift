@@ -4,6 +4,7 @@ extension Channel {
         var graph = CausalGraph()
         package internal(set) var contents = SortedMap<Bytes, Content>()
         var pending = PendingBatches()
+        var keys: AuthorKeys = AuthorKeys()
 
         package var waitingCount: Int { pending.count }
 
@@ -29,8 +30,8 @@ extension Channel {
 
         /// Creates an author's next batch from edit requests, or returns `nil` if one has an invalid position.
         ///
-        /// - Complexity: O(sizes of the edited streams) for several requests, because each sees the effect of the
-        ///   earlier ones.
+        /// - Complexity: O(sizes of the edited texts and lists) for several requests, because each sees the effect of
+        ///   the earlier ones.
         package func batch(_ requests: [EditRequest], by author: NodeID, time: Stamp) -> Batch? {
             let requests = requests.count > 1 ? EditRequest.coalesced(requests) : requests
             let previous = graph.latest(of: author)
@@ -38,12 +39,12 @@ extension Channel {
             let branch = Int32(graph.nextBranch(after: previous))
             var number = first
             var operations: [Operation] = []
-            var drafts = SortedMap<Bytes, Content>()
+            var drafts = Drafts()
             for request in requests {
                 let stream = request.stream
-                if requests.count > 1, !drafts.contains(stream) { drafts[stream] = contents[stream] ?? Content() }
-                let draft = drafts.position(of: stream).index
-                let changes = requests.count > 1 ? drafts[at: draft].changes(for: request.edit) : changes(for: request)
+                let draft = requests.count > 1 ? drafts.index(for: request, in: contents) : nil
+                let changes =
+                    if let draft { drafts.changes(for: request.edit, at: draft) } else { changes(for: request) }
                 guard let changes else { return nil }
                 for change in changes {
                     let referenced = change.translated({ graph.reference(to: $0, by: author) }) {
@@ -51,11 +52,11 @@ extension Channel {
                     }
                     guard let referenced else { return nil }
                     operations.append(Operation(stream, referenced))
-                    if requests.count > 1 {
+                    if let draft {
                         let version = TotalOrderKey(stamp: .limit, author: author, number: number, hash: .none)
                         let dot = Dot(branch: branch, number: number)
                         let context = OperationContext(index: graph.vertices.count, dot: dot, version: version)
-                        drafts[at: draft].apply(change, context, graph)
+                        drafts.apply(change, at: draft, context, graph)
                     }
                     number += UInt32(change.count)
                 }
@@ -76,7 +77,7 @@ extension Channel {
 
         /// Applies a batch, or buffers it until all of its dependencies have been applied.
         package mutating func add(_ batch: Batch) -> AddResult {
-            guard graph.index(of: batch.hash) == nil else { return .duplicate }
+            guard !graph.contains(batch) else { return .duplicate }
             #if MUTANTS
             if Mutant.causesNotAwaited.isEnabled { return .applied([applyReady(batch)]) }
             if Mutant.forkRefused.isEnabled, let last = graph.latest(of: batch.author),
@@ -105,7 +106,8 @@ extension Channel {
             return .applied(applied)
         }
 
-        private mutating func applyReady(_ batch: Batch) -> AppliedBatch {
+        /// Applies a batch without checking its dependencies.
+        mutating func applyReady(_ batch: Batch) -> AppliedBatch {
             let (index, isEquivocation) = graph.add(batch)
             let vertex = graph.vertices[index]
             var number = batch.first

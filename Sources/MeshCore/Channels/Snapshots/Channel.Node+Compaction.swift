@@ -4,32 +4,58 @@
 /// have equal items regardless of what each has compacted, and a batch that depends on compacted batches can still be
 /// applied.
 extension Channel.Node {
-    /// Returns the batches that all members have acknowledged, ignoring members that have timed out.
+    /// Returns the sealed batches that all members have acknowledged, ignoring members that have timed out.
     private func stableFrontier(at now: Instant) -> Channel.BranchVersionVector {
-        let responsive = members.filter {
-            $0 == id || !acknowledgementTracker.hasTimedOut($0, since: now - settings.memberTimeout)
-        }
-        return acknowledgementTracker.frontier(heldBy: responsive, replica.graph)
+        sealed(within: acknowledgementTracker.frontier(heldBy: responsiveMembers(at: now), replica.graph))
+    }
+
+    /// Returns the members that have not timed out.
+    func responsiveMembers(at now: Instant) -> [NodeID] {
+        members.filter { $0 == id || !acknowledgementTracker.hasTimedOut($0, since: now - settings.memberTimeout) }
     }
 
     private var canCompact: Bool { settings.compactionThreshold > 0 && members.position(of: id).isPresent }
 
-    /// Records the live values when the compaction threshold is crossed, and compacts once their batches are stable.
+    /// Records the live values when the batches are large or old enough, and compacts once they are stable.
     mutating func compact(at now: Instant, into outbox: inout Effects) {
         compaction.hasCompactedEarly = false
         guard canCompact else { return }
-        if compaction.liveValues == nil, compaction.uncompactedBytes > max(settings.compactionThreshold, snapshotBytes)
-        {
-            compaction.liveValues = (Channel.LiveValues(of: replica), now)
+        if batchCount > compaction.examinedCount { compaction.age = compaction.age + settings.interval }
+        if isOverdue || compaction.uncompactedBytes > max(settings.compactionThreshold, snapshotBytes) {
+            recordLiveValues(at: now)
         }
         guard let (liveValues, time) = compaction.liveValues else { return }
         let stable = stableFrontier(at: now)
         // Compact after the timeout anyway: a Byzantine node that keeps creating new identities never times out.
         let frontier =
             stable.covers(liveValues.frontier)
-            ? stable : now - time > settings.memberTimeout ? liveValues.frontier : nil
+            ? stable : now - time > settings.memberTimeout ? sealed(within: liveValues.frontier) : nil
         guard let frontier, let batches = uncompactedBatches(in: frontier) else { return }
         compact(batches, into: &outbox)
+    }
+
+    /// Whether a batch has waited for the compaction delay.
+    private var isOverdue: Bool {
+        #if MUTANTS
+        if Mutant.quietChannelNotCompacted.isEnabled { return false }
+        #endif
+        return compaction.age >= settings.compactionDelay
+    }
+
+    /// Records the live values, unless a compaction is already waiting for acknowledgements.
+    private mutating func recordLiveValues(at now: Instant) {
+        guard compaction.liveValues == nil else { return }
+        compaction.liveValues = (Channel.LiveValues(of: replica), now)
+        (compaction.examinedCount, compaction.age) = (batchCount, .zero)
+    }
+
+    /// Continues the compaction delay from the oldest uncompacted batch, so that restarts do not postpone it.
+    mutating func resumeCompactionDelay(at now: Instant) {
+        if batchCount > checkpoints.baseCount {
+            checkpoints.age = max(.zero, .zero - replica.graph.vertices[checkpoints.baseCount].stamp.lead(over: now))
+        }
+        guard let oldest = replica.graph.vertices.first(where: { !isCompacted($0) }) else { return }
+        compaction.age = max(.zero, .zero - oldest.stamp.lead(over: now))
     }
 
     /// Compacts early, at most once per round, so that a peer that needs a snapshot has few signatures to verify.
@@ -40,7 +66,7 @@ extension Channel.Node {
         guard let batches = uncompactedBatches(in: stableFrontier(at: now)),
             batches.reduce(0, { $0 + $1.byteCount }) > settings.compactionThreshold
         else { return }
-        if compaction.liveValues == nil { compaction.liveValues = (Channel.LiveValues(of: replica), now) }
+        recordLiveValues(at: now)
         compact(batches, into: &outbox)
     }
 
@@ -49,8 +75,9 @@ extension Channel.Node {
         if let (liveValues, _) = compaction.liveValues, compaction.snapshot.frontier.covers(liveValues.frontier) {
             compaction.snapshot.prune(by: liveValues)
             compaction.liveValues = nil
+            if compaction.snapshot.hasChanges { compaction.erasureCount += 1 }
         }
-        dropCompacted(into: &outbox)
+        if compaction.snapshot.hasChanges { dropCompacted(into: &outbox) }
     }
 
     /// Returns the uncompacted batches within a frontier in causal order, or `nil` if one is not stored yet.
@@ -103,9 +130,11 @@ extension Channel.Node {
     /// Rebuilds the replica from the stored snapshot and the stored batches.
     mutating func rebuild(from stable: Channel.Stable) {
         compaction.legacySnapshot = stable.legacySnapshot
-        replica = legacyReplica
-        compaction.snapshot = Channel.Snapshot(stable.chunks, stable.tips, into: &replica)
-        addPlaceholders(from: 0)
+        checkpoints.installed = stable.checkpoint
+        replica = baseReplica
+        checkpoints.baseCount = batchCount
+        compaction.snapshot = Channel.Snapshot(stable.chunks, stable.tips, isLegacy: hasLegacySnapshot, into: &replica)
+        addPlaceholders(from: stable.checkpoint == nil ? 0 : checkpoints.baseCount)
         var acknowledgements: [Channel.Acknowledgement] = []
         var authors = replica.graph.versionVector.map { $0.author }
         stable.store.forEach { slot in
@@ -125,19 +154,22 @@ extension Channel.Node {
         if isOpen { for author in authors { admit(author) } }
     }
 
-    /// The replica in the legacy snapshot, which always decodes because this node wrote it and storage has verified it.
-    private var legacyReplica: Channel.Replica { (try? compaction.legacySnapshot?.replica()) ?? Channel.Replica() }
+    /// The replica in the checkpoint or the legacy snapshot, which always decodes because storage has verified it.
+    var baseReplica: Channel.Replica {
+        (try? checkpoints.installed?.replica() ?? compaction.legacySnapshot?.replica()) ?? Channel.Replica()
+    }
 }
 
 extension Channel.Node {
     /// Returns the CRDTs of a stream as of an earlier time, or `nil` if compaction has elided a value visible then.
     ///
-    /// A batch counts from its effective timestamp: its author's time, or later if it depends on a later batch.
+    /// A batch counts from its effective timestamp: its author's time, or later if it depends on a later batch. The
+    /// result is also `nil` for a time before the last batch of the checkpoint.
     ///
     /// - Complexity: O(all batches).
     public func content(of stream: Bytes, at time: Instant) -> Channel.Content? {
         let stamp = Channel.Stamp(wall: time)
-        var past = legacyReplica
+        var past = baseReplica
         guard !past.graph.vertices.contains(where: { $0.stamp > stamp }) else { return nil }
         var batches = compactedBatches
         for vertex in replica.graph.vertices where !isCompacted(vertex) {

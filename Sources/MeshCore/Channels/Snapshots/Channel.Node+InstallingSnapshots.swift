@@ -6,7 +6,7 @@
 extension Channel.Node {
     /// Requests the snapshot of a peer that has compacted a missing batch, unless another download is in progress.
     ///
-    /// - Parameter wanted: The missing batch, or `.none` if this node has no data.
+    /// - Parameter wanted: The missing batch, or `.none` for whatever this node lacks.
     mutating func requestSnapshot(
         _ wanted: Channel.BatchHash, from peer: NodeID, at now: Instant, into outbox: inout Effects
     ) {
@@ -65,7 +65,7 @@ extension Channel.Node {
         else {
             return rejectSnapshot(of: peer, as: .unproven, at: now, into: &outbox)
         }
-        guard unverified.isRooted(in: replica) else {
+        guard unverified.isRooted(in: replica) || checkpoints.excluded.contains(peer) else {
             return rejectSnapshot(of: peer, as: .inherited, at: now, into: &outbox)
         }
         #if MUTANTS
@@ -88,10 +88,11 @@ extension Channel.Node {
     ) -> Bool {
         for (peer, download) in compaction.incoming {
             guard let verifying = download.verifying, verifying.ticket == ticket else { continue }
-            if results.count == verifying.claimCount, !results.contains(false) {
-                accept(verifying.snapshot, of: peer, at: now, into: &outbox)
+            let isValid = results.count == verifying.claimCount && !results.contains(false)
+            if let reason = isValid ? pinKeys(of: verifying.snapshot) : .unproven {
+                rejectSnapshot(of: peer, as: reason, at: now, into: &outbox)
             } else {
-                rejectSnapshot(of: peer, as: .unproven, at: now, into: &outbox)
+                accept(verifying.snapshot, of: peer, at: now, into: &outbox)
             }
             return true
         }
@@ -101,6 +102,12 @@ extension Channel.Node {
     private mutating func accept(
         _ unverified: Channel.UnverifiedSnapshot, of peer: NodeID, at now: Instant, into outbox: inout Effects
     ) {
+        if checkpoints.excluded.contains(peer) {
+            checkpoints.excluded.removeInOrder(peer)
+            compaction.incoming[peer] = nil
+            if !include(unverified, into: &outbox) { rejectSnapshot(of: peer, as: .unproven, at: now, into: &outbox) }
+            return
+        }
         let wanted = compaction.incoming[peer]?.wanted ?? .none
         do throws(Channel.UnverifiedSnapshot.ValidationError) {
             try install(unverified, at: now, into: &outbox)
@@ -115,7 +122,10 @@ extension Channel.Node {
         for (other, download) in compaction.incoming where other == peer || isSatisfied(download) {
             compaction.incoming[other] = nil
         }
-        if batchCount > 0 { compaction.cooldowns[peer] = now + settings.interval }
+        // An empty answer to a speculative request must not delay a request for a compacted batch.
+        if batchCount > 0, wanted != .none || !unverified.chunks.isEmpty {
+            compaction.cooldowns[peer] = now + settings.interval
+        }
         reconcile(with: peer, into: &outbox)
     }
 
@@ -129,6 +139,7 @@ extension Channel.Node {
     ) throws(Channel.UnverifiedSnapshot.ValidationError) {
         let (next, newBatches) = try unverified.applied(to: replica)
         guard !newBatches.isEmpty else { return }
+        guard isSealed(additionsIn: next.graph) else { throw .missingDependency }
         var past = Channel.BranchVersionVector()
         for index in (batchCount..<next.graph.vertices.count).reversed() { past.add(index, in: next.graph) }
         guard let dependencies = uncompactedBatches(in: past) else { throw .invalid }
@@ -143,6 +154,7 @@ extension Channel.Node {
         acknowledgementTracker.resolve(replica.graph)
         outbox.output(.recalled)
         reportAcknowledged(into: &outbox)
+        sendConfirmations(into: &outbox)
         setAcknowledgementTimer(at: now, into: &outbox)
     }
 

@@ -9,7 +9,7 @@ struct ChannelModel: Sendable {
     private(set) var batches: [Channel.Batch] = []
     private(set) var indices = SortedMap<Channel.BatchHash, Int>()
     /// The causal past of each batch, including the batch itself.
-    private var pasts: [BitSet] = []
+    private(set) var pasts: [BitSet] = []
 
     /// The expected content of a stream or of a map key.
     struct ExpectedContent: Sendable {
@@ -46,7 +46,7 @@ struct ChannelModel: Sendable {
     /// Computes the model state of a node that has just restarted or installed a snapshot.
     func nodeState(of node: Channel.Node) -> NodeState {
         var nodeState = NodeState()
-        for index in batches.indices where node.hasApplied(batches[index].hash) { apply(index, in: &nodeState) }
+        for index in batches.indices where node.contains(batches[index]) { apply(index, in: &nodeState) }
         return nodeState
     }
 

@@ -48,16 +48,22 @@ extension SimulatedChannelNode: Convergence.Disseminator {
                 items.count { item in
                     if case .batch(let batch) = item.kind { containsUpdate(batch, update) } else { false }
                 })
-        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind: 0
+        case .digest, .summary, .symbols, .more, .want, .recall, .state, .here, .behind, .confirm, .confirmed, .since,
+            .checkpoint, .fetch, .part, .excluded, .roster:
+            0
+        case .closed(_, let content): copies(of: update, in: content)
         }
     }
 
     /// Acknowledgements count towards the cost of the update.
     static func isCounted(_ message: Channel.Message) -> Bool {
         switch message {
-        case .digest, .here: false
+        case .digest, .since, .here, .roster: false
+        case .closed(_, let content): isCounted(content)
         case .summary(let spans): spans.first?.isCheck != true
-        case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel: true
+        case .push, .entries, .symbols, .more, .want, .recall, .state, .behind, .sequel, .confirm, .confirmed,
+            .checkpoint, .fetch, .part, .excluded:
+            true
         }
     }
 
