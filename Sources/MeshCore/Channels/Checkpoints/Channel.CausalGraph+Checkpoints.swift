@@ -13,6 +13,15 @@ extension Channel.CausalGraph {
             && branches(of: author).contains { forgotten.contains(number, time: time, on: Int($0)) }
     }
 
+    /// Whether a batch that an earlier state of this graph takes for forgotten follows one that was added since.
+    ///
+    /// A Byzantine author can choose such a number and time. In a snapshot, the added batch has no signature of its
+    /// own, so no peer would accept it without the other.
+    func omitsSuccessor(among batches: [Channel.Batch], since base: Channel.CausalGraph) -> Bool {
+        !base.forgotten.sessions.isEmpty
+            && batches.contains { base.contains($0) && index(of: $0.previous) ?? -1 >= base.vertices.count }
+    }
+
     /// Whether this graph has the first vertices of another one, given their number.
     func contains(first count: Int, of other: Channel.CausalGraph) -> Bool {
         other.branches.allSatisfy { branch in

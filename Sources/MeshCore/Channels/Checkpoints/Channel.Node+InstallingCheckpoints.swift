@@ -31,10 +31,13 @@ extension Channel.Node {
         }
         var next = base
         var snapshot = Channel.Snapshot(after: next)
-        let compacted = compactedBatches.filter { !base.graph.contains($0) }
+        let history = compactedBatches
+        let compacted = history.filter { !base.graph.contains($0) }
         let later = compacted + stored.filter { !base.graph.contains($0) }
         for batch in later { _ = next.add(batch) }
-        guard isComplete(next, with: later) else { return postpone(checkpoint, base, lacking: later, into: &outbox) }
+        guard isComplete(next, with: later), !next.graph.omitsSuccessor(among: history, since: base.graph) else {
+            return postpone(checkpoint, base, lacking: later, into: &outbox)
+        }
         snapshot.add(compacted.filter { next.graph.contains($0) }, of: next)
         for batch in replica.pending.all { _ = next.add(batch) }
         next.keepArrivalOrder(of: replica)

@@ -12,24 +12,25 @@ extension Channel {
         /// - Complexity: O(size of the batches).
         package init(_ excerpt: SnapshotExcerpt) throws(WireError) {
             self.excerpt = excerpt
-            var open = SortedMap<BatchHash, (chunk: Int, index: Int)>()
+            var open = SortedMap<BatchHash, (chunk: Int, index: Int, author: NodeID)>()
             for bytes in excerpt.chunks {
                 let batches = try SnapshotChunk.batches(in: bytes)
                 for (index, batch) in batches.enumerated() {
-                    _ = open.removeValue(forKey: batch.previous)
+                    // A signature vouches only for the earlier batches of the same author.
+                    if open[batch.previous]?.author == batch.author { open[batch.previous] = nil }
                     #if MUTANTS
                     if Mutant.onlyHeadsJudged.isEnabled { for hash in batch.dependencies { open[hash] = nil } }
                     #endif
-                    open[batch.hash] = (chunks.count, index)
+                    open[batch.hash] = (chunks.count, index, batch.author)
                 }
                 chunks.append(batches)
             }
             var signatures = SortedMap<BatchHash, Bytes>()
             for tip in excerpt.tips { signatures[tip.hash] = tip.signature }
-            for (hash, (chunk, index)) in zip(open.keys, open.values) {
+            for (hash, (chunk, index, author)) in zip(open.keys, open.values) {
                 let signature = signatures[hash] ?? Bytes()
                 chunks[chunk][index].signature = signature
-                tips.append(SignatureClaim(author: chunks[chunk][index].author, hash: hash, signature: signature))
+                tips.append(SignatureClaim(author: author, hash: hash, signature: signature))
             }
         }
 
@@ -75,6 +76,7 @@ extension Channel {
                     case .duplicate, .invalid: throw .invalid
                     }
                 }
+                guard !replica.graph.omitsSuccessor(among: batches, since: old.graph) else { throw .invalid }
                 if !new.isEmpty { newBatches.append((new, new.count == batches.count ? bytes : nil)) }
             }
             #if MUTANTS
