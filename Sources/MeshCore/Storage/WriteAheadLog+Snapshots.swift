@@ -66,6 +66,18 @@ extension WriteAheadLog {
         performInSnapshotLane(.write(snapshotWriter.file, at: 0, bytes))
     }
 
+    /// Starts a new segment, so that ``beginPurge()`` can remove all earlier ones; both lanes must be idle.
+    package mutating func beginSegment() {
+        guard failure == nil, isReady, isIdle else { return }
+        makeSegment(roomFor: 0)
+    }
+
+    /// Replaces all files but the current segment by a snapshot; both lanes must be idle.
+    package mutating func beginPurge() {
+        guard failure == nil, snapshotWriter.phase == .idle else { return }
+        if durableSequence > snapshotSequence { beginSnapshot() } else { removeCoveredSegments() }
+    }
+
     private mutating func performInSnapshotLane(_ operation: Storage.Operation) {
         openSnapshotOperations += 1
         snapshotQueue.append(operation)
@@ -111,6 +123,10 @@ extension WriteAheadLog {
         snapshotSequence = snapshotWriter.sequence
         snapshotBytes = snapshotWriter.offset
         if older > 0 { performInSnapshotLane(.delete(.image(older))) }
+        removeCoveredSegments()
+    }
+
+    private mutating func removeCoveredSegments() {
         var covered = 0
         while covered + 1 < segments.count, isCovered(before: segments[covered + 1]) {
             performInSnapshotLane(.delete(.segment(segments[covered].number)))

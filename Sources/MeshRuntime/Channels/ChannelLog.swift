@@ -38,6 +38,10 @@ final class ChannelLog {
     private var wasTouched: Bool = false
     /// The disk space of the files when they were read, plus the bytes written since.
     private var byteCount: Int = 0
+    /// Whether any record has ever discarded data.
+    private(set) var hasDiscardedData: Bool = false
+    /// Whether the files hold data that a later record has discarded.
+    private(set) var hasStaleData: Bool = false
 
     /// Reads the log in a folder, which it creates if necessary.
     init(opening path: String, settings: Storage.Settings) throws(FileError) {
@@ -45,7 +49,9 @@ final class ChannelLog {
         self.path = path
         self.settings = settings
         self.log = WriteAheadLog(settings: settings)
-        try recover()
+        let report = try recover()
+        hasDiscardedData = stable.hasDiscardedData
+        if hasDiscardedData { hasStaleData = try findStaleData(after: report) }
     }
 
     /// The state that results from the durable records.
@@ -69,6 +75,28 @@ final class ChannelLog {
             if let operation = log.nextOperation(in: .image) { try perform(operation, in: .image) }
             for record in records { log.append(record, Ticket(0)) }
             try finish(.log)
+            if !hasStaleData, records.contains(where: \.discardsData) {
+                (hasDiscardedData, hasStaleData) = (true, true)
+            }
+        } catch {
+            abandon()
+            throw error
+        }
+    }
+
+    /// Replaces all files by a snapshot and an empty segment, so that nothing but the current state remains.
+    func erase() throws(FileError) {
+        do throws(FileError) {
+            if log.isReady {
+                try finish(.image)
+                log.beginSegment()
+            }
+            try start()
+            for path in try repairLeftovers() { try ChannelDirectory.remove(path) }
+            log.beginPurge()
+            byteCount = 0
+            try finish(.image)
+            hasStaleData = false
         } catch {
             abandon()
             throw error
@@ -124,7 +152,8 @@ final class ChannelLog {
     }
 
     /// - Parameter isSmall: Whether to use small segments; `nil` decides by the size of the files.
-    private func recover(isSmall: Bool? = nil) throws(FileError) {
+    @discardableResult
+    private func recover(isSmall: Bool? = nil) throws(FileError) -> Storage.RecoveryReport {
         let directory = try opened().directory
         guard unsafe access(path, R_OK | W_OK | X_OK) == 0 else { throw FileError(errno, at: path) }
         directory.releasePreallocatedSpace()
@@ -142,13 +171,41 @@ final class ChannelLog {
         try directory.dropPageCache()
         var settings = settings
         settings.segmentBytes = segmentBytes(isSmall: isSmall ?? (byteCount <= Self.smallLogBytes))
-        let found: WriteAheadLog<Channel.Stable>
-        do { found = try WriteAheadLog.recover(from: directory, settings: settings).log } catch {
+        let found: WriteAheadLog<Channel.Stable>.Recovered
+        do { found = try WriteAheadLog.recover(from: directory, settings: settings) } catch {
             throw .storage(folder: path, error)
         }
         // Keep the state in memory if the files have lost part of it.
-        guard found.durableSequence >= sequence else { throw .missing(path: path) }
-        log = found
+        guard found.log.durableSequence >= sequence else { throw .missing(path: path) }
+        log = found.log
+        return found.report
+    }
+
+    /// Returns whether an earlier process stopped before it had erased what a record discards.
+    ///
+    /// Erasing removes the segment with that record, so the files need no other marker.
+    private func findStaleData(after report: Storage.RecoveryReport) throws(FileError) -> Bool {
+        guard report.leftovers.isEmpty, try repairLeftovers().isEmpty else { return true }
+        let directory = try opened().directory
+        do throws(Storage.Failure) {
+            for case .segment(let number) in files.keys {
+                var scanner = try Storage.FileScanner(.segment(number), in: directory, settings: settings)
+                while let finding = try scanner.next() {
+                    // Decoding the many batches, which have the tag 0, would slow down the start.
+                    guard case .frame(_, let payload, at: _) = finding, payload.first != 0 else { continue }
+                    var reader = WireReader(payload)
+                    if (try? Channel.Stable.Record(from: &reader))?.discardsData == true { return true }
+                }
+            }
+        } catch {
+            throw .storage(folder: path, error)
+        }
+        return false
+    }
+
+    /// Returns the paths of the folders in which `mesh wal repair` has set files aside.
+    private func repairLeftovers() throws(FileError) -> [String] {
+        try ChannelDirectory.entries(of: path).filter { $0.hasPrefix("aside-") }.map { "\(path)/\($0)" }
     }
 
     private static func holdsRecords(_ file: Storage.File) -> Bool {

@@ -7,7 +7,7 @@ import MeshCore
 /// | --- | --- |
 /// | `channels/NAME` | the ``ChannelLog`` |
 /// | `channel-states/NAME.state` | the ``ChannelMembership`` |
-/// | `damaged-channels/NAME.N` | a damaged log that was replaced |
+/// | `damaged-channels/NAME.N` | the ``DamagedChannelCopies`` |
 /// | `temporary-channel` | a log that is being written or removed |
 ///
 /// Records stay in memory until they are durable, so that a commit can be repeated after ``reopen()``.
@@ -32,11 +32,14 @@ final class ChannelStorage: FileRecordStore {
     private var pending: [Channel.Stable.Record] = []
     private var lastTicket: Ticket?
     private var hasCommitted: Bool = false
+    private var damagedCopies: DamagedChannelCopies
 
     init(_ name: Bytes, _ configuration: Mesh.Configuration) {
         self.name = name
         self.root = configuration.folder
         self.settings = configuration.storage
+        let folder = "\(root ?? "")/damaged-channels"
+        self.damagedCopies = DamagedChannelCopies(in: folder, prefix: ChannelDirectory.path(of: name, in: folder))
     }
 
     deinit { release() }
@@ -81,6 +84,8 @@ final class ChannelStorage: FileRecordStore {
             try ChannelMembership.decoded(content, of: membershipPath)
         }
         try finishReplacement()
+        // A folder that cannot be listed must not stop the channels that are intact.
+        try? damagedCopies.load()
         guard try ChannelDirectory.exists(path) else {
             let isLost = membership?.phase == .stored || (content != nil && membership == nil)
             return isLost ? try salvage(because: "\(path) is missing") : nil
@@ -201,6 +206,23 @@ final class ChannelStorage: FileRecordStore {
 
     func close() throws(FileError) { try log?.close() }
 
+    // MARK: - Erasing
+
+    /// Whether the log holds data that compaction has discarded.
+    var hasStaleData: Bool { log?.hasStaleData == true }
+
+    /// Rewrites the log without its stale data; after an error, call ``reopen()``.
+    func erase() throws(FileError) { if hasStaleData { try log?.erase() } }
+
+    /// Empties the damaged logs that were set aside before a wall time, if they may hold discarded data.
+    func eraseDamagedCopies(olderThan time: Instant) throws(FileError) {
+        guard !damagedCopies.isEmpty, membership?.phase == .stored, log?.hasDiscardedData == true else { return }
+        try damagedCopies.erase(olderThan: time)
+    }
+
+    /// Exempts the damaged logs from erasure.
+    func keepDamagedCopies() throws(FileError) { try damagedCopies.keep() }
+
     // MARK: - Repairing while the node runs
 
     /// Whether the files are as this process has left them.
@@ -249,13 +271,7 @@ final class ChannelStorage: FileRecordStore {
         try ChannelDirectory.move(temporary, to: replacementPath)
         var aside: String?
         if try ChannelDirectory.entries(of: path).contains(where: { $0 != "lock" && !$0.hasPrefix("closed-") }) {
-            let folder = "\(root)/damaged-channels"
-            try ChannelDirectory.make(folder)
-            let prefix = ChannelDirectory.path(of: name, in: folder)
-            var number = 1
-            while try ChannelDirectory.exists("\(prefix).\(number)") { number += 1 }
-            try ChannelDirectory.move(path, to: "\(prefix).\(number)")
-            aside = "\(prefix).\(number)"
+            aside = try damagedCopies.add(path)
         }
         try ChannelDirectory.remove(path)
         try ChannelDirectory.make("\(root)/channels")
@@ -274,6 +290,7 @@ final class ChannelStorage: FileRecordStore {
         if root != nil {
             try ChannelDirectory.remove(replacementPath)
             try removeLog()
+            try damagedCopies.erase()
         }
         if !isRecorded { try save(left) }
         log = nil

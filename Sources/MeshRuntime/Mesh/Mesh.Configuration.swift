@@ -12,6 +12,10 @@ extension Mesh {
         public var storage = Storage.Settings()
         /// The settings of all channels; every node should use the same message size limit and member timeout.
         public var channels: Channel.Settings = Channel.Settings()
+        /// The channels that use checkpoints, by default none; the first rule that applies to a channel counts.
+        ///
+        /// Any other channel uses the checkpoint author in ``channels``, which suits nodes without keys.
+        public var checkpoints: [CheckpointRule] = []
         /// The file in which to record all inputs of the node; `nil`, the default, records nothing.
         ///
         /// `mesh replay` replays the node from this file; see ``Recorder``.

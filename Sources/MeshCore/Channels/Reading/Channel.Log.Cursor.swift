@@ -57,7 +57,7 @@ extension Channel.Node {
     /// Returns the next entries of one of this node's logs, or `nil` if the node lacks what the cursor refers to.
     ///
     /// - Parameter includesLaterArrivals: Whether to continue with the entries that arrived after reading began.
-    /// - Complexity: O(heads × branches + ``pageScanLimit``).
+    /// - Complexity: O(heads × branches + ``pageScanLimit``), and at worst O(unread entries) to start a pass.
     package func page(
         of log: Channel.Log, after cursor: Channel.Log.Cursor, limit: Int, includesLaterArrivals: Bool = true
     ) -> Channel.Log.Page? {
@@ -71,11 +71,10 @@ extension Channel.Node {
     /// Continues the cursor's pass over the log until it ends or the page is full; `false` if the cursor is unknown.
     private func fill(_ page: inout Channel.Log.Page, from log: Channel.Log, limit: Int, _ byteCount: inout Int) -> Bool
     {
-        if page.next.target.isEmpty { page.next.target = replica.graph.heads.map { vertex(Int($0)).hash } }
-        guard let finished = frontier(of: page.next.finished), let target = frontier(of: page.next.target) else {
-            return false
-        }
+        guard let finished = frontier(of: page.next.finished) else { return false }
         let earliest = earliestStamp(beyond: finished.batches)
+        if page.next.target.isEmpty { page.next.target = heads(of: log, from: earliest, and: page.next.finished) }
+        guard let target = frontier(of: page.next.target) else { return false }
         var index = log.entries.lowerBound { $0.time < earliest }
         if let last = page.next.last {
             guard let position = position(of: last, in: log) else { return false }
@@ -95,6 +94,36 @@ extension Channel.Node {
         }
         (page.next.finished, page.next.target, page.next.last) = (page.next.target, [], nil)
         return true
+    }
+
+    /// Returns batches whose causal past has all entries of a log, given such batches for those before a time.
+    ///
+    /// They contain entries, because a checkpoint may drop the hash of any other batch.
+    private func heads(
+        of log: Channel.Log, from start: Channel.Stamp, and earlier: [Channel.BatchHash]
+    ) -> [Channel.BatchHash] {
+        // A batch that a checkpoint had excluded loses part of its causal past, so each author is named if they are few.
+        let namesEachAuthor = settings.checkpointAuthor != nil && replica.graph.branches.count <= 16
+        var (heads, covered, start) = ([Channel.BatchHash](), Channel.BranchVersionVector(), start)
+        func add(_ hash: Channel.BatchHash) {
+            guard let index = replica.graph.index(of: hash), !covered.contains(vertex(index)) else { return }
+            heads.append(hash)
+            if namesEachAuthor {
+                covered.raise(Int(vertex(index).branch), to: vertex(index).last)
+            } else {
+                covered.add(index, in: replica.graph)
+            }
+        }
+        var position = log.entries.count - 1
+        while position >= 0, log.entries[position].time >= start {
+            if !covered.contains(log.entries[position].dot) {
+                add(log.entries[position].version.hash)
+                start = max(start, earliestStamp(beyond: covered))
+            }
+            position -= 1
+        }
+        for hash in earlier { add(hash) }
+        return heads
     }
 
     /// Returns the causal past of some batches and its latest timestamp, or `nil` if one of them is unknown.

@@ -25,8 +25,18 @@ extension Channel.Node {
 
     /// Returns the index after an element, even if it was deleted, or `nil` if the list never had it.
     package func index<Unit>(after id: Channel.EntryID, in list: Channel.List<Unit>) -> Int? {
-        guard let (_, dot) = locate(id), let part = list.part(from: dot, count: 1) else { return nil }
+        guard let dot = locate(id)?.dot ?? forgottenDot(of: id), let part = list.part(from: dot, count: 1) else {
+            return nil
+        }
         return part.index + (part.isErased ? 0 : 1)
+    }
+
+    /// Returns the dot of an edit whose hash a checkpoint has dropped, if its number alone identifies it.
+    private func forgottenDot(of id: Channel.EntryID) -> Channel.Dot? {
+        let branches = replica.graph.branches(of: id.author)
+        guard branches.count == 1, id.sequence > 0 else { return nil }
+        let dot = Channel.Dot(branch: branches[0], number: id.sequence)
+        return replica.graph.forgotten.floor.contains(dot) ? dot : nil
     }
 
     /// The batch that was applied last, or `nil` if there is none.

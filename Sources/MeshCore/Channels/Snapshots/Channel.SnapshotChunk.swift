@@ -62,6 +62,16 @@ extension Channel {
             return true
         }
 
+        /// Whether a value of an encoded chunk is elided; only the section of the values is read.
+        static func hasElidedValue(_ bytes: Bytes) -> Bool {
+            var reader = WireReader(bytes)
+            guard (try? reader.compressedSection()) != nil, let section = try? reader.compressedSection().expanded()
+            else { return false }
+            var values = WireReader(section)
+            while let value = try? values.chunkValue() { if value.isElided { return true } }
+            return false
+        }
+
         /// Decodes the batches of an untrusted chunk.
         static func batches(in bytes: Bytes) throws(WireError) -> [Batch] {
             var reader = try SnapshotChunkReader(bytes)

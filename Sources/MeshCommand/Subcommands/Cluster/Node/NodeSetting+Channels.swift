@@ -1,4 +1,5 @@
 import MeshCore
+import MeshRuntime
 
 extension NodeSetting {
     /// The settings that apply to every channel of the node.
@@ -31,6 +32,14 @@ extension NodeSetting {
                     $1 == "off" ? 0 : try OptionValueParser.count($1, of: "channel-compaction")
             }),
         NodeSetting(
+            name: "channel-compaction-delay", value: "D",
+            summary: "the time after which a channel below that size compacts (default: 10m)",
+            apply: { $0.channels.compactionDelay = try OptionValueParser.interval($1) }),
+        NodeSetting(
+            name: "channel-checkpoints", value: "[CHANNEL=]KEY,...",
+            summary: "the node whose checkpoints erase a channel's history, the same on all nodes (default: off)",
+            apply: { $0.checkpoints = try checkpointRules($1) }),
+        NodeSetting(
             name: "channel-message-limit", value: "BYTES",
             summary: "the size limit of a channel's messages, the same on all nodes (default: 32768)",
             apply: { $0.channels.maxMessageBytes = try OptionValueParser.count($1, of: "channel-message-limit") }),
@@ -39,4 +48,24 @@ extension NodeSetting {
             summary: "the limit on waiting batches per author, the same on all nodes (default: 16384)",
             apply: { $0.channels.maxWaiting = try OptionValueParser.count($1, of: "channel-waiting") }),
     ]
+
+    /// Parses `channel-checkpoints`, in which the word `creator` may stand in place of a key.
+    private static func checkpointRules(_ text: String) throws -> [Mesh.CheckpointRule] {
+        guard text != "off" else { return [] }
+        let hint = "write KEY for all channels, CHANNEL=KEY, PREFIX*=KEY, \"creator\" for closed channels, or \"off\""
+        return try text.split(separator: ",", omittingEmptySubsequences: false).map { rule in
+            let separator = rule.lastIndex(of: "=")
+            let channels = separator.map { String(rule[..<$0]) } ?? "*"
+            let author = separator.map { rule[$0...].dropFirst() } ?? rule
+            guard channels.hasSuffix("*") || Channel.Address(qualifiedName: Bytes(channels)) != nil,
+                channels.first != " ", !channels.dropLast().contains("*")
+            else { throw UsageError("\"\(channels)\" is neither a channel nor a prefix followed by *", hint: hint) }
+            do {
+                let key = author == "creator" ? nil : try Contact(author).key
+                return Mesh.CheckpointRule(channels: Bytes(channels), author: key)
+            } catch {
+                throw UsageError("\(error)", hint: hint)
+            }
+        }
+    }
 }

@@ -21,6 +21,7 @@ struct NodeSettings: Sendable {
     var admins: [PublicKey] = []
     var failureDetection: FailureDetectionSettings = FailureDetectionSettings()
     var channels: Channel.Settings = Channel.Settings()
+    var checkpoints: [Mesh.CheckpointRule] = []
     /// Where to look for members whose address is unknown.
     var search = TCPTransport.Search()
     var token: JoinToken?
@@ -274,6 +275,7 @@ extension NodeSettings {
         configuration.storage.segmentBytes = segmentBytes ?? Self.segmentBytes(onDiskOf: folder.path)
         if !levels.isEmpty { configuration.logging = Mesh.Logging(levels, write: NodeLog.writer(isJSON: isJSON)) }
         configuration.channels = channels
+        configuration.checkpoints = checkpoints
         configuration.node.swim = failureDetection.swim
         configuration.node.heartbeat = failureDetection.heartbeat
         configuration.node.raft?.electionTimeoutMin = electionTimeout

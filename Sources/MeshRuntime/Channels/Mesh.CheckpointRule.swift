@@ -1,0 +1,47 @@
+public import MeshCore
+
+extension Mesh {
+    /// Turns on checkpoints for some channels, and names the node that is trusted to make them.
+    ///
+    /// All members of a channel need the same rule for it; see ``SharedChannel/checkpoint()``.
+    public struct CheckpointRule: Hashable, Sendable {
+        /// The name of a channel, or a prefix of names followed by `*`.
+        public var channels: Bytes
+        /// The key of the checkpoint author; `nil` stands for the creator of a closed channel.
+        ///
+        /// Only its creator makes the checkpoints of a closed channel, so a rule with another key does not apply to it.
+        public var author: PublicKey?
+
+        /// Creates a rule, by default for all channels.
+        public init(channels: Bytes = "*", author: PublicKey?) {
+            self.channels = channels
+            self.author = author
+        }
+
+        /// Returns the checkpoint author of a channel, or `nil` if the rule does not apply to it.
+        fileprivate func author(of address: Channel.Address) -> PublicKey? {
+            let isPrefix = channels.slice.last == UInt8(ascii: "*")
+            let matches = [address.name, address.qualifiedName].contains {
+                isPrefix ? $0.slice.starts(with: channels.slice.dropLast()) : $0 == channels
+            }
+            guard matches else { return nil }
+            guard let creator = address.creatorKey.flatMap({ PublicKey($0.storage) }) else { return author }
+            return author == nil || author == creator ? creator : nil
+        }
+    }
+}
+
+extension Mesh.Configuration {
+    /// Returns the key that the first applicable rule names as the checkpoint author of a channel.
+    func checkpointKey(of channel: Bytes) -> PublicKey? {
+        guard !checkpoints.isEmpty, let address = Channel.Address(qualifiedName: channel) else { return nil }
+        return checkpoints.lazy.compactMap { $0.author(of: address) }.first
+    }
+
+    /// Returns the settings of one channel.
+    func settings(ofChannel name: Bytes) -> Channel.Settings {
+        var settings = channels
+        settings.checkpointAuthor = checkpointKey(of: name)?.id ?? channels.checkpointAuthor
+        return settings
+    }
+}
