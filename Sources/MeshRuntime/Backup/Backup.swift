@@ -3,7 +3,8 @@ public import MeshCore
 /// The summary of a backup file, which holds the replicated state, the gossip state and all channels of a cluster.
 ///
 /// ``Mesh/backUp(to:timeout:progress:)`` writes such a file, ``verify(_:progress:)`` checks it, and
-/// ``restore(from:into:voters:)`` creates the nodes of a new cluster from it. The file contains no private key.
+/// ``restore(from:into:voters:includesClosedChannels:)`` creates the nodes of a new cluster from it. The file contains
+/// no private key.
 public struct Backup: Hashable, Sendable {
     /// The wall-clock time at which the backup began.
     public internal(set) var time: Instant = .zero
@@ -19,6 +20,8 @@ public struct Backup: Hashable, Sendable {
     public internal(set) var channels: [Bytes: Int] = [:]
     /// A sentence for each reason why a write that was acknowledged before ``time`` may be missing.
     public internal(set) var gaps: [String] = []
+    /// The nodes with closed channels that ``node`` may not read, and that the backup therefore omits.
+    public internal(set) var withholdingNodes: [NodeID] = []
     /// The keys of the current and former members, which a restored cluster should revoke.
     public internal(set) var memberKeys: [PublicKey] = []
     /// The size of the file.
@@ -29,6 +32,8 @@ public struct Backup: Hashable, Sendable {
     var members: [NodeID] = []
 
     /// Whether the backup certainly contains every write that was acknowledged before it began.
+    ///
+    /// This does not cover the closed channels of ``withholdingNodes``.
     public var isComplete: Bool { gaps.isEmpty }
 
     /// Reads a whole backup file and checks its checksums and records, without restoring it.
@@ -51,11 +56,15 @@ public struct Backup: Hashable, Sendable {
     ///   - path: The backup file.
     ///   - folder: The node's ``Mesh/Configuration/folder``, which must be missing or empty; it appears atomically.
     ///   - voters: The initial voters of the new cluster.
+    ///   - includesClosedChannels: Whether this node gets the closed channels. No new node is a member of those, so
+    ///     the copy is read-only and stays on this node.
     /// - Throws: ``BackupError``, or ``FileError`` if the file cannot be read or the folder cannot be written.
     @discardableResult
-    public static func restore(from path: String, into folder: String, voters: [NodeID]) throws -> Backup {
+    public static func restore(
+        from path: String, into folder: String, voters: [NodeID], includesClosedChannels: Bool = true
+    ) throws -> Backup {
         let contents = try BackupContents(reading: path) { _ in }
-        try contents.write(into: folder, voters: voters)
+        try contents.write(into: folder, voters: voters, includesClosedChannels: includesClosedChannels)
         return contents.summary
     }
 }
@@ -79,6 +88,7 @@ extension Mesh {
     /// The node asks every member which writes it has, and fetches the channels that it has not joined. If it cannot
     /// confirm that it has every write that was acknowledged before this call, it still writes the file, and says why
     /// in ``Backup/gaps``. Such a backup never replaces an existing one: it is saved with the suffix `.unconfirmed`.
+    /// Closed channels are included only if this node may read them; see ``Backup/withholdingNodes``.
     ///
     /// - Parameters:
     ///   - path: The file, which appears atomically and with mode 600. Only another backup is replaced.

@@ -42,12 +42,12 @@ package struct BackupContents {
         case .channel(let name): (channelName, channelRecords) = (name, [])
         case .channelRecord(let record): channelRecords.append(record)
         case .channelEnd: channels[channelName] = channelRecords
-        case .origin, .gap, .end: break
+        case .origin, .gap, .end, .withheld: break
         }
     }
 
     /// Creates the log folder of one node; it appears atomically, and only if it is missing or empty.
-    package func write(into path: String, voters: [NodeID]) throws {
+    package func write(into path: String, voters: [NodeID], includesClosedChannels: Bool) throws {
         guard (1...Raft.Settings.memberLimit).contains(voters.count), Set(voters).count == voters.count else {
             throw BackupError("a restored cluster needs 1 to \(Raft.Settings.memberLimit) different voters")
         }
@@ -62,10 +62,12 @@ package struct BackupContents {
         guard unsafe mkdir(staging, 0o700) == 0 else { throw FileError(errno, at: folder) }
         do throws(FileError) {
             try Self.write(MeshNode.Stable.self, records(voters: voters), into: staging)
-            for (name, records) in channels {
-                try ChannelDirectory.make("\(staging)/channels")
+            for (qualified, records) in channels
+            where includesClosedChannels || ClosedChannelName(qualified: qualified) == nil {
+                let (root, name) = ChannelDirectory.location(of: qualified, in: staging)
+                try ChannelDirectory.make("\(root)/channels")
                 try Self.write(
-                    Channel.Stable.self, records, into: ChannelDirectory.path(of: name, in: "\(staging)/channels"))
+                    Channel.Stable.self, records, into: ChannelDirectory.path(of: name, in: "\(root)/channels"))
             }
             guard unsafe rename(staging, folder) == 0 else { throw FileError(errno, at: folder) }
         } catch {

@@ -17,6 +17,8 @@ enum BackupItem: Sendable {
     /// A reason why an acknowledged write may be missing; it may appear anywhere after the origin.
     case gap(String)
     case end(storeKeyCount: Int?, gossipKeyCount: Int)
+    /// A node with closed channels that the node that made the backup may not read; it may appear anywhere too.
+    case withheld(by: NodeID)
 }
 
 extension BackupItem: WireCodable {
@@ -62,6 +64,9 @@ extension BackupItem: WireCodable {
             writer.flag(storeKeyCount != nil)
             writer.number(storeKeyCount ?? 0)
             writer.number(gossipKeyCount)
+        case .withheld(let node):
+            writer.byte(10)
+            writer.node(node)
         }
     }
 
@@ -91,6 +96,7 @@ extension BackupItem: WireCodable {
         case 9:
             let (hasStore, count) = (try reader.flag(), Int(try Self.number(&reader)))
             self = .end(storeKeyCount: hasStore ? count : nil, gossipKeyCount: Int(try Self.number(&reader)))
+        case 10: self = .withheld(by: try reader.node())
         case let tag: throw .unknownTag(UInt64(tag))
         }
         try reader.finish()
@@ -104,8 +110,8 @@ extension BackupItem: WireCodable {
     }
 
     static func channelName(_ reader: inout WireReader) throws(WireError) -> Bytes {
-        let name = try reader.bytes(limit: ChannelHost.nameLimit)
-        guard !name.isEmpty else { throw .invalid("a channel without a name") }
+        let name = try reader.bytes(limit: ClosedChannelName.qualifiedLimit)
+        guard ClosedChannelName.isOpenOrQualified(name) else { throw .invalid("a channel without a valid name") }
         return name
     }
 
@@ -141,6 +147,7 @@ struct BackupSummarizer {
             guard let name = channel.take() else { throw .invalid("the end of a channel that has not begun") }
             summary.channels[name] = entryCount
         case .gap(let text): summary.gaps.append(text)
+        case .withheld(let node): if !summary.withholdingNodes.contains(node) { summary.withholdingNodes.append(node) }
         case .end(let storeKeyCount, let gossipKeyCount):
             (summary.storeKeyCount, summary.gossipKeyCount, hasEnded) = (storeKeyCount, gossipKeyCount, true)
         case .origin, .snapshot, .state, .entry, .channelRecord: throw .invalid("a record out of order")

@@ -49,9 +49,10 @@ package struct OfflineBackup {
         do {
             let stable: Channel.Stable = channel.hasNoLog ? Channel.Stable() : try recover(channel.path)
             var machine = Channel.Node(
-                id: configuration.node.id, members: [], isOpen: true, settings: Channel.Settings(),
-                random: Random(seed: 0))
+                hosting: ClosedChannelName(qualified: name), on: configuration.node.id,
+                key: transport.identity.publicKey, settings: Channel.Settings())
             machine.restore(stable)
+            guard !machine.hasRemoved(machine.id) else { return [.withheld(by: machine.id)] }
             let hasLoss = channel.isRecovering || (channel.expectsRecords && stable.records.isEmpty)
             return BackupItem.items(of: name, machine, stable)
                 + (hasLoss ? [.gap("channel \(name) had lost records on this node, which are missing")] : [])

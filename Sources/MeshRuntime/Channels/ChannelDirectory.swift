@@ -4,6 +4,24 @@ import MeshHTTP
 
 /// Maps channel names to directories by percent-encoding the names, and creates and removes such directories.
 enum ChannelDirectory {
+    /// The folder in a node's log folder that has a folder for each creator of closed channels.
+    static let closedFolder: String = "channels-closed"
+
+    /// Returns the folder that contains a channel's `channels` and `channel-states`, and the channel's name in those.
+    ///
+    /// A qualified name can be too long for a file, and builds without closed channels must not find the files.
+    static func location(of name: Bytes, in root: String) -> (root: String, name: Bytes) {
+        guard let closed = ClosedChannelName(qualified: name) else { return (root, name) }
+        return ("\(root)/\(closedFolder)/\(Bytes(closed.creator.bytes).hexadecimalDigits)", closed.shortName)
+    }
+
+    /// Returns the folder of each creator of closed channels.
+    static func closedRoots(in root: String) throws(FileError) -> [(path: String, creator: PublicKey)] {
+        try entries(of: "\(root)/\(closedFolder)").compactMap { entry in
+            ClosedChannelName(qualified: Bytes(entry + "/-")).map { ("\(root)/\(closedFolder)/\(entry)", $0.creator) }
+        }
+    }
+
     /// Returns the directory of a channel.
     static func path(of name: Bytes, in folder: String) -> String { "\(folder)/\(fileName(of: name))" }
 
@@ -20,7 +38,7 @@ enum ChannelDirectory {
     static func names(in folder: String, suffix: String) throws(FileError) -> [Bytes] {
         try entries(of: folder).compactMap { entry in
             let name = Bytes(PercentEncoding.decoded(Array(entry.utf8).dropLast(suffix.utf8.count)))
-            return ChannelHost.isValid(name) && fileName(of: name) + suffix == entry ? name : nil
+            return Channel.Address(name: name) != nil && fileName(of: name) + suffix == entry ? name : nil
         }.sorted()
     }
 
@@ -34,8 +52,13 @@ enum ChannelDirectory {
         do { return try directory.names() } catch { throw .storage(folder: folder, error) }
     }
 
-    /// Creates the parent directory of the channel directories.
+    /// Creates the parent directory of the channel directories, and for closed channels the two above it.
     static func make(_ folder: String) throws(FileError) {
+        if folder.split(separator: "/").dropLast().suffix(2).contains(closedFolder[...]), try !exists(folder),
+            let slash = folder.lastIndex(of: "/")
+        {
+            try make(String(folder[..<slash]))
+        }
         guard unsafe mkdir(folder, 0o700) != 0 else { return try FileDirectory.syncName(of: folder) }
         if errno != EEXIST { throw FileError(errno, at: folder) }
     }

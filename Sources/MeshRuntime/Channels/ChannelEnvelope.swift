@@ -24,10 +24,16 @@ package struct ChannelEnvelope: Sendable {
         self.init(writer.take(), peer)
     }
 
+    /// Whether content starts like the envelope of a closed channel, which may make its receiver a member.
+    static func isOfClosedChannel(_ content: [UInt8]) -> Bool {
+        content.count > 1 && content[0] == version && Int(content[1]) > Channel.Address.nameLimit
+    }
+
     /// Decodes the channel name and the message, or returns `nil` if the content is not a valid envelope.
     func decoded() -> (channel: Bytes, message: Channel.Message)? {
         var reader = WireReader(content)
-        guard (try? reader.byte()) == Self.version, let channel = try? reader.bytes(limit: ChannelHost.nameLimit),
+        guard (try? reader.byte()) == Self.version,
+            let channel = try? reader.bytes(limit: ClosedChannelName.qualifiedLimit),
             let message = try? Channel.Message(from: &reader), reader.remaining == 0
         else { return nil }
         return (channel, message)

@@ -2,6 +2,9 @@ package import MeshCore
 
 /// The folder of a channel that a node has joined, for tools that read a node's files without changing them.
 package struct ChannelFolder {
+    /// The folder in a node's log folder below which the closed channels are.
+    package static let closedFolder: String = ChannelDirectory.closedFolder
+
     package let name: Bytes
     package var path: String
     /// Whether the node has recorded that the channel has data, so that an empty or missing log is a loss.
@@ -13,13 +16,14 @@ package struct ChannelFolder {
     package static func all(below root: String) throws(FileError) -> [ChannelFolder] {
         var folders: [ChannelFolder] = []
         for name in try ChannelStorage.names(in: root) {
-            let statePath = ChannelDirectory.path(of: name, in: "\(root)/channel-states") + ".state"
+            let (parent, shortName) = ChannelDirectory.location(of: name, in: root)
+            let statePath = ChannelDirectory.path(of: shortName, in: "\(parent)/channel-states") + ".state"
             var phase: ChannelMembership.Phase?
             if let content = try WholeFile.read(statePath) {
                 phase = try ChannelMembership.decoded(content, of: statePath)?.phase
             }
             guard phase != .left else { continue }
-            let path = ChannelDirectory.path(of: name, in: "\(root)/channels")
+            let path = ChannelDirectory.path(of: shortName, in: "\(parent)/channels")
             let hasFiles = (try? FileDirectory.reading(path).files())?.isEmpty == false
             folders.append(
                 ChannelFolder(

@@ -50,6 +50,8 @@ struct ChannelMembership: Equatable {
 
     /// Whether a replica is known to have all of this node's own batches.
     func isOwnHistory(in machine: borrowing Channel.Node) -> Bool {
+        // The batches of a former writer may have been withdrawn.
+        if machine.roster != nil, machine.role == .reader || machine.hasRemoved(machine.id) { return true }
         guard let latestOwn else { return false }
         return latestOwn == Channel.BatchHash.none || machine.hasApplied(latestOwn)
     }

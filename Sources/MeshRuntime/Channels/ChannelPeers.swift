@@ -8,6 +8,8 @@ final class ChannelPeers {
     private(set) var linked: [NodeID] = []
     private var linkTime: Instant
     var revoked: [NodeID] = []
+    /// The keys of this node and of its trusted peers, which links authenticate, by ascending ID.
+    var identities: [Channel.Identity] = []
     /// Whether the node has paused all channels.
     var isPaused: Bool = false
     /// Whether a linked peer answers probes, which earlier releases do not; no entry until that is known.

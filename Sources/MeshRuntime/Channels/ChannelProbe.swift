@@ -25,16 +25,20 @@ struct ChannelProbe {
     let kind: Kind
     /// The sender's latest batches, which imply all its others.
     var heads: [Channel.BatchHash] = []
+    /// The hash of the sender's roster if the channel is closed; heads are comparable only under the same roster.
+    var roster: Channel.BatchHash?
 
     static func isProbe(_ content: [UInt8]) -> Bool { content.starts(with: prefix) }
 
     static func decoded(_ content: [UInt8]) -> ChannelProbe? {
         guard isProbe(content) else { return nil }
         var reader = WireReader(Array(content.dropFirst(prefix.count)))
-        guard let channel = try? reader.bytes(limit: ChannelHost.nameLimit), let ticket = try? reader.number(),
-            let kind = try? Kind(rawValue: reader.byte()), let heads = try? [Channel.BatchHash](from: &reader)
+        guard let channel = try? reader.bytes(limit: ClosedChannelName.qualifiedLimit),
+            let ticket = try? reader.number(), let kind = try? Kind(rawValue: reader.byte()),
+            let heads = try? [Channel.BatchHash](from: &reader)
         else { return nil }
-        return ChannelProbe(channel: channel, ticket: ticket, kind: kind, heads: heads)
+        let roster = channel.count > Channel.Address.nameLimit ? try? Channel.BatchHash(from: &reader) : nil
+        return ChannelProbe(channel: channel, ticket: ticket, kind: kind, heads: heads, roster: roster)
     }
 
     func envelope(to peer: NodeID) -> ChannelEnvelope {
@@ -43,6 +47,7 @@ struct ChannelProbe {
         writer.number(ticket)
         writer.byte(kind.rawValue)
         heads.encode(into: &writer)
+        roster?.encode(into: &writer)
         return ChannelEnvelope(writer.take(), peer)
     }
 }

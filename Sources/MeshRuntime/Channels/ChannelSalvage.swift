@@ -3,7 +3,8 @@ import MeshCore
 /// Collects the intact records of a channel's damaged log, including those after the damage.
 ///
 /// A batch names its dependencies, so it is valid on its own and waits until a peer supplies the missing ones. A
-/// snapshot update builds on all earlier ones, so it is used only if no earlier record is missing.
+/// change of a role is valid on its own too. A snapshot update builds on all earlier ones, so it is used only if no
+/// earlier record is missing.
 struct ChannelSalvage {
     private(set) var stable: Channel.Stable = Channel.Stable()
     private var isContiguous: Bool = true
@@ -49,6 +50,7 @@ struct ChannelSalvage {
             if payload.isEmpty { return true }
             switch record {
             case .keep(let item)?: stable.apply(.keep(item))
+            case .membership(let change)?: stable.apply(.membership(change))
             case let record?: if isContiguous { stable.apply(record) }
             case nil: isContiguous = false
             }

@@ -15,6 +15,7 @@ final class ChannelWatchers: Sendable {
         var watchers: [Int: Watcher] = [:]
         var nextNumber = 0
         var hasEnded = false
+        var replacementCounts: [Bytes: Int] = [:]
     }
 
     private let state = Mutex(State())
@@ -49,6 +50,15 @@ final class ChannelWatchers: Sendable {
     func notify(_ channel: Bytes, _ stream: Bytes?) {
         for watcher in watchers(of: channel, stream) { watcher.changes.yield() }
     }
+
+    /// Notifies all readers of a channel whose contents have changed other than by additional batches.
+    func notifyOfReplacement(_ channel: Bytes) {
+        state.withLock { $0.replacementCounts[channel, default: 0] += 1 }
+        notify(channel, nil)
+    }
+
+    /// How often a channel's contents were replaced; a reader of new batches must start again when this changes.
+    func replacementCount(of channel: Bytes) -> Int { state.withLock { $0.replacementCounts[channel] ?? 0 } }
 
     func isWatched(_ channel: Bytes) -> Bool { !watchers(of: channel, nil).isEmpty }
 

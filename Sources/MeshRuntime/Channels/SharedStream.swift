@@ -31,7 +31,9 @@ public struct SharedStream: Sendable {
     /// The log's existing entries in log order, followed by new entries as they arrive.
     ///
     /// An entry from a node that was offline is delivered when it arrives, even if it sorts before earlier ones. The
-    /// sequence ends when the node stops or the reading task is cancelled.
+    /// sequence ends when the node stops or may not read the channel, or when the reading task is cancelled.
+    ///
+    /// It does not report entries that a closed channel withdraws after their delivery; ``updates(_:)`` does.
     public var entries: Entries { Entries(stream: self) }
 
     /// An asynchronous sequence of a log's entries, starting with the first.
@@ -49,7 +51,7 @@ public struct SharedStream: Sendable {
         public struct Iterator: AsyncIteratorProtocol {
             let stream: SharedStream
             let changes: AsyncStream<Void>
-            var cursor: Channel.Log.Cursor = Channel.Log.Cursor()
+            var follower: LogFollower = LogFollower()
             var fetched = Ring<Channel.Log.Entry>()
 
             /// Returns the next entry, or `nil` when the sequence has ended.
@@ -57,11 +59,11 @@ public struct SharedStream: Sendable {
                 while true {
                     if let next = fetched.popFirst() { return next }
                     do {
-                        let page = try await stream.page(after: cursor)
-                        cursor = page.next
-                        for entry in page.entries { fetched.append(entry) }
+                        let page = try await stream.page(after: follower.cursor)
+                        for index in follower.advance(past: page).new { fetched.append(page.entries[index]) }
                         guard fetched.isEmpty, !page.hasMore else { continue }
                     } catch {
+                        if follower.recover(from: error) { continue }
                         // A channel that has failed reports a change once it works again.
                         guard case .storage = error else { return nil }
                     }

@@ -17,7 +17,7 @@ struct HTTPRequest: Sendable {
     /// The method; `GET` for a `HEAD` request.
     let method: String
     /// The decoded segments of the path.
-    private(set) var path: [[UInt8]] = []
+    var path: [[UInt8]] = []
     /// The decoded path after its first segment, because a key may contain slashes.
     private(set) var key: [UInt8] = []
     /// The decoded query parameters; the value is `nil` if there is no `=`.

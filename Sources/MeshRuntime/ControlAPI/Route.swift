@@ -42,11 +42,11 @@ struct Route: Sendable {
     let method: String
     /// The path as it was declared, such as `/store/KEY...`.
     let path: String
-    let parameters: [Parameter]
+    private(set) var parameters: [Parameter]
     let body: Body
     let access: Access
     /// Starts to serve a request on the server's thread, which it must not block; it replies exactly once, or throws.
-    let serve: @Sendable (ControlHandler, HTTPRequest) throws -> Void
+    private(set) var serve: @Sendable (ControlHandler, HTTPRequest) throws -> Void
     /// The segments of the path; `nil` matches any.
     private let segments: [[UInt8]?]
     /// Whether the last segment also matches all that follow.
@@ -73,6 +73,22 @@ struct Route: Sendable {
         self.body = body
         self.access = access
         self.serve = serve
+    }
+
+    /// Returns the route with another optional parameter, which rewrites each request that has it.
+    func accepting(
+        _ option: String, _ rewrite: @escaping @Sendable (ControlHandler, inout HTTPRequest) throws -> Void
+    ) -> Route {
+        let parameter = Parameter(option[...], isRequired: false)
+        var route = self
+        route.parameters.append(parameter)
+        route.serve = { [serve] handler, request in
+            guard request.has(parameter.name) else { return try serve(handler, request) }
+            var request = request
+            try rewrite(handler, &request)
+            try serve(handler, request)
+        }
+        return route
     }
 
     func matches(path: [[UInt8]]) -> Bool {

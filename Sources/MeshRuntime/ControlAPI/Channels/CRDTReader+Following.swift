@@ -28,12 +28,17 @@ extension CRDTReader {
     }
 
     private func followLog(_ write: (JSON) async throws -> Void) async throws {
-        var cursor = try logCursor
+        var follower = LogFollower(after: try logCursor)
         try await stream.onEveryChange {
             while true {
-                var (items, page) = try await entries(after: cursor)
-                cursor = page.next
-                if !items.isEmpty { items[items.count - 1].add("next", .text(cursor.description)) }
+                let (all, page): ([JSON], Channel.Log.Page)
+                do throws(MeshError) { (all, page) = try await entries(after: follower.cursor) } catch {
+                    guard follower.recover(from: error) else { throw error }
+                    continue
+                }
+                let (new, withdrawals) = follower.advance(past: page)
+                var items = new.map { all[$0] } + withdrawals.map(\.json)
+                if !items.isEmpty { items[items.count - 1].add("next", .text(page.next.description)) }
                 for item in items { try await write(item) }
                 guard page.hasMore else { return }
             }
@@ -55,7 +60,10 @@ extension CRDTReader {
             try await write(line)
         }
         var progress: EditedKeys?
+        var replacementCount = 0
         try await stream.onEveryChange {
+            let count = stream.channel.host.watchers.replacementCount(of: stream.channel.name)
+            if exchange(&replacementCount, with: count) != count { progress = nil }
             repeat {
                 if let seen = progress {
                     progress = try await inspect { _, node in EditedKeys(after: seen.batch, stream.name, path, node) }

@@ -50,7 +50,7 @@ struct CRDTReader: Sendable {
         case .register:
             let (entries, signatures) = try await inspect { content, node in
                 let entries = content.register.storedEntries.map(node.reassembled)
-                return (entries, node.signatures(of: entries))
+                return (entries, node.authorKeys(of: entries))
             }
             let values = stream.channel.json(of: entries, signatures: signatures)
             return ["value": values.last?["text"] ?? .null, "values": .list(values)]
@@ -80,7 +80,7 @@ struct CRDTReader: Sendable {
     ) async throws(MeshError) -> (items: [JSON], page: Channel.Log.Page) {
         let found = try await inspect { content, node in
             node.page(of: content.log, after: cursor, limit: limit, includesLaterArrivals: includesLaterArrivals)
-                .map { ($0, node.signatures(of: $0.entries)) }
+                .map { ($0, node.authorKeys(of: $0.entries)) }
         }
         guard let (page, signatures) = found else { throw .unknownCursor }
         return (stream.channel.json(of: page.entries, signatures: signatures), page)

@@ -54,6 +54,13 @@ extension SharedChannel {
     }
 }
 
+extension LogFollower.Withdrawal {
+    var json: JSON {
+        let after: JSON = after.map { .text($0.description) } ?? .null
+        return ["withdrawn": ["author": .node(through.author), "after": after, "through": .text(through.description)]]
+    }
+}
+
 extension SharedStream.EntryDetails {
     var json: JSON {
         var json = entry.json(authorKey: authorKey.map { .text($0.description) } ?? .null)

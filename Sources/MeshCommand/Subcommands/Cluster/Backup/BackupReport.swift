@@ -17,8 +17,13 @@ enum BackupReport {
             "  channels: \(backup.channels.count), with \(Units.counted(entryCount(backup), "entry", "entries"))",
         ]
         let gaps = backup.gaps.map { "  \(Terminal.yellow("unconfirmed")): \($0)" }
-        let complete = "  complete: it has every write that was acknowledged before that time"
-        return (lines + (backup.isComplete ? [complete] : gaps)).joined(separator: "\n")
+        let omissions = backup.withholdingNodes.map {
+            "  \(Terminal.yellow("omitted")): \($0) has closed channels that \(backup.node) may not read; "
+                + "back them up through one of their members"
+        }
+        let complete =
+            "  complete: it has every \(omissions.isEmpty ? "" : "other ")write that was acknowledged before that time"
+        return (lines + omissions + (backup.isComplete ? [complete] : gaps)).joined(separator: "\n")
     }
 
     static func json(_ backup: Backup) -> JSON {
@@ -31,6 +36,7 @@ enum BackupReport {
             "bytes": .count(backup.byteCount), "log_index": .number(backup.logIndex.rawValue),
             "store_keys": backup.storeKeyCount.map { .count($0) } ?? .null,
             "gossip_keys": .count(backup.gossipKeyCount), "channels": .list(channels),
+            "withholding_nodes": .texts(backup.withholdingNodes.map(\.description)),
         ]
     }
 

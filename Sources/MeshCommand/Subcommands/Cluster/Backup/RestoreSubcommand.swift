@@ -15,7 +15,8 @@ enum RestoreSubcommand {
             also be - for standard input, or the folder of a stopped node or a copy of it. The new cluster can have
             any size. Each FOLDER must be missing or empty, and none is created unless all of FILE is intact.
             The nodes get new keys and revoke the old ones, so surviving old nodes cannot connect to them. Settings
-            and the trusted keys of other clusters are not restored. See docs/guides/backups.md.
+            and the trusted keys of other clusters are not restored. Only the first FOLDER gets the closed channels,
+            as read-only copies. See docs/guides/backups.md.
             """,
         exitStatuses: [
             .success: "the folders were created",
@@ -47,7 +48,8 @@ enum RestoreSubcommand {
                 for (number, (folder, contact)) in zip(folders, contacts).enumerated() {
                     progress.show("writing \(folder.path), \(number + 1) of \(folders.count)")
                     try contents.writeTrust(to: folder.trustPath, for: contact.key)
-                    try contents.write(into: folder.logPath, voters: contacts.map(\.key.id))
+                    try contents.write(
+                        into: folder.logPath, voters: contacts.map(\.key.id), includesClosedChannels: number == 0)
                 }
             } catch {
                 // The folders were empty, so everything in them is from this command.
@@ -59,6 +61,9 @@ enum RestoreSubcommand {
         var summary = contents.summary
         summary.path = source
         Terminal.print(BackupReport.text(summary, "restored"))
+        if summary.channels.keys.contains(where: { ClosedChannelName(qualified: $0) != nil }) {
+            Terminal.print("Closed channels are read-only, and only in \(folders[0].path): no new node is a member.")
+        }
         Terminal.print("Add your own settings to each folder, and run \"mesh node run \(folders[0].path)\" and so on.")
         return .success
     }

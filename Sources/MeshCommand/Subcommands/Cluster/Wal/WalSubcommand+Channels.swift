@@ -41,21 +41,35 @@ extension WalSubcommand {
 
     /// Returns the channels to which an operand refers, and the node's log that contains them.
     ///
-    /// The operand is a node's log, its folder `channels`, or one channel in that; anything else has no channels.
+    /// The operand is a node's log, its folder `channels`, one channel in that, or a folder at any level of
+    /// its closed channels; anything else has no channels.
     static func channels(at path: String) throws -> (root: String, channels: [ChannelFolder]) {
         func all(below root: String) throws -> [ChannelFolder] {
             do { return try ChannelFolder.all(below: root) } catch { throw UsageError(error.description) }
         }
-        if ["channels", "channel-states"].contains(where: { Files.isFolder("\(path)/\($0)") == true }),
+        let folders = ["channels", "channel-states", ChannelFolder.closedFolder]
+        if folders.contains(where: { Files.isFolder("\(path)/\($0)") == true }),
             Files.exists("\(path)/lock") || hasLog(path)
         {
             return (path, try all(below: path))
         }
-        let name = URL(fileURLWithPath: path).resolvingSymlinksInPath().pathComponents.suffix(2)
+        let parts = URL(fileURLWithPath: path).resolvingSymlinksInPath().pathComponents
+        if let index = parts.suffix(4).firstIndex(of: ChannelFolder.closedFolder) {
+            let (root, inner) = (parts[..<index].joined(separator: "/").dropFirst(), parts[index...])
+            if hasLog(String(root)) {
+                let prefix = "\(root)/\(inner.joined(separator: "/"))"
+                var found = try all(below: String(root)).filter { ($0.path + "/").hasPrefix(prefix + "/") }
+                for index in found.indices { found[index].path = path + found[index].path.dropFirst(prefix.count) }
+                return (String(root), found)
+            }
+        }
+        let name = parts.suffix(2)
         for (depth, folder) in [(1, name.last), (2, name.first)] where folder == "channels" {
             let root = parent(of: path, depth)
             guard hasLog(root) else { continue }
-            var found = try all(below: root).filter { depth == 1 || PathName($0.path).name == name.last }
+            var found = try all(below: root).filter {
+                ClosedChannelName(qualified: $0.name) == nil && (depth == 1 || PathName($0.path).name == name.last)
+            }
             // Report each channel under the path that the user wrote.
             for index in found.indices {
                 found[index].path = depth == 2 ? path : "\(path)/\(PathName(found[index].path).name)"

@@ -1,0 +1,71 @@
+package import MeshCore
+
+/// The two parts of a closed channel's name.
+///
+/// Tables, envelopes, signatures and URLs use the ``qualified`` name, which is longer than that of any open channel.
+package struct ClosedChannelName: Hashable, Sendable {
+    /// The maximum size of a qualified name, 129 bytes.
+    static let qualifiedLimit: Int = 2 * PublicKey.byteCount + 1 + Channel.Address.nameLimit
+
+    package let creator: PublicKey
+    package let shortName: Bytes
+
+    /// An invalid size of the name is reported when the channel is used.
+    package init(_ shortName: Bytes, creator: PublicKey) { (self.shortName, self.creator) = (shortName, creator) }
+
+    /// Returns `nil` for the name of an open channel, and for an invalid name.
+    package init?(qualified name: Bytes) {
+        guard name.count > Channel.Address.nameLimit, let address = Channel.Address(qualifiedName: name),
+            let creator = address.creatorKey.flatMap({ PublicKey($0.storage) })
+        else { return nil }
+        self.init(address.name, creator: creator)
+    }
+
+    /// The creator's key in hexadecimal, a slash and the short name.
+    package var qualified: Bytes { Bytes(Array("\(Bytes(creator.bytes).hexadecimalDigits)/".utf8) + shortName.slice) }
+
+    /// Whether a name is that of an open channel, or the qualified name of a closed one.
+    static func isOpenOrQualified(_ name: Bytes) -> Bool {
+        (1...Channel.Address.nameLimit).contains(name.count) || ClosedChannelName(qualified: name) != nil
+    }
+}
+
+extension ClosedChannelName: CustomStringConvertible {
+    package var description: String { "closed channel \"\(shortName)\" of \(creator.id)" }
+}
+
+extension Channel.Identity {
+    init(_ key: PublicKey) {
+        guard let identity = Channel.Identity(id: key.id, key: Bytes(key.bytes)) else {
+            preconditionFailure("every public key has the size of a channel's keys")
+        }
+        self = identity
+    }
+}
+
+extension Channel.Node {
+    /// Creates the machine of an open or a closed channel, without data.
+    ///
+    /// - Parameter key: The node's key. A closed channel gives a node without one no role.
+    init(hosting closed: ClosedChannelName?, on id: NodeID, key: PublicKey?, settings: Channel.Settings) {
+        let random = Random(seed: .random(in: 0 ... .max))
+        let bytes = Bytes(key?.bytes ?? [UInt8](repeating: 0, count: PublicKey.byteCount))
+        if let closed, let identity = Channel.Identity(id: id, key: bytes) {
+            self.init(identity, creator: Channel.Identity(closed.creator), settings: settings, random: random)
+        } else {
+            self.init(id: id, members: [], isOpen: true, settings: settings, random: random)
+        }
+    }
+
+    /// Whether the creator of a closed channel is known to have removed a node.
+    func hasRemoved(_ node: NodeID) -> Bool {
+        roster?.entries.contains { $0.member.id == node && $0.role == .outsider } ?? false
+    }
+
+    /// Returns for each entry some bytes that start with its author's key, if that is known.
+    ///
+    /// A checkpoint discards the signatures, but keeps the keys.
+    func authorKeys(of entries: [Channel.Log.Entry]) -> [Bytes?] {
+        zip(entries, signatures(of: entries)).map { $1 ?? key(of: $0.author) }
+    }
+}
