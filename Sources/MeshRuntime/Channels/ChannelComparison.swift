@@ -15,6 +15,8 @@ final class ChannelComparison {
         case catchUp(awaitsLinks: Bool)
         /// Only collects answers, until the deadline.
         case observe
+        /// Each of the given peers has answered, unless it ignores probes.
+        case answers([NodeID])
         /// This node and the given peer, or every peer, have each other's batches.
         case sync(NodeID?)
         /// One peer has this node's batches.
@@ -67,7 +69,7 @@ final class ChannelComparison {
     var isUrgent: Bool {
         switch goal {
         case .sync, .handOver: true
-        case .catchUp, .observe: false
+        case .catchUp, .observe, .answers: false
         }
     }
 
@@ -108,7 +110,11 @@ final class ChannelComparison {
     }
 
     private func candidates(_ peers: ChannelPeers) -> [NodeID] {
-        if case .sync(let peer?) = goal { [peer] } else { peers.linked }
+        switch goal {
+        case .sync(let peer?): [peer]
+        case .answers(let asked): asked.filter(peers.linked.contains)
+        case _: peers.linked
+        }
     }
 
     /// Returns the peers that are members of the channel, or may be, and do not match yet.
@@ -135,6 +141,10 @@ final class ChannelComparison {
         let unmatched = unmatchedPeers(machine, peers, at: now)
         switch goal {
         case .observe: break
+        case .answers:
+            if candidates(peers).allSatisfy({ progress[$0]?.answer != nil || peers.answersProbes[$0] == false }) {
+                return true
+            }
         case .catchUp(let awaitsLinks):
             if hasCaughtUp { return true }
             if unmatched.allSatisfy({ progress[$0]?.isFetched == true }), !(awaitsLinks && peers.isConnecting(at: now))

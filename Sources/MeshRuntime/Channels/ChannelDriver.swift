@@ -2,10 +2,17 @@ import MeshCore
 
 /// Drives the state machine of one channel, and signs and verifies on its behalf.
 final class ChannelDriver {
+    /// The most appends that are submitted together, which is about as many as fit in one batch.
+    private static let groupLimit: Int = 256
+
     private var driver: NodeDriver<Channel.Node, ChannelStorage>
     private let name: Bytes
     private let signer: ChannelSigner
     private var pendingAppends: [UInt64: ChannelHost.AppendRequest] = [:]
+    /// The appends that the machine has not seen yet, so that they can share a batch and its signature.
+    private var queuedAppends: [Channel.Append] = []
+    /// Where ignored messages and equivocations are reported.
+    var problems: ProblemRegistry?
     private var lastAppendID: UInt64 = 0
     private var changed: Set<Bytes> = []
     /// A cache of verified signatures, because a node that is catching up may receive the same batch several times.
@@ -27,16 +34,37 @@ final class ChannelDriver {
         return driver.nextDeadline.map { min($0, appendRequest) } ?? appendRequest
     }
 
-    func take(_ input: Input<Channel.Node>, at now: ClockReading) { driver.take(input, at: now) }
+    func take(_ input: Input<Channel.Node>, at now: ClockReading) {
+        submitAppends(at: now)
+        driver.take(input, at: now)
+    }
 
-    /// Edits streams atomically.
+    /// Queues an atomic edit of streams until ``submitAppends(at:)``.
     func append(_ appendRequest: ChannelHost.AppendRequest, at now: ClockReading) {
-        let editRequests = appendRequest.editRequests(driver.machine)
-        guard !editRequests.isEmpty else { return appendRequest.reply(.success(0)) }
+        let editRequests: [Channel.EditRequest]
+        switch appendRequest.edits {
+        case .fixed(let fixed): editRequests = fixed
+        case .computed(let compute):
+            submitAppends(at: now)
+            editRequests = compute(driver.machine)
+        }
+        guard !editRequests.isEmpty else { return appendRequest.finish(.success(0)) }
         lastAppendID += 1
         pendingAppends[lastAppendID] = appendRequest
-        driver.take(.command(.append(id: lastAppendID, editRequests, others: appendRequest.others)), at: now)
-        appendRequest.didSubmit?(driver.machine, lastAppendID)
+        queuedAppends.append(Channel.Append(id: lastAppendID, editRequests, others: appendRequest.others))
+        // Computed positions are valid only in the state that they were computed from.
+        if case .computed = appendRequest.edits { return submitAppends(at: now) }
+        if queuedAppends.count >= Self.groupLimit { submitAppends(at: now) }
+    }
+
+    /// Passes the queued appends to the machine.
+    func submitAppends(at now: ClockReading) {
+        guard !queuedAppends.isEmpty else { return }
+        let appends = queuedAppends
+        queuedAppends = []
+        driver.take(.command(.appendAll(appends)), at: now)
+        let machine = driver.machine
+        for append in appends { pendingAppends[append.id]?.firstEdit = machine.firstEdit(ofAppend: append.id) }
     }
 
     /// Persists all pending records, and collects the messages that may then be sent.
@@ -61,6 +89,8 @@ final class ChannelDriver {
 
     /// Ends the appends that wait, whose edits may already be stored here or at a peer.
     func failAppends(_ error: MeshError) {
+        for append in queuedAppends { finish(append.id, .failure(error)) }
+        queuedAppends = []
         for id in Array(pendingAppends.keys) { finish(id, .failure(error.isDefinite ? .outcomeUnknown : error)) }
     }
 
@@ -88,11 +118,20 @@ final class ChannelDriver {
         case .refused(let id, .tooLarge): finish(id, .failure(.tooLarge))
         case .refused(let id, let reason): finish(id, .failure(.configuration("\(reason)")))
         case .appeared, .disappeared: changed.insert(ChannelHost.presenceStream)
-        case .forked, .ignored: break
+        // A full buffer and a roster that is not up to date are routine.
+        case .ignored(.crowded, _), .ignored(.stranger, _): break
+        case .ignored(let reason, from: let peer):
+            let text = "channel \(name) ignored data from \(peer): \(reason)"
+            problems?.report(.messageIgnored, subject: "\(name)", text)
+        case .forked(let author, _):
+            problems?.report(
+                .init("channel-forked"), subject: "\(name)",
+                "\(author) has signed two histories of channel \(name), and both are kept; "
+                    + "was its folder copied or restored?")
         }
     }
 
     private func finish(_ id: UInt64, _ result: Result<Int, MeshError>) {
-        pendingAppends.removeValue(forKey: id)?.reply(result)
+        pendingAppends.removeValue(forKey: id)?.finish(result)
     }
 }

@@ -20,7 +20,7 @@ extension ChannelHost {
 
         func fail(_ error: MeshError) {
             switch self {
-            case .append(_, let appendRequest): appendRequest.reply(.failure(error))
+            case .append(_, let appendRequest): appendRequest.finish(.failure(error))
             case .inspect(_, let body): body(.failure(error))
             case .command: break
             case .perform(_, _, let reply): reply(.failure(error))
@@ -36,15 +36,26 @@ extension ChannelHost {
 
     /// An application's request to append edits to a channel.
     struct AppendRequest: Sendable {
-        /// Computes the edits from the channel's state at the time they are applied.
-        let editRequests: @Sendable (Channel.Node) -> [Channel.EditRequest]
+        enum Edits: Sendable {
+            /// Edits that are known in advance, which may share a batch with those of other requests.
+            case fixed([Channel.EditRequest])
+            /// Computes the edits from the channel's state at the time they are applied.
+            case computed(@Sendable (Channel.Node) -> [Channel.EditRequest])
+        }
+
+        /// Receives the ID of the first edit if any was applied, even if waiting for acknowledgements then failed, and
+        /// the number of other members that have acknowledged the edits.
+        typealias Completion = @Sendable (Channel.EntryID?, Result<Int, MeshError>) -> Void
+
+        let edits: Edits
         /// The number of other members that must acknowledge the edits.
         let others: Int
         let deadline: Instant
-        /// Receives the number of other members that have acknowledged the edits.
-        let reply: Reply<Int>
-        /// Receives the channel right after the edits were submitted, and the ID of the command.
-        var didSubmit: (@Sendable (Channel.Node, UInt64) -> Void)?
+        let completion: Completion
+        /// The ID of the first edit, once it has been applied.
+        var firstEdit: Channel.EntryID?
+
+        func finish(_ result: Result<Int, MeshError>) { completion(firstEdit, result) }
     }
 
     /// A change of a channel's state on this node; see the method of ``SharedChannel`` with the same name.
@@ -52,6 +63,7 @@ extension ChannelHost {
         case pause
         case resume
         case catchUp
+        case poll
         case join
         case leave
         case delete

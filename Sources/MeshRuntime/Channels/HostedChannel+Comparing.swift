@@ -22,7 +22,7 @@ extension HostedChannel {
         lastSyncTimes[peer] = now.wall
         let isEmpty = machine.batchCount == 0
         hasCaughtUp = hasCaughtUp || !isEmpty
-        // A digest does not tell whether the peer is leaving, so only peers that ignore probes are judged by it.
+        // A digest does not tell whether the peer is leaving, so only peers that ignore probes are compared by it.
         guard peers.answersProbes[peer] != true else { return }
         let ignoresProbes = peers.answersProbes[peer] == false
         for comparison in comparisons where comparison.goal != .handOver || ignoresProbes {
@@ -78,6 +78,18 @@ extension HostedChannel {
         guard let peer = differing.randomElement() else { return }
         transferTime = now
         peers.outgoing.append(ChannelEnvelope(machine.reconciliationRequest, of: name, to: peer))
+    }
+
+    /// Updates what this node knows about the progress of the online members.
+    ///
+    /// A peer answers a probe after the earlier messages, so the probes tell when the answers to the poll have arrived.
+    func poll(at now: ClockReading, completion: @escaping () -> Void) {
+        guard isSyncing, let driver else { return completion() }
+        let current = machine.syncStateInput(of: nil).state.members.filter { $0.pendingCount == 0 }.map(\.node)
+        let asked = machine.onlineMembers.map(\.node).filter { peers.linked.contains($0) && !current.contains($0) }
+        guard !asked.isEmpty else { return completion() }
+        driver.take(.command(.poll), at: now)
+        compare(.answers(asked), within: ChannelPeers.gracePeriod / 2, at: now) { _, _ in completion() }
     }
 
     /// Syncs with one peer or with all.

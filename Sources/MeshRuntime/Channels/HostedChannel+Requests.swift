@@ -78,6 +78,7 @@ extension HostedChannel {
             case .catchUp where isNew && needsToCatchUp:
                 return catchUp(awaitsLinks: true, at: now) { reply($0.map { .failure($0) } ?? .success(wasMember)) }
             case .catchUp: break
+            case .poll: return poll(at: now) { reply(.success(wasMember)) }
             case .join: if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
             case .acceptLoss: try acceptLoss()
             case .leave where machine.batchCount > 0 || condition != .healthy || !heldRequests.isEmpty:

@@ -104,6 +104,7 @@ final class HostedChannel {
         try storage.shrink()
         isNew = !hasData
         driver = ChannelDriver(name, machine, storage, host.signer, at: now)
+        driver?.problems = host.configuration.problems
         updatePeers(at: now)
         driver?.take(.command(presence ?? .appear(status: "", capabilities: [])), at: now)
     }
@@ -164,10 +165,13 @@ final class HostedChannel {
             checkFiles(at: now)
             storage.releaseIfIdle()
         }
+        driver?.submitAppends(at: now)
         settle(at: now)
         answerQuestions()
         advanceComparisons(at: now)
-        if releaseHeldRequests(at: now) { settle(at: now) }
+        guard releaseHeldRequests(at: now) else { return }
+        driver?.submitAppends(at: now)
+        settle(at: now)
     }
 
     /// Makes the machine's records durable, and then releases its effects.

@@ -54,23 +54,32 @@ public struct SharedChannel: Sendable {
     public func edit(_ editRequests: [Channel.EditRequest], until durability: Durability = .here)
         async throws(MeshError) -> Int
     {
-        try await edit(until: durability) { _ in editRequests }
+        try await submit(.fixed(editRequests), until: durability).count
     }
 
-    /// Edits streams with edits that are computed from the channel's state at the time they are applied.
+    /// Returns the ID of the first edit, if there is one, and the number of acknowledgements.
     @discardableResult
-    func edit(
-        until durability: Durability, didSubmit: (@Sendable (Channel.Node, UInt64) -> Void)? = nil,
-        _ editRequests: @escaping @Sendable (Channel.Node) -> [Channel.EditRequest]
-    ) async throws(MeshError) -> Int {
-        let deadline = SystemClock.now.elapsed + host.configuration.operationTimeout
-        return try await Mesh.awaitReply { [name, host] reply in
-            let appendRequest = ChannelHost.AppendRequest(
-                editRequests: editRequests, others: durability.others, deadline: deadline, reply: reply,
-                didSubmit: didSubmit)
-            host.post(.append(name, appendRequest))
+    func submit(_ edits: ChannelHost.AppendRequest.Edits, until durability: Durability)
+        async throws(MeshError) -> (id: Channel.EntryID?, count: Int)
+    {
+        try await Mesh.awaitReply { reply in
+            submit(edits, until: durability) { id, result in reply(result.map { (id, $0) }) }
         }
     }
+
+    /// Edits streams without a task; `completion` runs on the channel thread.
+    func submit(
+        _ edits: ChannelHost.AppendRequest.Edits, until durability: Durability,
+        completion: @escaping ChannelHost.AppendRequest.Completion
+    ) {
+        let deadline = SystemClock.now.elapsed + host.configuration.operationTimeout
+        let request = ChannelHost.AppendRequest(
+            edits: edits, others: durability.others, deadline: deadline, completion: completion)
+        host.post(.append(name, request))
+    }
+
+    /// Asks the online members which edits they have stored, and waits up to a second for their answers.
+    func poll() async throws(MeshError) { try await perform(.poll) }
 
     /// Waits up to two seconds for the contents of a peer, if this node is new to the channel.
     func catchUp() async throws(MeshError) { try await perform(.catchUp) }

@@ -1,5 +1,4 @@
 public import MeshCore
-import Synchronization
 
 /// Entry IDs, clocks, paging and sync state.
 extension SharedStream {
@@ -20,14 +19,16 @@ extension SharedStream {
     public func appendEntry(_ entry: Bytes, until durability: SharedChannel.Durability = .here) async throws(MeshError)
         -> Channel.EntryID
     {
-        let (id, result) = await submit(until: durability) { _ in .success([.append(entry)]) }
-        _ = try result.get()
+        let (id, _) = try await channel.submit(.fixed([Channel.EditRequest(name, .append(entry))]), until: durability)
         guard let id else { throw .outcomeUnknown }
         return id
     }
 
     /// Returns an entry of the log, or `nil` if this node has none with that ID.
-    public func entry(_ id: Channel.EntryID) async throws(MeshError) -> EntryDetails? { try await entry(id, at: []) }
+    public func entry(_ id: Channel.EntryID) async throws(MeshError) -> EntryDetails? {
+        try await channel.poll()
+        return try await entry(id, at: [])
+    }
 
     /// Returns the next entries of the log: at most `limit`, and no more once their values total 1 MiB.
     ///
@@ -42,9 +43,12 @@ extension SharedStream {
         return page
     }
 
-    /// What the other members have acknowledged of the log's entries.
+    /// What the other members have acknowledged of the log's entries; see ``SharedChannel/syncState``.
     public var syncState: Channel.SyncState {
-        get async throws(MeshError) { try await channel.inspect { [name] in $0.syncStateInput(of: name) }.state }
+        get async throws(MeshError) {
+            try await channel.poll()
+            return try await channel.inspect { [name] in $0.syncStateInput(of: name) }.state
+        }
     }
 
     func entry(_ id: Channel.EntryID, at keys: [Bytes]) async throws(MeshError) -> EntryDetails? {
@@ -55,43 +59,6 @@ extension SharedStream {
                 vectorClock: node.vectorClock(of: id), acknowledgementCount: node.acknowledgementCount(of: id))
         }
     }
-
-    /// Applies edits that are computed from the channel's current state, unless computing them throws.
-    ///
-    /// - Returns: The ID of the first edit if any was applied, even if waiting for acknowledgements then failed, and
-    ///   the number of acknowledgements.
-    func submit(
-        until durability: SharedChannel.Durability,
-        _ edits: @escaping @Sendable (Channel.Node) -> Result<[Channel.Edit], MeshError>
-    ) async -> (id: Channel.EntryID?, result: Result<Int, MeshError>) {
-        let outcome = SubmissionOutcome()
-        let didSubmit: @Sendable (Channel.Node, UInt64) -> Void = { node, appendID in
-            outcome.value.withLock { $0 = .success(node.firstEdit(ofAppend: appendID)) }
-        }
-        var result: Result<Int, MeshError>
-        do {
-            let count = try await channel.edit(until: durability, didSubmit: didSubmit) { [name] node in
-                switch edits(node) {
-                case .success(let edits): return edits.map { Channel.EditRequest(name, $0) }
-                case .failure(let error):
-                    outcome.value.withLock { $0 = .failure(error) }
-                    return []
-                }
-            }
-            result = .success(count)
-        } catch {
-            result = .failure(error)
-        }
-        switch outcome.value.withLock({ $0 }) {
-        case .success(let id): return (id, result)
-        case .failure(let error): return (nil, .failure(error))
-        }
-    }
-}
-
-/// Carries the ID of an edit, or the reason for not making it, from the channel thread to the caller.
-private final class SubmissionOutcome: Sendable {
-    let value: Mutex<Result<Channel.EntryID?, MeshError>> = Mutex(.success(nil))
 }
 
 extension SharedChannel {
@@ -105,8 +72,13 @@ extension SharedChannel {
     }
 
     /// What the other members have acknowledged of the operations in all streams.
+    ///
+    /// The node first asks the connected members that may be behind, and waits up to a second for their answers.
     public var syncState: Channel.SyncState {
-        get async throws(MeshError) { try await inspect { $0.syncStateInput(of: nil) }.state }
+        get async throws(MeshError) {
+            try await poll()
+            return try await inspect { $0.syncStateInput(of: nil) }.state
+        }
     }
 
     /// Returns the key in an entry's signature; this node's own key if it has not signed its entry yet.

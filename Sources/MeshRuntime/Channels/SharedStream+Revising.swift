@@ -18,10 +18,11 @@ extension SharedStream {
     public func revise(
         _ base: Channel.Text, to text: Bytes, until durability: SharedChannel.Durability = .here
     ) async throws(MeshError) -> Channel.Text {
-        try await channel.edit(until: durability) { [name] node in
+        let edits = ChannelHost.AppendRequest.Edits.computed { [name] node in
             let present = node.content(of: name) ?? .empty
             return present.text.edits(turning: base, into: text).map { Channel.EditRequest(name, $0) }
         }
+        try await channel.submit(edits, until: durability)
         return try await content.text
     }
 }

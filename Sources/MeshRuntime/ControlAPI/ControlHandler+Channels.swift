@@ -1,5 +1,6 @@
 import MeshCore
 import MeshHTTP
+import Synchronization
 
 /// The routes under `/channels`.
 extension ControlHandler {
@@ -51,7 +52,7 @@ extension ControlHandler {
         Route("GET /channels/CHANNEL/STREAM?keys&follow") { $0.followRegisters($1) },
         read("GET /channels/CHANNEL/STREAM?sync") { try await $0.stream(Bytes($1.path[2])).syncState.json },
         Route("POST /channels/CHANNEL/STREAM", options: ["held="], body: .any) { handler, request in
-            try handler.edit(request) { [entry = Bytes(request.body)] _ in .success([.append(entry)]) }
+            try handler.edit(request, [.append(Bytes(request.body))])
         },
         Route("PATCH /channels/CHANNEL/STREAM", options: ["held="], body: .any) { try $0.writeRegisters($1) },
         Route("GET /channels/CHANNEL/STREAM/PATH...", options: ["after=", "limit=", "at=", "id=", "raw"]) {
@@ -116,6 +117,7 @@ extension ControlHandler {
             try await Self.reportingAbsence {
                 try await reader.stream.channel.catchUp()
                 if let id {
+                    if !isRaw { try await reader.stream.channel.poll() }
                     guard let found = try await reader.stream.entry(id, at: reader.path.keys) else {
                         return HTTPResponse(404, "this node has no such entry in this log")
                     }
@@ -168,36 +170,56 @@ extension ControlHandler {
     private func editCRDT(_ request: HTTPRequest) throws {
         let (path, operation) = try request.crdtPath(hasOperation: true)
         let change = try CRDTEdit(path, operation ?? .append, request)
-        try edit(request, catchesUp: change.dependsOnState) { [name = Bytes(request.path[2])] node in
-            change.edits(of: name, in: node)
-        }
-    }
-
-    /// Applies edits, and responds with the ID of the first one and the number of acknowledgements.
-    private func edit(
-        _ request: HTTPRequest, catchesUp: Bool = false,
-        _ edits: @escaping @Sendable (Channel.Node) -> Result<[Channel.Edit], MeshError>
-    ) throws {
-        let durability = SharedChannel.Durability.heldBy(try request.number("held", in: 0...Int(Int32.max)) ?? 0)
-        respondWith { [stream = sharedStream(request)] in
+        let (stream, durability) = (sharedStream(request), try request.durability)
+        let problem = EditProblem()
+        let edits: ChannelHost.AppendRequest.Edits =
+            change.fixedEdit.map { .fixed([Channel.EditRequest(stream.name, $0)]) }
+            ?? .computed { node in
+                switch change.edits(of: stream.name, in: node) {
+                case .success(let edits): return edits.map { Channel.EditRequest(stream.name, $0) }
+                case .failure(let error):
+                    problem.error.withLock { $0 = error }
+                    return []
+                }
+            }
+        Task { [reply] in
             // The edit itself reports a failed channel, and rejoins one that this node has left.
-            if catchesUp { try? await stream.channel.catchUp() }
-            switch await stream.submit(until: durability, edits) {
-            case (let id, .success(let count)):
-                return HTTPResponse(["held": .count(count), "id": id.map { .text($0.description) } ?? .null])
-            case (let id?, .failure(.outcomeUnknown)):
-                let reason = "the edit is applied on this node, but too few other nodes have stored it so far"
-                let json: JSON = ["error": .text(reason), "isDefinite": .flag(false), "id": .text(id.description)]
-                return HTTPResponse(json, status: 504)
-            case (_, .failure(.tooLarge)):
-                let reason =
-                    "the edit is too large, and nothing happened: a log entry, a register value or an insertion into a "
-                    + "stream's own text may have 8 MiB, anything else must fit in one message; split it"
-                return HTTPResponse(["error": .text(reason), "isDefinite": .flag(true)], status: 413)
-            case (_, .failure(let error)): throw error
+            if change.dependsOnState { try? await stream.channel.catchUp() }
+            stream.channel.submit(edits, until: durability) { id, result in
+                reply(Self.response(id, problem.error.withLock { $0 }.map { .failure($0) } ?? result))
             }
         }
     }
+
+    private func edit(_ request: HTTPRequest, _ edits: [Channel.Edit]) throws {
+        let stream = sharedStream(request)
+        let requests = edits.map { Channel.EditRequest(stream.name, $0) }
+        stream.channel.submit(.fixed(requests), until: try request.durability) { [reply] in reply(Self.response($0, $1))
+        }
+    }
+
+    /// Returns the response to an edit: the ID of its first operation, and the number of acknowledgements.
+    private static func response(_ id: Channel.EntryID?, _ result: Result<Int, MeshError>) -> HTTPResponse {
+        switch (id, result) {
+        case (let id, .success(let count)):
+            return HTTPResponse(["held": .count(count), "id": id.map { .text($0.description) } ?? .null])
+        case (let id?, .failure(.outcomeUnknown)):
+            let reason = "the edit is applied on this node, but too few other nodes have stored it so far"
+            let json: JSON = ["error": .text(reason), "isDefinite": .flag(false), "id": .text(id.description)]
+            return HTTPResponse(json, status: 504)
+        case (_, .failure(.tooLarge)):
+            let reason =
+                "the edit is too large, and nothing happened: a log entry, a register value or an insertion into a "
+                + "stream's own text may have 8 MiB, anything else must fit in one message; split it"
+            return HTTPResponse(["error": .text(reason), "isDefinite": .flag(true)], status: 413)
+        case (_, .failure(let error)): return HTTPResponse(error: error)
+        }
+    }
+}
+
+/// Carries the reason for not making an edit from its computation to its completion.
+private final class EditProblem: Sendable {
+    let error: Mutex<MeshError?> = Mutex(nil)
 }
 
 // MARK: - The registers of a map
@@ -207,7 +229,7 @@ extension ControlHandler {
         let edits: [Channel.Edit] = try HTTPRequest.fields(request.body[...], limit: 4_096).map {
             .at(Bytes($0.name), .write($0.value.map { Bytes($0) }))
         }
-        try edit(request) { _ in .success(edits) }
+        try edit(request, edits)
     }
 
     private func readRegisters(_ request: HTTPRequest) {
@@ -254,6 +276,10 @@ extension SharedStream {
 }
 
 extension HTTPRequest {
+    fileprivate var durability: SharedChannel.Durability {
+        get throws { .heldBy(try number("held", in: 0...Int(Int32.max)) ?? 0) }
+    }
+
     fileprivate func entryID(_ name: String) throws -> Channel.EntryID {
         guard let id = text(name).flatMap({ Channel.EntryID($0) }) else {
             throw RequestError("\"\(name)\" is not an entry id, which has the form AUTHOR:SEQUENCE:HASH")

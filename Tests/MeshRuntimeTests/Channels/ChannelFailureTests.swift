@@ -127,7 +127,8 @@ struct ChannelFailureTests {
 
     @Test("A channel that cannot be opened is reported, and opens by itself once it can")
     func obstructed() async throws {
-        let nodes = try await StoringNodes(1)
+        // An acknowledgement after the restart would add a segment.
+        let nodes = try await StoringNodes(1) { $0.acknowledgementDelay = .seconds(1_000) }
         try await nodes.stream(0).append("first")
         await nodes.stop()
         // Unlike a permission, a folder in place of the lock file also stops the superuser.

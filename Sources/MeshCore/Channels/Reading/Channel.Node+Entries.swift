@@ -24,12 +24,9 @@ extension Channel.Node {
         position(of: id, in: log).map { reassembled(log.entries[$0]) }
     }
 
-    /// Returns the ID of the first edit of the latest append command, or `nil` if that command was refused.
+    /// Returns the ID of the first edit of an append that is not signed yet, or `nil` if it was refused.
     package func firstEdit(ofAppend appendID: UInt64) -> Channel.EntryID? {
-        guard let append = acknowledgementTracker.pendingAppend.last, append.id == appendID,
-            let index = replica.graph.index(of: append.hash)
-        else { return nil }
-        return Channel.EntryID(id, vertex(index).first, append.hash)
+        acknowledgementTracker.pendingAppend.last { $0.id == appendID }.map { Channel.EntryID(id, $0.first, $0.hash) }
     }
 
     /// Returns how one edit relates to another, or `nil` if either has not been applied.

@@ -37,11 +37,21 @@ struct CRDTEdit: Sendable {
     /// Whether the effect depends on what this node has received.
     var dependsOnState: Bool { ![.append, .add, .subtract].contains(operation) }
 
+    /// The edit of the stream, if it is the same in every state.
+    var fixedEdit: Channel.Edit? {
+        switch (path.kind, operation) {
+        case (.log, _), (.register, .write), (.set, .insert): (try? edits(of: .empty))?.first.map(atPath)
+        case _: nil
+        }
+    }
+
+    private func atPath(_ edit: Channel.Edit) -> Channel.Edit { path.keys.reversed().reduce(edit) { .at($1, $0) } }
+
     /// Returns the edits of the stream; none if the request would change nothing.
     func edits(of stream: Bytes, in node: Channel.Node) -> Result<[Channel.Edit], MeshError> {
         do {
             let edits = try edits(of: node.storedContent(of: stream, at: path.keys))
-            return .success(edits.map { edit in path.keys.reversed().reduce(edit) { .at($1, $0) } })
+            return .success(edits.map(atPath))
         } catch {
             return .failure(error)
         }
