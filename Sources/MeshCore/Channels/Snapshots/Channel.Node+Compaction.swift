@@ -156,7 +156,7 @@ extension Channel.Node {
 
     /// The replica in the checkpoint or the legacy snapshot, which always decodes because storage has verified it.
     var baseReplica: Channel.Replica {
-        (try? checkpoints.installed?.replica() ?? compaction.legacySnapshot?.replica()) ?? Channel.Replica()
+        (try? checkpoints.installed?.replica()) ?? (try? compaction.legacySnapshot?.replica()) ?? Channel.Replica()
     }
 }
 
