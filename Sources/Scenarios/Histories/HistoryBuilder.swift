@@ -8,7 +8,9 @@ struct HistoryBuilder {
 
     private let format: Histories.Format
     private let model: Linearizability.Model
-    private var history = Histories.History()
+    var history = Histories.History()
+    var keys: DatumSpelling = DatumSpelling()
+    var values: DatumSpelling = DatumSpelling()
     private var time: Int64 = 0
     /// The pending operation of each process.
     private var open = SortedMap<Bytes, PendingOperation>()
@@ -55,7 +57,7 @@ struct HistoryBuilder {
                 "process \(event.process) starts an operation before that of line \(before.call.location.line) has "
                     + "ended; use info for an unknown outcome")
         }
-        let request = try Request(event, model)
+        let request = try Request(event, model, &keys, &values)
         let number = UInt64(UInt(bitPattern: processes.count))
         let client = processes[event.process] ?? event.process.slice.decimal ?? number
         processes[event.process] = client
@@ -83,7 +85,7 @@ struct HistoryBuilder {
         switch event.kind {
         case .invoke, .indeterminate: return
         case .ok:
-            let answer = try Request(event, model, answers: operation.call)
+            let answer = try Request(event, model, &keys, &values, answers: operation.call)
             if answer.key != history.operations[index].key {
                 throw event.parseError(
                     "the key differs from the one that was called, \(history.operations[index].key)")
@@ -125,7 +127,8 @@ private struct Request {
 
     /// Reads the key, the function and the value of a line.
     init(
-        _ event: HistoryEvent, _ model: Linearizability.Model, answers call: HistoryEvent? = nil
+        _ event: HistoryEvent, _ model: Linearizability.Model, _ keys: inout DatumSpelling,
+        _ values: inout DatumSpelling, answers call: HistoryEvent? = nil
     ) throws(Scenario.ParseError) {
         var function = event.function
         var key = event.key
@@ -139,9 +142,9 @@ private struct Request {
             key = pair[0]
             value = pair[1]
         }
-        if let key { self.key = key.canonical }
+        if let key { self.key = keys.bytes(of: key) }
         self.action = .unseenRead
-        self.action = try Self.action(function, value, event, model, isAnswer: call != nil)
+        self.action = try Self.action(function, value, event, model, &values, isAnswer: call != nil)
     }
 
     /// The only operation of a transaction.
@@ -161,19 +164,22 @@ private struct Request {
     }
 
     private static func action(
-        _ function: Bytes, _ value: Datum, _ event: HistoryEvent, _ model: Linearizability.Model, isAnswer: Bool
+        _ function: Bytes, _ value: Datum, _ event: HistoryEvent, _ model: Linearizability.Model,
+        _ values: inout DatumSpelling, isAnswer: Bool
     ) throws(Scenario.ParseError) -> Linearizability.Action {
         switch function {
-        case "read", "get", "r": return isAnswer ? .read(try Self.value(value, model)) : .unseenRead
+        case "read", "get", "r": return isAnswer ? .read(try Self.value(value, model, &values)) : .unseenRead
         case "write" where model != .listAppend, "put" where model == .keyValue:
-            return .write(try requiredValue(value, model))
-        case "append" where model != .register: return .append(try appended(value, model))
+            return .write(try requiredValue(value, model, &values))
+        case "append" where model != .register: return .append(try appended(value, model, &values))
         case "delete" where model == .keyValue: return .delete
         case "cas" where model != .listAppend:
             guard let pair = value.elements, pair.count == 2 else {
                 throw value.parseError("a cas takes two values: [expected new]")
             }
-            return .swap(expected: try Self.value(pair[0], model), new: try requiredValue(pair[1], model), .unknown)
+            return .swap(
+                expected: try Self.value(pair[0], model, &values), new: try requiredValue(pair[1], model, &values),
+                .unknown)
         case _:
             let known: StaticString
             switch model {
@@ -187,25 +193,26 @@ private struct Request {
 
     /// A value that may be absent.
     private static func value(
-        _ datum: Datum, _ model: Linearizability.Model
+        _ datum: Datum, _ model: Linearizability.Model, _ values: inout DatumSpelling
     ) throws(Scenario.ParseError) -> Linearizability.Value? {
         if datum.isNull { return nil }
-        guard model == .listAppend else { return .text(datum.canonical) }
+        guard model == .listAppend else { return .text(values.bytes(of: datum)) }
         guard let elements = datum.elements else { throw datum.parseError("a read of a list must return a list") }
-        return .list(elements.map { $0.canonical })
+        return .list(elements.map { values.bytes(of: $0) })
     }
 
     private static func requiredValue(
-        _ datum: Datum, _ model: Linearizability.Model
+        _ datum: Datum, _ model: Linearizability.Model, _ values: inout DatumSpelling
     ) throws(Scenario.ParseError) -> Linearizability.Value {
-        guard let value = try value(datum, model) else { throw datum.parseError("a write needs a value") }
+        guard let value = try value(datum, model, &values) else { throw datum.parseError("a write needs a value") }
         return value
     }
 
     private static func appended(
-        _ datum: Datum, _ model: Linearizability.Model
+        _ datum: Datum, _ model: Linearizability.Model, _ values: inout DatumSpelling
     ) throws(Scenario.ParseError) -> Linearizability.Value {
         if datum.isNull { throw datum.parseError("an append needs a value") }
-        return model == .listAppend ? .list([datum.canonical]) : .text(datum.canonical)
+        values.isText = model != .listAppend
+        return model == .listAppend ? .list([values.bytes(of: datum)]) : .text(values.bytes(of: datum))
     }
 }

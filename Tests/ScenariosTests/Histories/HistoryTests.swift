@@ -30,6 +30,41 @@ struct HistoryTests {
         }
     }
 
+    @Test(
+        "Values are compared as data, not as the text that spells them",
+        arguments: [
+            (#"["a b"]"#, #"["a","b"]"#, .jsonl, false), ("1", #""1""#, .jsonl, false),
+            ("true", #""true""#, .jsonl, false), ("[1]", #""[1]""#, .jsonl, false), ("[1]", #"["1"]"#, .jsonl, false),
+            (#"{"a":1,"b":2}"#, #"{"b":2,"a":1}"#, .jsonl, true), ("100", "1.0e2", .jsonl, true),
+            ("0.5", "0.50", .jsonl, true), ("0.5", "0.05", .jsonl, false), (#""1""#, #""1""#, .jsonl, true),
+            ("#{1 2}", "#{2 1}", .edn, true), ("#{1 2}", "[1 2]", .edn, false), ("[1 2]", "(1 2)", .edn, true),
+            (":a", #"":a""#, .edn, false), ("1", "1.0", .edn, false),
+        ] as [(String, String, Histories.Format, Bool)])
+    func values(written: String, read: String, format: Histories.Format, isEqual: Bool) throws {
+        let lines = [
+            ("invoke", "write", written), ("ok", "write", written), ("invoke", "read", "0"), ("ok", "read", read),
+        ]
+        .map { type, function, value in
+            format == .edn
+                ? "{:process 0 :type :\(type) :f :\(function) :value \(value)}"
+                : #"{"process":0,"type":"\#(type)","f":"\#(function)","value":\#(value)}"#
+        }
+        #expect(try (verdict(lines.joined(separator: "\n"), format, .register) == .holds) == isEqual)
+    }
+
+    @Test("A number and a string are different keys, and appended numbers are text")
+    func keysAndAppends() throws {
+        let text = """
+            {"process":0,"type":"invoke","f":"append","key":1,"value":7}
+            {"process":0,"type":"ok","f":"append","key":1,"value":7}
+            {"process":0,"type":"invoke","f":"get","key":"1","value":null}
+            {"process":0,"type":"ok","f":"get","key":"1","value":null}
+            {"process":0,"type":"invoke","f":"get","key":1,"value":null}
+            {"process":0,"type":"ok","f":"get","key":1,"value":"7"}
+            """
+        #expect(try verdict(text, .jsonl, .keyValue) == .holds)
+    }
+
     // MARK: - Porcupine's key-value logs
 
     @Test("Porcupine's maps are read; an unwritten key holds an empty string")
