@@ -148,15 +148,7 @@ extension CustomDialect {
     public static func value(
         of metric: Bytes, _ statistic: Scenario.Statistic?, in run: BasicRun<Tested>
     ) -> Int64? {
-        var values: [Int64] = []
-        for node in run.upNodes {
-            for case .number(let number) in Tested.facts(of: run.simulation[node]).filter({ $0.isCalled(metric) })
-                .map({ $0.value })
-            {
-                values.append(number)
-            }
-        }
-        return values.isEmpty ? nil : Samples(nanoseconds: values).statistic(statistic ?? .p50).nanoseconds
+        run.statistic(ofFact: metric, statistic)?.whole
     }
 
     public static func obstacle(to condition: Scenario.Condition, in run: BasicRun<Tested>) -> UntestedReason? {
@@ -295,14 +287,6 @@ extension Scenario.FactValue {
         case .number(let number): "\(number)"
         case .word(let word): word.description
         }
-    }
-
-    /// Returns whether a relation holds; words support only equality, and a word never equals a number.
-    func holds(_ relation: Scenario.Relation, _ bound: Scenario.FactValue) -> Bool {
-        guard case (.number(let value), .number(let bound)) = (self, bound) else {
-            return relation == .equal ? self == bound : relation == .notEqual && self != bound
-        }
-        return relation.holds(value, bound)
     }
 }
 

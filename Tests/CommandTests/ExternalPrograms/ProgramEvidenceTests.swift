@@ -7,7 +7,8 @@ private let hasPython = ["/usr/bin", "/usr/local/bin", "/bin"].contains {
 
 @Suite("A program passes only with positive evidence", .enabled(if: hasPython, "Python is missing: install python3"))
 struct ProgramEvidenceTests {
-    /// A stepped program that is `silent`, is `refusing`, only `reads`, or `floods` the elements of a set.
+    /// A stepped program that is `silent`, is `refusing`, only `reads`, `floods` the elements of a set, only adds
+    /// `zero`, or `publishes` a value.
     private static let program = """
         import json, sys
         def tell(**effect): print(json.dumps(effect))
@@ -15,6 +16,11 @@ struct ProgramEvidenceTests {
         for line in map(json.loads, sys.stdin):
             if line["input"] == "start":
                 peers = [node for node in line["nodes"] if node != line["node"]]
+                if mode == "publishes" and line["node"] == "n1": print('{"state":{"x":%s}}' % sys.argv[2])
+            elif mode == "zero" and not line["body"].get("delta"):
+                tell(answer=line["id"], body={"type": line["body"]["type"] + "_ok", "value": 0})
+            elif mode == "zero":
+                tell(answer=line["id"], body={"type": "error", "code": 11})
             elif mode == "silent":
                 pass
             elif line["input"] == "message":
@@ -63,6 +69,28 @@ struct ProgramEvidenceTests {
     func workloads(name: String) throws {
         try replay("refusing", "workload program mix \(name) 100% until 1s\nexpect\n  always program-workload") {
             #expect($0.status == 1 || $0.status == 3, "\($0.output)\($0.error)")
+        }
+    }
+
+    @Test(
+        "A published value is compared as the number that it is, or not at all",
+        arguments: [
+            ("5.5", "never n1 state.x > 5", 1), ("5.00001", "never max state.x > 5", 1),
+            ("2.5", "at end: n1 state.x < 3", 0), ("-0.5", "at end: n1 state.x < 0", 0),
+            ("2.5", "mean state.x > 2", 0), ("1e30", "never any state.x > 5", 1),
+            ("9223372036854775813", "never n1 state.x > 5", 1), ("4.99999", "never n1 state.x >= 5", 0),
+            ("[7]", "never n1 state.x > 5", 3), ("7", "never n2 state.x > 9", 3),
+        ] as [(String, String, Int32)])
+    func numbers(value: String, expectation: String, status: Int32) throws {
+        try replay("publishes \(value)", "expect \(expectation)") {
+            #expect($0.status == status, "\($0.output)\($0.error)")
+        }
+    }
+
+    @Test("Adding zero is no write")
+    func zero() throws {
+        try replay("zero", "workload program mix g-counter 100% rate 100/s until 1s\nexpect always program-workload") {
+            #expect($0.status == 3 && $0.output.contains("no write "), "\($0.output)\($0.error)")
         }
     }
 

@@ -249,6 +249,29 @@ struct VacuousConditionTests {
         #expect(try verdictAndReasons(body + "\nexpect \(expectation)").hasPrefix(expected))
     }
 
+    @Test(
+        "Non-members have not caught up, and clients that stopped before the fault say nothing",
+        arguments: [
+            ("never caught up among n3 after 3s", "unknown"),
+            ("at end: caught up among n2, n3", "unknown"),
+            ("at end: caught up among n1, n2", "held"),
+            ("sometimes caught up among n3 after 3s", "broken"),
+            ("sometimes caught up among n2 after 3s", "held"),
+            ("at end: clients get answers", "unknown"),
+        ])
+    func removedMember(expectation: String, expected: String) throws {
+        let body = "duration 5s\ncluster nodes 3 run raft\nworkload kv rate 20/s until 1s\ntimeline at 2s remove n3"
+        #expect(try verdictAndReasons(body + "\nexpect \(expectation)").hasPrefix(expected))
+    }
+
+    @Test(
+        "Empty states have not converged",
+        arguments: [("", "broken"), ("timeline at 1s set \"k\" = \"v\" on n1\n", "held")])
+    func emptyStates(timeline: String, expected: String) throws {
+        let body = "duration 3s\ncluster nodes 3 run gossip\n\(timeline)expect sometimes converged"
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
+    }
+
     @Test("A report names the forbidden event, and clients that do not retry")
     func report() throws {
         let text = """

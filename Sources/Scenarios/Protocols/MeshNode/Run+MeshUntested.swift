@@ -41,6 +41,10 @@ extension Run {
         case .protocolConverged(.gossip) where !nodes.contains { checkers.gossip.hasHeldEntry($0) }:
             return UntestedReason("no write reached the nodes that were compared", "write on one of them")
         case .caughtUp, .protocolConverged(.raft):
+            let outsider = target.namedNodes.first { nodes.contains($0) && checkers.group.duties(of: $0).isEmpty }
+            if let outsider {
+                return UntestedReason("\(outsider) is not a member of the Raft group", "add it, or name others")
+            }
             let members = nodes.count { node in
                 guard let raft = simulation[node].raft, raft.commitIndex > .zero, !raft.isWitness else { return false }
                 return !checkers.group.duties(of: node).isEmpty

@@ -25,6 +25,17 @@ extension BasicRun {
         }
     }
 
+    /// Evaluates a condition that an expectation uses as an event. Agreement on nothing does not count.
+    func hasOccurred(_ condition: Scenario.Condition, since: Instant? = nil) -> Bool {
+        guard isTrue(condition.asEvent, since: since) else { return false }
+        switch condition {
+        case .caughtUp, .converged, .protocolConverged, .among(.caughtUp, _), .among(.converged, _),
+            .among(.protocolConverged, _):
+            return !requiresRecovery || untestedReason(for: condition, mustHold: true) == nil
+        case _: return true
+        }
+    }
+
     /// The time from which proposals count as `progress`, if no event or window gives one.
     var progressStart: Instant { (requiresRecovery ? firstAction : nil) ?? .zero }
 
@@ -136,6 +147,11 @@ extension BasicRun {
     }
 
     func compares(_ comparison: Scenario.Comparison) -> Bool {
+        if scenario.cluster.custom != nil, case .named(let name, let statistic, nil) = comparison.metric,
+            let value = self.statistic(ofFact: name, statistic)
+        {
+            return comparison.relation.holds(value, FixedPoint(whole: comparison.bound.units.highest))
+        }
         guard let value = value(of: comparison.metric) else { return false }
         return comparison.relation.holds(value, comparison.bound.units.highest)
     }
@@ -143,7 +159,7 @@ extension BasicRun {
 
 extension Scenario.Relation {
     /// Returns whether the relation holds between two numbers.
-    func holds(_ value: Int64, _ bound: Int64) -> Bool {
+    func holds<Number: Comparable>(_ value: Number, _ bound: Number) -> Bool {
         switch self {
         case .less: value < bound
         case .atMost: value <= bound

@@ -180,7 +180,7 @@ extension BasicRun {
     /// or of a state that lasts into it.
     private mutating func stateOccurrence(of event: Scenario.Event, _ index: Int) -> ScenarioEvent? {
         if case .during(_, let window) = event, expectations[index].windowOpened == nil,
-            case .becameTrue(let start)? = window.after, isTrue(start.asEvent)
+            case .becameTrue(let start)? = window.after, hasOccurred(start)
         {
             openWindow(index, at: simulation.now)
         }
@@ -197,7 +197,7 @@ extension BasicRun {
     }
 
     private mutating func rises(_ index: Int, _ condition: Scenario.Condition, since: Instant? = nil) -> Bool {
-        let holds = isTrue(condition.asEvent, since: since)
+        let holds = hasOccurred(condition, since: since)
         let rises = holds && !expectations[index].wasTrue
         expectations[index].wasTrue = holds
         return rises

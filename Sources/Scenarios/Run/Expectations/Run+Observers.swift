@@ -17,9 +17,10 @@ extension BasicRun {
         // Before the first write there is nothing to know.
         case .becameTrue(.knows(let target, _, _)):
             recorder.metrics.writes > 0 && holds(forRunning: target) { _ in true }
-        case .becameTrue(.fact(let target, _, _, _)): holds(forRunning: target) { _ in true }
-        case .becameTrue(let condition): hasObserver(for: condition)
-        case .leaderElected, .leaderChanges, .leaderLost: isAnyNodeRunning
+        case .becameTrue(.fact(let target, let name, _, let bound)):
+            hasFact(name, comparableWith: bound, at: target == .any ? .random(.fixed(1), of: .all) : target)
+        case .becameTrue(let condition): isAnyNodeRunning && hasObserver(for: condition)
+        case .leaderElected, .leaderChanges, .leaderLost, .snapshotTaken, .snapshotInstalled: isAnyNodeRunning
         case _: true
         }
     }
@@ -110,6 +111,8 @@ extension BasicRun {
             let recent = min(max(stop - lastDisturbance, .seconds(1)), ClientTracker.requestTimeout)
             let start = since ?? .zero + max(stop - Instant.zero - max(recent, state.interval * 2), .zero)
             let isCutOff = since == nil && stop == simulation.now && upNodes.isEmpty
+            // Clients that stopped before the first fault say nothing about the state at the end.
+            if since == nil, let firstAction, stop <= firstAction, stop < simulation.now { continue }
             guard stop > start, index < metrics.answeredByWorkload.count else { continue }
             switch wanted {
             case .workload(let number) where number != UInt64(index + 1): break
@@ -132,10 +135,9 @@ extension Scenario.Event {
     var needsObserver: Bool {
         switch self {
         case .node(_, let event): event == .suspected || event == .dead || event == .refuted || event == .left
-        case .leaderElected, .leaderChanges, .leaderLost: true
-        case .becameTrue(.membership): true
-        case .reported, .becameTrue(.among), .becameTrue(.answered), .becameTrue(.knows), .becameTrue(.fact): true
-        case _: false
+        case .leaderElected, .leaderChanges, .leaderLost, .snapshotTaken, .snapshotInstalled, .reported: true
+        case .becameTrue(let condition): condition != .progress
+        case .allClear, .ran, .during: false
         }
     }
 }

@@ -72,6 +72,11 @@ extension BasicRun {
                     "none of the nodes that it asks was running between the first write and the end of its window",
                     "write earlier, or name other nodes")
             }
+            if !monitor.hadObserver, case .becameTrue(.fact(_, let name, _, _)) = event.withoutWindow {
+                return UntestedReason(
+                    "the nodes that it asks did not run with a value of \(name) that it can compare",
+                    "name other nodes, or another value")
+            }
             return monitor.hadObserver ? briefObservationReason(of: monitor, event.withoutWindow) : noObserverReason
         case .within(let length, let event, let condition):
             if monitor.occurrences == 0, let event {
@@ -127,7 +132,7 @@ extension BasicRun {
     /// Returns why a condition was not tested.
     ///
     /// - Parameter mustHold: Whether the expectation requires the condition instead of forbidding it.
-    private func untestedReason(for condition: Scenario.Condition, mustHold: Bool) -> UntestedReason? {
+    func untestedReason(for condition: Scenario.Condition, mustHold: Bool) -> UntestedReason? {
         switch condition {
         case .among(let inner, _):
             if let reason = untestedReason(for: inner, mustHold: mustHold) { return reason }
@@ -138,6 +143,8 @@ extension BasicRun {
             if status == .dead || status == .suspected, let reason = tooShortReason(isDeath: status == .dead) {
                 return reason
             }
+        case .asleep where !mustHold && scenario.cluster.configuration.raft?.quiesceAfter == 0:
+            return UntestedReason("the group is not set to quiesce", "set \"raft quiesce-after\"")
         case .nobodySuspects where mustHold: if let reason = tooShortReason(isDeath: false) { return reason }
         case _: break
         }
@@ -159,8 +166,10 @@ extension BasicRun {
 
     private func untestedReason(for event: Scenario.Event) -> UntestedReason? {
         switch event {
-        case .leaderElected, .snapshotTaken: return nil
-        case .leaderChanges, .leaderLost: return noElectionReason
+        case .leaderElected: return nil
+        case .snapshotTaken: return noSnapshotsReason
+        case .leaderChanges: return noRivalReason
+        case .leaderLost: return noElectionReason
         case .snapshotInstalled:
             guard recorder.metrics.snapshots == 0 else { return nil }
             return UntestedReason("no node took a snapshot", "set \"raft snapshot-after\", and let clients write more")
@@ -187,6 +196,7 @@ extension BasicRun {
             .allBut, .list, .share, .healthy:
             break
         }
+        if let reason = sparedNodesReason(event, of: target) { return reason }
         switch event {
         case .started, .elected: return nil
         case .crashed, .restarted, .refused:
@@ -228,6 +238,39 @@ extension BasicRun {
     var noElectionReason: UntestedReason? {
         guard recorder.metrics.elections == 0 else { return nil }
         return UntestedReason("no node was elected", "let a majority run, or write a longer \"duration\"")
+    }
+
+    /// Reports a cluster in which no node could have replaced a leader.
+    var noRivalReason: UntestedReason? {
+        guard simulation.nodeCount == 1, recorded == nil else { return noElectionReason }
+        return UntestedReason("the cluster has only one node", "write more \"nodes\"")
+    }
+
+    var noSnapshotsReason: UntestedReason? {
+        guard let raft = scenario.cluster.configuration.raft, raft.snapshotAfter == 0, raft.snapshotAfterBytes == 0,
+            recorded == nil
+        else { return nil }
+        return UntestedReason("the nodes are not set to take snapshots", "set \"raft snapshot-after\"")
+    }
+
+    /// Reports nodes that no line of the timeline can crash or pause, although it does so to others.
+    private func sparedNodesReason(_ event: Scenario.NodeEvent, of target: Scenario.Target) -> UntestedReason? {
+        let isPause = event == .paused || event == .resumed
+        guard isPause || event == .crashed || event == .restarted || event == .refused, target.isByName,
+            isPause ? rolesBeforeEvent.hasPaused : hasStoppedNode, recorded == nil,
+            !target.namedNodes.contains(where: { rolesBeforeEvent.hasLost($0, byPause: isPause) })
+        else { return nil }
+        for statement in scenario.timeline {
+            guard case .event(let line) = statement else { return nil }
+            guard (line.action.verb == .pause) == isPause else { continue }
+            guard isPause || [.crash, .restart, .disk].contains(line.action.verb) else { continue }
+            for affected in line.action.targets
+            where !affected.isByName || affected.namedNodes.contains(where: { target.namedNodes.contains($0) }) {
+                return nil
+            }
+        }
+        return UntestedReason(
+            "no line of the timeline \(isPause ? "pauses" : "crashes") \(target)", "add one, or name other nodes")
     }
 
     private var noObserverReason: UntestedReason {
@@ -285,6 +328,17 @@ extension Scenario.Condition {
         switch self {
         case .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects, .protocolConverged, .among: true
         case .oneLeader, .noLeader, .leader, .progress, .compares, .knows, .voters, .asleep, .fact, .answered: false
+        }
+    }
+}
+
+extension Scenario.Target {
+    /// Whether the target consists of node names alone.
+    fileprivate var isByName: Bool {
+        switch self {
+        case .node, .nodes: true
+        case .list(let parts): parts.allSatisfy { $0.isByName }
+        case _: false
         }
     }
 }

@@ -11,9 +11,28 @@ extension BasicRun {
         if name == "duplicates" || name == "last hop" || name == "last delivery time" { return noMessagesReason }
         guard value == 0 else { return nil }
         if let reason = missingProtocolReason(name) { return reason }
-        if name == "leader changes" { return noElectionReason }
+        if name == "leader changes" { return noRivalReason }
+        if name == "snapshots" { return noSnapshotsReason }
+        if let reason = missingCauseReason(name) { return reason }
         guard name == "deaths" || name == "suspicions" || name == "false suspicions" else { return nil }
         return tooShortReason(isDeath: name == "deaths") ?? unknownMemberReason(.all)
+    }
+
+    /// Reports a count that is zero because nothing happened that it could have counted.
+    private func missingCauseReason(_ name: Bytes) -> UntestedReason? {
+        if upNodes.isEmpty, name != "crashes", name != "restarts", let reason = noMessagesReason { return reason }
+        let cause: Bytes
+        switch name {
+        case "undeliverable messages", "confirmed messages": cause = "direct messages"
+        case "deliveries", "payload copies": cause = "broadcasts"
+        case "refused starts": cause = "crashes"
+        case "lost messages": cause = "messages"
+        case _: return nil
+        }
+        guard scenario.cluster.custom == nil, recorded == nil, value(of: .named(cause, statistic: nil, per: nil)) == 0 else {
+            return nil
+        }
+        return UntestedReason("there were no \(cause)", "add a workload or a line that causes some")
     }
 
     /// Returns why a metric has no value.

@@ -36,7 +36,12 @@ extension BasicRun {
         var (event, observers) = (event, Scenario.Target.all)
         if case .reported(let inner, by: let reporters) = event { (event, observers) = (inner, reporters) }
         guard case .node(let target, let state) = event else { return nil }
-        let members = candidates(of: target).filter { $0 != excluded }
+        let members = simulation.nodes.filter { node in
+            let occurrence = ScenarioEvent(time: simulation.now, node: node, kind: .node(node, state))
+            return node != excluded
+                && (isMember(node, of: target) && !target.isRandom
+                    || isMember(node, of: target, when: occurrence))
+        }
         let membership: Scenario.Membership
         switch state {
         case .crashed, .paused:

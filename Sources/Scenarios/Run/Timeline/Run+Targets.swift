@@ -168,6 +168,7 @@ extension BasicRun {
         case .leader: return wasLeading(node, scenarioEvent)
         case .previousLeader: return rolesBeforeEvent.previousLeader == node
         case .followers:
+            if let hasLed = rolesBeforeEvent.ledUntilLost[node] { return !hasLed }
             let isUp = isNodeLoss ? !rolesBeforeEvent.isPaused(node) : status == .running
             return isUp && !wasLeading(node, scenarioEvent)
         case .random(_, let set), .share(_, let set): return isMember(node, of: set, when: scenarioEvent)
@@ -194,6 +195,8 @@ extension BasicRun {
     }
 
     private func wasLeading(_ node: NodeID, _ scenarioEvent: ScenarioEvent) -> Bool {
+        if let hasLed = rolesBeforeEvent.ledUntilLost[node] { return hasLed }
+        if case .elected = scenarioEvent.kind { return false }
         guard scenarioEvent.kind.isNodeLoss else { return currentLeader() == node }
         if let leader = rolesBeforeEvent.leader { return leader == node }
         // A deposed leader that has not noticed still counts while there is no other.

@@ -189,6 +189,9 @@ extension BasicRun {
                 if case .node(_, .crashed) = scenarioEvent.kind {
                     lastDisturbance = max(lastDisturbance, scenarioEvent.time)
                 }
+                if scenarioEvent.kind.isNodeLoss, case .node(let node, _) = scenarioEvent.kind {
+                    rolesBeforeEvent.ledUntilLost[node] = isMember(node, of: .leader, when: scenarioEvent)
+                }
                 rolesBeforeEvent.note(scenarioEvent)
             }
         }

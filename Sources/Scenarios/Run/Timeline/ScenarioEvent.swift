@@ -62,10 +62,18 @@ struct RolesBeforeEvent: Sendable {
     var leader: NodeID?
     var previousLeader: NodeID?
     private var paused: [NodeID] = []
+    /// Whether each node that is down or paused was the leader until then.
+    var ledUntilLost: SortedMap<NodeID, Bool> = SortedMap()
+    private var everPaused: [NodeID] = []
+    private var everDown: [NodeID] = []
+
     /// Whether any node was ever paused.
-    private(set) var hasPaused = false
+    var hasPaused: Bool { !everPaused.isEmpty }
 
     func isPaused(_ node: NodeID) -> Bool { paused.contains(node) }
+
+    /// Returns whether a node was ever paused, or ever went down.
+    func hasLost(_ node: NodeID, byPause: Bool) -> Bool { (byPause ? everPaused : everDown).contains(node) }
 
     mutating func note(_ scenarioEvent: ScenarioEvent) {
         switch scenarioEvent.kind {
@@ -77,8 +85,13 @@ struct RolesBeforeEvent: Sendable {
             leader = nil
         case .node(let node, .paused):
             paused.append(node)
-            hasPaused = true
-        case .node(let node, .resumed), .node(let node, .crashed): paused.removeAll { $0 == node }
+            if !everPaused.contains(node) { everPaused.append(node) }
+        case .node(let node, .crashed), .node(let node, .stopped):
+            paused.removeAll { $0 == node }
+            if !everDown.contains(node) { everDown.append(node) }
+        case .node(let node, .resumed), .node(let node, .restarted):
+            paused.removeAll { $0 == node }
+            _ = ledUntilLost.removeValue(forKey: node)
         case .leaderDeposed, .snapshotTaken, .snapshotInstalled, .node, .ran, .allClear: break
         }
     }

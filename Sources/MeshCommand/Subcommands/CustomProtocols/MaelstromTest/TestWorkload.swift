@@ -28,7 +28,8 @@ extension TestWorkload {
     func missingEvidence(in history: [TestOperation]) -> String? {
         let succeeded = history.filter { $0.client >= 0 && $0.outcome == .succeeded }
         guard !succeeded.isEmpty else { return "no request succeeded" }
-        guard succeeded.contains(where: { $0.writes || $0.reads }) else { return nil }
+        if succeeded.count == 1, succeeded[0].kind == "generate" { return "only one id was given out" }
+        guard succeeded.contains(where: { $0.writes || $0.reads || $0.isEventualUpdate }) else { return nil }
         guard succeeded.contains(where: \.writes) else { return "no write succeeded" }
         guard hasFinalRequests else { return succeeded.contains(where: \.reads) ? nil : "no read succeeded" }
         var lastReads: [String: TestOperation] = [:]
@@ -43,7 +44,8 @@ extension TestOperation {
     var isEventualUpdate: Bool { kind == "broadcast" || kind == "add" }
 
     fileprivate var writes: Bool {
-        isEventualUpdate || ["write", "cas", "send"].contains(kind) || steps.contains { $0 != "r" }
+        if isEventualUpdate { return request["delta"] as? Int != 0 }
+        return ["write", "cas", "send"].contains(kind) || steps.contains { $0 != "r" }
     }
 
     fileprivate var reads: Bool {

@@ -23,7 +23,9 @@ struct FailedRuns {
 
     /// Prints the runs, and why nothing was checked if no line of the sweep explains that.
     func print(_ file: ScenarioFile, _ sweep: Sweep, _ options: ReplaySubcommand.Options) {
-        if let unchecked, sweep.heldCount == 0, unchecked.outcomes.allSatisfy({ $0.untested == nil }) {
+        if let unchecked, sweep.heldCount == 0, sweep.verdict(isComplete: true) != .broken,
+            unchecked.outcomes.allSatisfy({ $0.untested == nil })
+        {
             for reason in unchecked.unknownReasons { Terminal.print("        \(Terminal.yellow("!")) \(reason)") }
         }
         for report in shown { TextPrinter.failure(file, report, options) }

@@ -1,0 +1,53 @@
+import MeshCore
+import Scenarios
+import Testing
+
+@Suite("The targets of events, and events that cannot occur")
+struct EventTargetTests {
+    private func verdict(_ fault: String, _ expectation: String, nodes: Int = 3) throws -> String {
+        try verdictAndReasons(
+            "duration 20s\ncluster nodes \(nodes) run raft, swim\ntimeline \(fault)\nexpect \(expectation)")
+    }
+
+    @Test(
+        "A node keeps its role while it is down, and a follower is what gets elected",
+        arguments: [
+            ("crash leader", "never follower elected after 1s", "broken"),
+            ("crash follower", "never follower elected after 1s", "held"),
+            ("crash leader", "never leader dead", "broken"),
+            ("crash leader", "never follower dead", "held"),
+            ("crash follower", "never follower dead", "broken"),
+            ("crash follower", "never leader dead", "held"),
+            ("crash follower", "never follower crashed after 3s", "broken"),
+            ("crash leader", "never follower crashed after 3s", "held"),
+            ("pause leader", "never leader paused after 3s", "broken"),
+            ("pause leader for 3s", "never leader resumed", "broken"),
+            ("restart leader", "never leader restarted", "broken"),
+            ("restart leader", "never follower restarted", "held"),
+        ])
+    func roles(fault: String, expectation: String, expected: String) throws {
+        #expect(try verdict("at 2s \(fault)", expectation).hasPrefix(expected))
+    }
+
+    @Test(
+        "An event that the scenario rules out is not tested",
+        arguments: [
+            ("at 2s pause n2", "never n1 paused", "no line of the timeline pauses n1"),
+            ("at 2s crash n2, n3 for 1s", "never n1 restarted", "no line of the timeline crashes n1"),
+            ("at 2s crash n1", "never snapshot taken", "not set to take snapshots"),
+            ("at 2s crash n1", "snapshots == 0", "not set to take snapshots"),
+            ("at 2s crash n1", "never asleep", "not set to quiesce"),
+            ("at 2s isolate n1", "refused starts == 0", "there were no crashes"),
+            ("at 0s crash all", "never term > 3", "no message arrived"),
+            ("at 2s crash all", "never commit > 100 after 3s", "was running"),
+        ])
+    func ruledOut(fault: String, expectation: String, reason: String) throws {
+        let text = try verdict(fault, expectation)
+        #expect(text.hasPrefix("unknown") && text.contains(reason), "\(text)")
+    }
+
+    @Test("A single node has no rival")
+    func singleNode() throws {
+        #expect(try verdict("at 2s restart n1", "never leader changes", nodes: 1).contains("only one node"))
+    }
+}
