@@ -67,7 +67,7 @@ public final class ProblemRegistry: Sendable {
     }
 
     /// Reports an error that leaves no lasting state; repeats within 10 s are only counted.
-    public func report(_ kind: Mesh.Problem.Kind, subject: String = "", _ text: String) {
+    package func report(_ kind: Mesh.Problem.Kind, subject: String = "", _ text: String) {
         report(kind, subject: subject, isLogged: true, text)
     }
 
