@@ -1,5 +1,6 @@
 import MeshCore
 import MeshHTTP
+import Synchronization
 
 /// The routes for a node's peers, lifecycle, notices and log entries.
 extension ControlHandler {
@@ -28,7 +29,44 @@ extension ControlHandler {
             let limit = try request.number("limit", in: 1...10_000) ?? 100
             handler.respond { .list(try await handler.mesh.logEntries(after: after, limit: limit).map(\.json)) }
         },
+        Route("GET /log?follow", options: ["after="]) { handler, request in
+            handler.followLog(after: try request.number("after", in: 0...Int.max).map { Raft.LogIndex(UInt64($0)) })
+        },
     ]
+
+    /// Responds with each entry that the node applies after an index, or from now on.
+    private func followLog(after index: Raft.LogIndex?) {
+        let (mesh, events) = (mesh, mesh.events { if case .applied = $0 { true } else { false } })
+        let start = Mutex(Raft.LogIndex.zero)
+        let begin: @Sendable () async throws -> Void = {
+            guard let applied = try await mesh.inspect({ $0.node.raft?.appliedIndex }) else {
+                throw MeshError.switchedOff("the replicated log")
+            }
+            start.withLock { $0 = index ?? applied }
+        }
+        follow(after: begin) { output in
+            var position = try await Self.writeEntries(of: mesh, after: start.withLock { $0 }, to: output)
+            for await case .applied(upTo: let applied) in events where applied > position {
+                position = try await Self.writeEntries(of: mesh, after: position, to: output)
+            }
+        }
+    }
+
+    /// Writes all applied entries after an index, and returns the index of the last one.
+    private static func writeEntries(
+        of mesh: Mesh, after index: Raft.LogIndex, to output: ResponseStream
+    ) async throws -> Raft.LogIndex {
+        var position = index
+        while true {
+            let entries = try await mesh.logEntries(after: position, limit: 1_000)
+            guard let first = entries.first, let last = entries.last else { return position }
+            if first.index != position.next {
+                try await output.write(line: ["index": .number(first.index.rawValue - 1), "kind": "compacted"])
+            }
+            for entry in entries { try await output.write(line: entry.json) }
+            position = last.index
+        }
+    }
 
     /// Responds with the current problems, and then with each new error.
     private func followErrors() {

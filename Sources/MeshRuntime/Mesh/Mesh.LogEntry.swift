@@ -24,9 +24,11 @@ extension Mesh {
         guard configuration.node.raft != nil else { throw .switchedOff("the replicated log") }
         return try await inspect { inspection in
             guard let raft = inspection.node.raft, limit > 0 else { return [] }
-            let newest = Raft.LogIndex(raft.appliedIndex.rawValue - min(raft.appliedIndex.rawValue, UInt64(limit)))
+            // An entry gets its time with the machine's output, which may still be waiting for the disk.
+            let last = min(raft.appliedIndex, inspection.applyTimes.lastIndex)
+            let newest = Raft.LogIndex(last.rawValue - min(last.rawValue, UInt64(limit)))
             var (index, entries, byteCount) = (max(position ?? newest, raft.log.baseIndex), [LogEntry](), 0)
-            while index < raft.appliedIndex, entries.count < limit, byteCount < 1 << 20 {
+            while index < last, entries.count < limit, byteCount < 1 << 20 {
                 index = index.next
                 guard let entry = raft.log.entry(at: index) else { break }
                 let time = inspection.applyTimes.time(of: index)
@@ -48,8 +50,11 @@ struct ApplyTimes: Sendable {
     /// The last index that was applied at each time.
     private var marks: [(upTo: Raft.LogIndex, time: Instant)] = []
 
+    /// The last index that has a time, or will never get one.
+    var lastIndex: Raft.LogIndex { marks.last?.upTo ?? unknownUpTo }
+
     mutating func noteApplied(upTo index: Raft.LogIndex, at time: Instant) {
-        guard index > marks.last?.upTo ?? unknownUpTo else { return }
+        guard index > lastIndex else { return }
         if let last = marks.last, time >= last.time, time - last.time < Self.resolution {
             return marks[marks.count - 1].upTo = index
         }

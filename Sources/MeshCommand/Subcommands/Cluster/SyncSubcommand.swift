@@ -8,7 +8,7 @@ enum SyncSubcommand {
         group: .cluster,
         summary: "wait until a running node has caught up, and report what it has",
         operands: "FOLDER",
-        options: [Option(name: "--peer", value: "NODE", summary: "sync with this peer, such as n7, instead of all")],
+        options: [Option(name: "--peer", value: "NODE", summary: "the id or folder of one peer (default: all peers)")],
         details: """
             Returns when the node has applied every previously committed entry of the replicated log, and its gossip
             state and channels match those of its connected peers. The exchange starts at once. A channel that is
@@ -27,8 +27,8 @@ enum SyncSubcommand {
     private static func run(_ arguments: Arguments) async throws -> ExitStatus {
         guard arguments.operands.count == 1 else { throw UsageError("\"mesh sync\" needs one folder") }
         let folder = NodeFolder(arguments.operands[0])
+        let query = try arguments.value("--peer").map { "?peer=\(try NodeID(operand: $0))" } ?? ""
         var client = try await folder.connect()
-        let query = arguments.value("--peer").map { "?peer=\(ControlClient.encoded(Bytes($0)))" } ?? ""
         let report = try JSON(parsing: client.expect("POST", "/sync" + query))
         let isSettled = report["settled"]?.bool == true
         let peers = report["peers"]?.strings ?? report["peer"]?.string.map { [$0] } ?? []

@@ -3,7 +3,7 @@ import MeshCore
 import MeshRuntime
 import Testing
 
-@Suite("mesh send, peers, pause and entries")
+@Suite("mesh send, peers, pause and entries", .serialized)
 struct PeerCommandTests {
     @Test("An operator sends messages, cuts a link, pauses a node and lists entries")
     func operate() throws {
@@ -23,6 +23,8 @@ struct PeerCommandTests {
         #expect(try nodes.eventually { try nodes.mesh("send", "a", "relayed", "--to", "c").status == 0 })
         #expect(try nodes.mesh("peers", "a", "--connect", "c").status == 0)
         #expect(try nodes.eventually { try connection(to: "c") == "connected" })
+        let synced = "\(try nodes.publicKey(of: "c").id) has the same gossip state"
+        #expect(try nodes.eventually { try nodes.mesh("sync", "a", "--peer", "c").output.contains(synced) })
         #expect(try nodes.mesh("peers", "a", "--disconnect", "n7").error.contains("not a trusted peer"))
         #expect(try nodes.mesh("send", "a", "hello", "--to", "nobody").status == 2)
 
@@ -35,5 +37,23 @@ struct PeerCommandTests {
         #expect(try nodes.mesh("resume", "b").status == 0)
         #expect(try nodes.eventually { try nodes.mesh("get", "a", "offline").output == "yes" })
         #expect(try nodes.eventually { try nodes.mesh("status").status == 0 })
+    }
+
+    @Test("A follower of the log gets every entry once and in order, the earlier ones and the new ones")
+    func followLog() throws {
+        let nodes = try NodeProcesses(["a"])
+        #expect(try nodes.eventually { try nodes.mesh("propose", "a", "put", "colour", "blue").status == 0 })
+        var client = try ControlClient(folder: nodes.path("a"), timeout: .seconds(60))
+        var indices: [Int] = []
+        try client.streamLines("/log?follow&after=0") { line in
+            let entry = try? JSON(parsing: line)
+            indices.append(entry?["index"]?.int ?? 0)
+            let text = entry?["text"]?.string ?? ""
+            if text.contains("blue") { return (try? nodes.mesh("propose", "a", "put", "colour", "red"))?.status == 0 }
+            return !text.contains("red")
+        }
+        let last = try #require(nodes.json("/status", of: "a")?["applied"]?.int)
+        #expect(last > 3 && indices == Array(1...last))
+        #expect(try nodes.mesh("entries", "a", "--follow", "--limit", "1").status == 2)
     }
 }
