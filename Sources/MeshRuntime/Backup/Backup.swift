@@ -72,7 +72,7 @@ public struct Backup: Hashable, Sendable {
 /// The reason why a backup cannot be made, read or restored.
 public struct BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Whether the file is truncated, corrupted, or not a backup at all.
-    public let isDamage: Bool
+    package let isDamage: Bool
     /// What is wrong, and what to do about it.
     public let description: String
 

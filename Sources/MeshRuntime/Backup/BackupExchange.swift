@@ -107,7 +107,7 @@ final class BackupExchange: Sendable {
         var page = Message(kind: .page, id: key.id, page: 0)
         var buffer: [UInt8] = []
         do {
-            try await BackupQuery.answer(query, about: mesh) { item in
+            try await BackupQuery.answer(query, of: key.peer, about: mesh) { item in
                 buffer += (0..<4).map { UInt8(truncatingIfNeeded: item.count >> (8 * $0)) }
                 buffer += item.slice
                 var start = 0

@@ -13,6 +13,8 @@ enum BackupQuery: Sendable {
         case write(key: Bytes, Gossip.Version, isDeletion: Bool)
         /// A channel and its latest batches; `nil` if the node cannot read its replica.
         case channel(Bytes, heads: [Channel.BatchHash]?, batchCount: Int)
+        /// The node has closed channels that the asker may not read; it reveals nothing else about them.
+        case withheld
     }
 
     private static let bucketCount: Int = 4_096
@@ -27,18 +29,24 @@ enum BackupQuery: Sendable {
     private static func bucket(of entry: Gossip.Entry) -> Int { Int(Checksum.crc32c(entry.key)) % bucketCount }
 
     /// Answers an encoded query.
-    static func answer(_ query: Bytes, about mesh: Mesh, _ emit: BackupExchange.ItemSink) async throws {
+    static func answer(_ query: Bytes, of asker: NodeID, about mesh: Mesh, _ emit: BackupExchange.ItemSink) async throws
+    {
         var reader = WireReader(query)
         switch try BackupQuery(from: &reader) {
         case .survey(let theirs):
             for holding in try await writes(of: mesh, differingFrom: theirs) { try await emit(holding.bytes) }
-            for channel in try await stored(nil, of: mesh) {
+            let channels = try await stored(nil, of: mesh)
+            if channels.contains(where: { $0.readers.map { !$0.isEmpty && !$0.contains(asker) } == true }) {
+                try await emit(Holding.withheld.bytes)
+            }
+            for channel in channels where channel.readers?.contains(asker) != false {
                 let holding = Holding.channel(
                     channel.name, heads: channel.machine?.headHashes, batchCount: channel.machine?.batchCount ?? 0)
                 try await emit(holding.bytes)
             }
         case .channel(let name, let heads):
-            guard let channel = try await stored(name, of: mesh).first, let machine = channel.machine,
+            guard let channel = try await stored(name, of: mesh).first, channel.readers?.contains(asker) != false,
+                let machine = channel.machine,
                 let stable = channel.stable, heads.allSatisfy({ machine.hasApplied($0) })
             else { return }
             for item in BackupItem.items(of: name, machine, stable) { try await emit(item.bytes) }
@@ -58,7 +66,7 @@ enum BackupQuery: Sendable {
         return writes
     }
 
-    private static func stored(_ name: Bytes?, of mesh: Mesh) async throws -> [StoredChannel] {
+    static func stored(_ name: Bytes?, of mesh: Mesh) async throws -> [StoredChannel] {
         try await Mesh.awaitReply { mesh.channels.post(.stored(name, $0)) }
     }
 
@@ -108,6 +116,7 @@ extension BackupQuery.Holding {
             writer.number(heads?.count ?? 0)
             for head in heads ?? [] { head.encode(into: &writer) }
             writer.number(batchCount)
+        case .withheld: writer.byte(2)
         }
         return Bytes(writer.take())
     }
@@ -122,6 +131,7 @@ extension BackupQuery.Holding {
             let (name, isReadable) = (try BackupItem.channelName(&reader), try reader.flag())
             let heads: [Channel.BatchHash] = try reader.list(limit: Frame.byteLimit)
             self = .channel(name, heads: isReadable ? heads : nil, batchCount: Int(clamping: try reader.number()))
+        case 2: self = .withheld
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }

@@ -114,7 +114,7 @@ struct OnlineBackup: Sendable {
     /// Passes on the items of a node's answer, and returns whether it was whole and valid.
     private func ask(_ node: NodeID, _ query: BackupQuery, _ sink: BackupExchange.ItemSink) async throws -> Bool {
         guard node != mesh.id else {
-            try await BackupQuery.answer(query.bytes, about: mesh, sink)
+            try await BackupQuery.answer(query.bytes, of: mesh.id, about: mesh, sink)
             return true
         }
         do {
@@ -152,8 +152,13 @@ struct OnlineBackup: Sendable {
 extension OnlineBackup {
     private func emitChannels(_ surveys: [Survey], to sink: BackupItem.Sink) async throws {
         var channels: [Bytes: [Replica]] = [:]
+        let stored = try await BackupQuery.stored(nil, of: mesh)
+        let readers = Dictionary(uniqueKeysWithValues: stored.map { ($0.name, $0.readers ?? []) })
         for survey in surveys {
+            for case .withheld in survey.holdings ?? [] { try await sink(.withheld(by: survey.node)) }
             for case .channel(let name, let heads, let batchCount) in survey.holdings ?? [] {
+                // A node may not know yet that it was removed, and must not be told the heads of the members.
+                if let known = readers[name], !known.isEmpty, !known.contains(survey.node) { continue }
                 channels[name, default: []].append(Replica(node: survey.node, heads: heads, batchCount: batchCount))
             }
         }

@@ -38,10 +38,12 @@ final class ChannelComparison {
     }
 
     let goal: Goal
-    let ticket: UInt64 = .random(in: 0 ... .max)
+    /// The only peers that may be asked; `nil` means all.
+    var audience: Set<NodeID>?
+    private(set) var ticket: UInt64 = .random(in: 0 ... .max)
     let deadline: Instant
     private var completions: [Completion]
-    private let heads: [Channel.BatchHash]
+    private var heads: [Channel.BatchHash]
     private(set) var progress: [NodeID: Progress] = [:]
     /// Whether this node has fetched all batches of a peer that has some.
     private(set) var hasCaughtUp: Bool = false
@@ -58,6 +60,9 @@ final class ChannelComparison {
 
     func add(_ completion: @escaping Completion) { completions.append(completion) }
 
+    /// Discards all answers, because the batches that they name may have been withdrawn.
+    func restart(heads: [Channel.BatchHash]) { (self.heads, progress, ticket) = (heads, [:], .random(in: 0 ... .max)) }
+
     func finish(_ result: Result<Bool, MeshError>) {
         for completion in completions { completion(self, result) }
     }
@@ -73,8 +78,14 @@ final class ChannelComparison {
         }
     }
 
-    func take(_ answer: ChannelProbe, from peer: NodeID, at now: Instant) {
+    /// - Parameter roster: The hash of this node's roster, if the channel is closed.
+    func take(_ answer: ChannelProbe, from peer: NodeID, under roster: Channel.BatchHash?, at now: Instant) {
         guard var known = progress[peer], known.answer != .hasBatches else { return }
+        if let theirs = answer.roster, theirs != roster {
+            (known.answer, known.nextQuestionTime) = (.lacksBatches, now + Self.pollInterval)
+            progress[peer] = known
+            return
+        }
         known.answer = answer.kind
         if answer.kind == .lacksBatches || answer.kind == .hasBatches { known.heads = known.heads ?? answer.heads }
         if answer.kind == .lacksBatches, isUrgent { known.nextQuestionTime = now + Self.pollInterval }
@@ -98,7 +109,8 @@ final class ChannelComparison {
                 hasCaughtUp = hasCaughtUp || !heads.isEmpty
             }
             if known.answer != .hasBatches, known.nextQuestionTime <= now {
-                let question = ChannelProbe(channel: name, ticket: ticket, kind: .question, heads: heads)
+                let question = ChannelProbe(
+                    channel: name, ticket: ticket, kind: .question, heads: heads, roster: machine.roster?.hash)
                 peers.outgoing.append(question.envelope(to: peer))
                 known.nextQuestionTime = now + .seconds(1)
             }
@@ -110,11 +122,13 @@ final class ChannelComparison {
     }
 
     private func candidates(_ peers: ChannelPeers) -> [NodeID] {
-        switch goal {
-        case .sync(let peer?): [peer]
-        case .answers(let asked): asked.filter(peers.linked.contains)
-        case _: peers.linked
-        }
+        let all =
+            switch goal {
+            case .sync(let peer?): [peer]
+            case .answers(let asked): asked.filter(peers.linked.contains)
+            case _: peers.linked
+            }
+        return audience.map { all.filter($0.contains) } ?? all
     }
 
     /// Returns the peers that are members of the channel, or may be, and do not match yet.

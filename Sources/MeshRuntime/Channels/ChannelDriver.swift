@@ -15,6 +15,8 @@ final class ChannelDriver {
     var problems: ProblemRegistry?
     private var lastAppendID: UInt64 = 0
     private var changed: Set<Bytes> = []
+    /// Set when a snapshot, a checkpoint or a withdrawal has replaced the contents, after which a stream may be gone.
+    var isReplaced: Bool = false
     /// A cache of verified signatures, because a node that is catching up may receive the same batch several times.
     private var verified: Set<Channel.SignatureClaim> = []
 
@@ -44,6 +46,7 @@ final class ChannelDriver {
         let editRequests: [Channel.EditRequest]
         switch appendRequest.edits {
         case .fixed(let fixed): editRequests = fixed
+        case .assignment(let role, to: let member): return assign(role, to: member, appendRequest, at: now)
         case .computed(let compute):
             submitAppends(at: now)
             editRequests = compute(driver.machine)
@@ -55,6 +58,20 @@ final class ChannelDriver {
         // Computed positions are valid only in the state that they were computed from.
         if case .computed = appendRequest.edits { return submitAppends(at: now) }
         if queuedAppends.count >= Self.groupLimit { submitAppends(at: now) }
+    }
+
+    /// Changes a role, and replies with the number of changes.
+    private func assign(
+        _ role: Channel.Role, to member: Channel.Identity, _ request: ChannelHost.AppendRequest, at now: ClockReading
+    ) {
+        // An earlier change is not in the roster until it is signed.
+        let isPending = pendingAppends.values.contains { if case .assignment = $0.edits { true } else { false } }
+        guard isPending || driver.machine.roster?.role(of: member) != role else { return request.finish(.success(0)) }
+        lastAppendID += 1
+        pendingAppends[lastAppendID] = ChannelHost.AppendRequest(
+            edits: request.edits, others: 0, deadline: request.deadline
+        ) { _, result in request.finish(result.map { _ in 1 }) }
+        take(.command(.assign(id: lastAppendID, role, to: member)), at: now)
     }
 
     /// Passes the queued appends to the machine.
@@ -113,9 +130,10 @@ final class ChannelDriver {
             }
             driver.take(.command(.judged(ticket: ticket, results)), at: now)
         case .applied(let batch): for operation in batch.operations { changed.insert(operation.stream) }
-        case .recalled: changed.formUnion(driver.machine.streams)
+        case .recalled: isReplaced = true
         case .held(let id, _, let count): finish(id, .success(count))
         case .refused(let id, .tooLarge): finish(id, .failure(.tooLarge))
+        case .refused(let id, .revoked): finish(id, .failure(.outcomeUnknown))
         case .refused(let id, let reason): finish(id, .failure(.configuration("\(reason)")))
         case .appeared, .disappeared: changed.insert(ChannelHost.presenceStream)
         // A full buffer and a roster that is not up to date are routine.

@@ -41,6 +41,8 @@ extension ChannelHost {
             case fixed([Channel.EditRequest])
             /// Computes the edits from the channel's state at the time they are applied.
             case computed(@Sendable (Channel.Node) -> [Channel.EditRequest])
+            /// Changes a role in a closed channel; the result is the number of changes, 0 or 1.
+            case assignment(Channel.Role, to: Channel.Identity)
         }
 
         /// Receives the ID of the first edit if any was applied, even if waiting for acknowledgements then failed, and
@@ -78,4 +80,6 @@ struct StoredChannel: Sendable {
     let machine: Channel.Node?
     /// `nil` as well if the node stores nothing.
     let stable: Channel.Stable?
+    /// The nodes that may learn anything about a closed channel; `nil` if it is open.
+    let readers: Set<NodeID>?
 }

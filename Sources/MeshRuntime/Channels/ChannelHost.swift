@@ -7,14 +7,10 @@ import Synchronization
 /// The thread starts when the first channel is opened. Channels use the links of the node's event loop, which forwards
 /// incoming envelopes to this host and sends its outgoing ones.
 final class ChannelHost: Sendable {
-    /// The maximum size of a channel name, 64 bytes.
-    static let nameLimit = 64
     /// The reserved stream name under which presence watchers are notified.
     static let presenceStream: Bytes = ""
     /// The maximum size of the queued envelopes, 16 MiB; further ones are dropped, and anti-entropy recovers them.
     private static let queueLimit = 16 << 20
-
-    static func isValid(_ name: Bytes) -> Bool { !name.isEmpty && name.count <= nameLimit }
 
     /// The input that has accumulated since the last iteration of the loop.
     struct LoopInbox: Sendable {
@@ -23,6 +19,8 @@ final class ChannelHost: Sendable {
         var byteCount = 0
         /// The connected peers, if they have changed, and the time of the latest new link.
         var linked: (peers: [NodeID], time: Instant)?
+        /// The keys of the trusted peers, if they have changed.
+        var keys: [NodeID: PublicKey]?
         /// Whether all channels are paused, if that has changed.
         var isPaused: Bool?
         /// All nodes whose keys were revoked, if the list has grown.
@@ -42,6 +40,7 @@ final class ChannelHost: Sendable {
         var linked: (peers: [NodeID], time: Instant) = ([], .zero)
         var isPaused: Bool = false
         var revoked: [NodeID] = []
+        var keys: [NodeID: PublicKey] = [:]
         /// Sends envelopes; `nil` while the node is not running.
         var send: (@Sendable ([ChannelEnvelope]) -> Void)?
         var hasThread = false
@@ -117,6 +116,18 @@ final class ChannelHost: Sendable {
         wakeup.signal()
     }
 
+    /// Records the key of a peer before its link is reported; a node trusts only one key for each ID.
+    ///
+    /// - Parameter trusted: Returns the keys of all trusted peers, and is called only if that of `peer` is not known.
+    func identify(_ peer: NodeID, among trusted: () -> [NodeID: PublicKey]) {
+        guard state.withLock({ $0.identity != nil && $0.keys[peer] == nil }) else { return }
+        let keys = trusted()
+        state.withLock { state in
+            state.keys.merge(keys) { known, _ in known }
+            state.input.keys = state.keys
+        }
+    }
+
     /// Records nodes whose keys were revoked.
     func update(revoked: [NodeID]) {
         state.withLock { state in
@@ -130,7 +141,13 @@ final class ChannelHost: Sendable {
     func receive(_ arrived: [(content: [UInt8], from: NodeID)]) {
         let arrived = arrived.filter { !backups.receive($0.content, from: $0.from) }
         let isWanted = state.withLock { state in
-            if state.send != nil, arrived.contains(where: { ChannelProbe.isProbe($0.content) }) { startThread(&state) }
+            if state.send != nil, !state.hasThread,
+                arrived.contains(where: {
+                    ChannelProbe.isProbe($0.content) || ChannelEnvelope.isOfClosedChannel($0.content)
+                })
+            {
+                startThread(&state)
+            }
             guard state.hasThread else { return false }
             for (content, peer) in arrived where state.input.byteCount < Self.queueLimit {
                 state.input.byteCount += content.count
@@ -163,7 +180,7 @@ final class ChannelHost: Sendable {
         guard !state.hasThread else { return }
         state.hasThread = true
         (state.input.linked, state.input.revoked) = (state.linked, state.revoked)
-        state.input.isPaused = state.isPaused
+        (state.input.isPaused, state.input.keys) = (state.isPaused, state.keys)
         DispatchQueue(label: "mesh.channels", qos: .userInitiated).async { [self] in
             var loop = ChannelLoop(self)
             loop.run()

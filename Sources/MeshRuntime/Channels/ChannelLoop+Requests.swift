@@ -4,6 +4,7 @@ import MeshCore
 extension ChannelLoop {
     mutating func handle(_ request: ChannelHost.Request, at now: ClockReading) {
         do throws(MeshError) {
+            guard try admit(request, at: now) else { return }
             switch request {
             case .append(let name, _): try channel(name, rejoins: true, at: now).serve(request, at: now)
             case .inspect(let name, _): try channel(name, rejoins: false, at: now).serve(request, at: now)
@@ -62,9 +63,8 @@ extension ChannelLoop {
     }
 
     private func checkName(_ name: Bytes) throws(MeshError) {
-        guard ChannelHost.isValid(name) else {
-            throw .configuration("a channel name must be 1 to \(ChannelHost.nameLimit) bytes long")
-        }
+        guard ClosedChannelName.isOpenOrQualified(name) else { throw .invalidChannelName }
+        if name.count > Channel.Address.nameLimit, host.signer.identity == nil { throw .noKeyForClosedChannels }
     }
 
     private func checkLink(to peer: NodeID?) throws(MeshError) {
@@ -108,7 +108,8 @@ extension ChannelLoop {
         try checkLink(to: peer)
         var report = Mesh.ChannelSyncReport()
         if let listingFailure { report.problems = [listingFailure.text] }
-        let all = listingFailure == nil ? try checked(at: now) : []
+        let all =
+            listingFailure == nil ? try checked(at: now).filter { $0.standing == .member || $0.problem != nil } : []
         report.channelCount = all.count
         var remaining = all.count + 1
         func finishOne() {
@@ -146,6 +147,6 @@ extension StoredChannel {
         let isHealthy = channel.condition == .healthy
         self.init(
             name: channel.name, machine: isHealthy ? channel.machine : nil,
-            stable: isHealthy ? channel.storage.stable : nil)
+            stable: isHealthy ? channel.storage.stable : nil, readers: channel.backupReaders)
     }
 }

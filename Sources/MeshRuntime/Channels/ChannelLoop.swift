@@ -26,6 +26,8 @@ struct ChannelLoop: ~Copyable {
     var left: [Bytes: ChannelMembership] = [:]
     /// The channels that were read and found empty, oldest first; the node joins one if a peer turns out to have data.
     var dormant: [Bytes] = []
+    /// A closed channel for each short name of those that this node has or has left.
+    var closedNames: [Bytes: ClosedChannelName] = [:]
     /// Why the stored channels cannot be listed, and when to try again.
     private(set) var listingFailure: (text: String, retryTime: Instant)?
     private var due: [HostedChannel] = []
@@ -84,7 +86,10 @@ struct ChannelLoop: ~Copyable {
     }
 
     private mutating func updatePeers(_ input: ChannelHost.LoopInbox, at now: ClockReading) {
-        guard input.linked != nil || input.revoked != nil || input.isPaused != nil else { return }
+        guard input.linked != nil || input.revoked != nil || input.isPaused != nil || input.keys != nil else { return }
+        if let keys = input.keys, let own = host.signer.identity?.publicKey {
+            peers.identities = (keys.values + [own]).sorted { $0.id < $1.id }.map { Channel.Identity($0) }
+        }
         if let linked = input.linked { peers.update(linked: linked.peers, changedAt: linked.time) }
         peers.revoked = input.revoked ?? peers.revoked
         peers.isPaused = input.isPaused ?? peers.isPaused
@@ -99,6 +104,7 @@ struct ChannelLoop: ~Copyable {
     mutating func add(_ channel: HostedChannel) {
         channels[channel.name] = channel
         dormant.removeAll { $0 == channel.name }
+        noteName(of: channel)
         markDue(channel)
         dropIfRemoved(channel)
     }
@@ -121,11 +127,12 @@ struct ChannelLoop: ~Copyable {
         for channel in due {
             channel.isDue = false
             if !channel.isRemoved { channel.advance(at: now) }
+            noteName(of: channel)
             if channel.isRemoved {
                 dropIfRemoved(channel)
             } else if channel.isExpired(at: now.elapsed) {
                 channels[channel.name] = nil
-                dormant = dormant.suffix(Self.dormantLimit - 1) + [channel.name]
+                if channel.closed == nil { dormant = dormant.suffix(Self.dormantLimit - 1) + [channel.name] }
             } else {
                 schedule(channel, at: now.elapsed)
                 limitDescriptors(after: channel.storage)
@@ -185,6 +192,9 @@ struct ChannelLoop: ~Copyable {
             return
         }
         guard let (name, message) = envelope.decoded() else { return }
+        if name.count > Channel.Address.nameLimit, channels[name] == nil {
+            acceptInvitation(message, to: name, at: now)
+        }
         if channels[name] == nil, !peers.isPaused, dormant.contains(name) {
             switch message {
             case .here:
@@ -201,6 +211,6 @@ struct ChannelLoop: ~Copyable {
     }
 
     private mutating func revive(_ name: Bytes, at now: ClockReading) -> HostedChannel? {
-        dormant.contains(name) ? try? channel(name, rejoins: false, at: now) : nil
+        dormant.contains(name) && closedNames[name] == nil ? try? channel(name, rejoins: false, at: now) : nil
     }
 }

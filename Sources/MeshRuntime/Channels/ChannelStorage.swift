@@ -10,6 +10,8 @@ import MeshCore
 /// | `damaged-channels/NAME.N` | the ``DamagedChannelCopies`` |
 /// | `temporary-channel` | a log that is being written or removed |
 ///
+/// The closed channels of each creator have the same layout in `channels-closed/KEY`.
+///
 /// Records stay in memory until they are durable, so that a commit can be repeated after ``reopen()``.
 final class ChannelStorage: FileRecordStore {
     typealias Stable = Channel.Stable
@@ -22,7 +24,7 @@ final class ChannelStorage: FileRecordStore {
     }
 
     private let name: Bytes
-    /// The node's log folder; `nil` if the node stores nothing.
+    /// The node's log folder, or that of a closed channel's creator; `nil` if the node stores nothing.
     private let root: String?
     private let settings: Storage.Settings
     /// `nil` until the node joins the channel.
@@ -35,8 +37,10 @@ final class ChannelStorage: FileRecordStore {
     private var damagedCopies: DamagedChannelCopies
 
     init(_ name: Bytes, _ configuration: Mesh.Configuration) {
+        let location = configuration.folder.map { ChannelDirectory.location(of: name, in: $0) }
+        let name = location?.name ?? name
         self.name = name
-        self.root = configuration.folder
+        self.root = location?.root
         self.settings = configuration.storage
         let folder = "\(root ?? "")/damaged-channels"
         self.damagedCopies = DamagedChannelCopies(in: folder, prefix: ChannelDirectory.path(of: name, in: folder))
@@ -47,12 +51,17 @@ final class ChannelStorage: FileRecordStore {
     /// Returns the names of the channels that have a log or a recorded membership, in ascending order.
     static func names(in root: String) throws(FileError) -> [Bytes] {
         let logs = try ChannelDirectory.names(in: "\(root)/channels", suffix: "")
-        return Set(logs + (try ChannelDirectory.names(in: "\(root)/channel-states", suffix: ".state"))).sorted()
+        var all = Set(logs + (try ChannelDirectory.names(in: "\(root)/channel-states", suffix: ".state")))
+        for (path, creator) in try ChannelDirectory.closedRoots(in: root) {
+            all.formUnion(try names(in: path).map { ClosedChannelName($0, creator: creator).qualified })
+        }
+        return all.sorted()
     }
 
     /// Removes what a crash has left of a replacement or a removal.
     static func removeTemporaryFiles(in root: String) throws(FileError) {
         try ChannelDirectory.remove(temporaryPath(in: root))
+        for (path, _) in try ChannelDirectory.closedRoots(in: root) { try removeTemporaryFiles(in: path) }
     }
 
     private static func temporaryPath(in root: String) -> String { "\(root)/temporary-channel" }

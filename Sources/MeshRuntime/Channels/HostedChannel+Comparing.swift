@@ -14,8 +14,9 @@ extension HostedChannel {
     }
 
     func receive(_ probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
+        compareRoster(of: probe, from: peer, at: now)
         guard probe.kind != .question else { return questions.append((probe, peer)) }
-        comparisons.first { $0.ticket == probe.ticket }?.take(probe, from: peer, at: now.elapsed)
+        comparisons.first { $0.ticket == probe.ticket }?.take(probe, from: peer, under: rosterHash, at: now.elapsed)
     }
 
     func noteEqualDigest(of peer: NodeID, at now: ClockReading) {
@@ -32,13 +33,16 @@ extension HostedChannel {
 
     func answerQuestions() {
         for (question, peer) in questions {
-            var answer = ChannelProbe(channel: name, ticket: question.ticket, kind: .unavailable)
+            // An outsider gets the same answer as from a node that does not have the channel.
+            let isInformed = mayInform(peer)
+            var answer = ChannelProbe(channel: name, ticket: question.ticket, kind: isInformed ? .unavailable : .absent)
             // Two members that leave at the same time must not rely on each other.
-            if isSyncing, !isLeaving {
+            if isInformed, isSyncing, !isLeaving {
                 let machine = machine
                 let kind: ChannelProbe.Kind =
                     question.heads.allSatisfy(machine.hasApplied) ? .hasBatches : .lacksBatches
-                answer = ChannelProbe(channel: name, ticket: question.ticket, kind: kind, heads: machine.headHashes)
+                answer = ChannelProbe(
+                    channel: name, ticket: question.ticket, kind: kind, heads: machine.headHashes, roster: rosterHash)
             }
             peers.outgoing.append(answer.envelope(to: peer))
         }
@@ -50,6 +54,8 @@ extension HostedChannel {
         advanceRecovery(at: now)
         guard !comparisons.isEmpty else { return }
         let machine = machine
+        let audience = probedPeers
+        for comparison in comparisons { comparison.audience = audience }
         for comparison in comparisons where isSyncing {
             let before = comparison.matchedPeers
             comparison.advance(name, machine, peers, at: now.elapsed)
@@ -77,7 +83,7 @@ extension HostedChannel {
         }
         guard let peer = differing.randomElement() else { return }
         transferTime = now
-        peers.outgoing.append(ChannelEnvelope(machine.reconciliationRequest, of: name, to: peer))
+        peers.outgoing.append(ChannelEnvelope(machine.enclosed(machine.reconciliationRequest), of: name, to: peer))
     }
 
     /// Updates what this node knows about the progress of the online members.

@@ -148,7 +148,8 @@ extension HostedChannel {
             let answers = comparisons.first { $0.goal == .observe }?.progress ?? [:]
             return membership.isOwnHistory(in: machine)
                 || membership.members.allSatisfy {
-                    peers.revoked.contains($0) || answers[$0]?.answer == .absent || answers[$0]?.isFetched == true
+                    peers.revoked.contains($0) || machine.hasRemoved($0) || answers[$0]?.answer == .absent
+                        || answers[$0]?.isFetched == true
                 }
         }
         guard let latestOwn = membership.latestOwn else { return hasCaughtUp && machine.waitingCount == 0 }

@@ -81,6 +81,7 @@ extension HostedChannel {
             case .poll: return poll(at: now) { reply(.success(wasMember)) }
             case .join: if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
             case .acceptLoss: try acceptLoss()
+            case .leave where standing == .removed: try remove()
             case .leave where machine.batchCount > 0 || condition != .healthy || !heldRequests.isEmpty:
                 return try leave(at: now, reply)
             case .leave, .delete: try remove()

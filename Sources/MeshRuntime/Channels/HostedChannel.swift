@@ -8,6 +8,8 @@ final class HostedChannel {
     static let checkInterval: Interval = .seconds(5)
 
     let name: Bytes
+    /// `nil` if the channel is open.
+    let closed: ClosedChannelName?
     let host: ChannelHost
     let peers: ChannelPeers
     let storage: ChannelStorage
@@ -42,6 +44,10 @@ final class HostedChannel {
 
     /// The requests that wait until the channel has caught up, oldest first.
     var heldRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
+    /// The requests that wait until this node knows its role in a closed channel.
+    var unadmittedRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
+    /// The hash of a closed channel's roster at the last commit.
+    var rosterHash: Channel.BatchHash?
     var isLeaving: Bool = false
     /// Whether the node is out of the channel, so that the loop must drop this object.
     var isRemoved: Bool = false
@@ -53,6 +59,7 @@ final class HostedChannel {
 
     init(_ name: Bytes, _ host: ChannelHost, _ peers: ChannelPeers, at now: ClockReading) {
         self.name = name
+        self.closed = ClosedChannelName(qualified: name)
         self.host = host
         self.peers = peers
         self.storage = ChannelStorage(name, host.configuration)
@@ -68,12 +75,14 @@ final class HostedChannel {
 
     /// Whether the node is a member, or acts as one for as long as an application uses the channel.
     var isListed: Bool {
-        phase != nil || failure != nil || isPaused || presence != nil || host.watchers.isWatched(name)
+        phase != nil || failure != nil
+            || closed == nil && (isPaused || presence != nil || host.watchers.isWatched(name))
     }
 
     /// Whether the channel was only read, and has not been used for a while.
     func isExpired(at now: Instant) -> Bool {
         phase == nil && now - lastUseTime > Self.checkInterval * 2 && comparisons.isEmpty && !isListed
+            && unadmittedRequests.isEmpty
     }
 
     // MARK: - Starting and stopping
@@ -103,6 +112,7 @@ final class HostedChannel {
         }
         try storage.shrink()
         isNew = !hasData
+        rosterHash = machine.roster?.hash
         driver = ChannelDriver(name, machine, storage, host.signer, at: now)
         driver?.problems = host.configuration.problems
         updatePeers(at: now)
@@ -111,8 +121,8 @@ final class HostedChannel {
 
     private func makeMachine(_ stable: Channel.Stable?) -> Channel.Node {
         var machine = Channel.Node(
-            id: host.configuration.node.id, members: [], isOpen: true, settings: host.configuration.channels,
-            random: Random(seed: .random(in: 0 ... .max)))
+            hosting: closed, on: host.configuration.node.id, key: host.signer.identity?.publicKey,
+            settings: host.configuration.channels)
         if let stable { machine.restore(stable) }
         return machine
     }
@@ -120,8 +130,8 @@ final class HostedChannel {
     /// Fails everything that waits for the channel.
     func failRequests(_ error: MeshError) {
         driver?.failAppends(error)
-        let (held, open) = (heldRequests, comparisons)
-        (heldRequests, comparisons) = ([], [])
+        let (held, open) = (heldRequests + unadmittedRequests, comparisons)
+        (heldRequests, unadmittedRequests, comparisons) = ([], [], [])
         for (request, _) in held { request.fail(error) }
         for comparison in open { comparison.finish(.failure(error)) }
     }
@@ -142,15 +152,17 @@ final class HostedChannel {
 
     func updatePeers(at now: ClockReading) {
         guard failure == nil else { return }
+        // In-process nodes have no keys, and their signatures do not start with one.
+        if !peers.identities.isEmpty { driver?.take(.command(.identify(peers.identities)), at: now) }
         driver?.take(.command(.reach(isSyncing ? peers.linked : [])), at: now)
         driver?.take(.command(.dismiss(peers.revoked)), at: now)
     }
 
     func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {
         guard isSyncing, let driver else { return }
-        switch message {
-        case .digest(let hash, ask: _) where hash == driver.machine.itemHash: noteEqualDigest(of: peer, at: now)
-        case .summary, .entries, .symbols, .state, .sequel: transferTime = now.elapsed
+        switch content(of: message, from: peer) {
+        case .digest(let hash, ask: _)? where hash == driver.machine.itemHash: noteEqualDigest(of: peer, at: now)
+        case .summary?, .entries?, .symbols?, .state?, .sequel?: transferTime = now.elapsed
         case _: break
         }
         driver.take(.receive(message, from: peer), at: now)
@@ -167,6 +179,7 @@ final class HostedChannel {
         }
         driver?.submitAppends(at: now)
         settle(at: now)
+        releaseUnadmittedRequests(at: now.elapsed)
         answerQuestions()
         advanceComparisons(at: now)
         guard releaseHeldRequests(at: now) else { return }
@@ -181,6 +194,8 @@ final class HostedChannel {
         let changed = try driver.settle(at: now, into: &envelopes)
         try storage.noteStored(latestOwn: driver.machine.latestOwnHash ?? Channel.BatchHash.none)
         for stream in changed { host.watchers.notify(name, stream) }
+        if exchange(&driver.isReplaced, with: false) { host.watchers.notifyOfReplacement(name) }
+        noteRoster()
         if !isPaused && !peers.isPaused { peers.outgoing += envelopes }
     }
 
@@ -188,7 +203,7 @@ final class HostedChannel {
     func nextDeadline(after now: Instant) -> Instant {
         if let failure { return failure.retryTime }
         var deadline = min(checkTime, driver?.nextDeadline ?? checkTime)
-        if !comparisons.isEmpty || !heldRequests.isEmpty {
+        if !comparisons.isEmpty || !heldRequests.isEmpty || !unadmittedRequests.isEmpty {
             deadline = min(deadline, now + ChannelComparison.pollInterval)
         }
         return deadline

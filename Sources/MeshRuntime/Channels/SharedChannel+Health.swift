@@ -30,6 +30,8 @@ extension SharedChannel {
 
         /// The name of the channel.
         public let name: Bytes
+        /// What this node may do; in an open channel, every node is a writer.
+        public let role: Channel.Role
         /// Whether the channel can be read and edited on this node.
         public let condition: Condition
         /// What is wrong and what to do about it; `nil` if the channel is healthy.
@@ -70,6 +72,7 @@ extension SharedChannel {
         init(_ channel: HostedChannel) {
             let node = channel.machine
             name = channel.name
+            role = node.role
             condition = channel.condition
             problem = channel.problem
             damagedFiles = channel.damagedFiles

@@ -11,6 +11,9 @@ extension Mesh {
     ///
     /// Any node of the mesh may join a channel, and does so by editing it or by reading one that a peer has. The node
     /// stores the channel in its directory and rejoins it automatically after a restart.
+    ///
+    /// A name of up to 64 bytes is that of an open channel; see ``createClosedChannel(_:)`` for the other kind. If this
+    /// node knows a closed channel with the same short name, call ``SharedChannel/join()`` before using the open one.
     public func channel(_ name: Bytes) -> SharedChannel { SharedChannel(name: name, host: channels) }
 
     /// The names of the channels that this node has joined, in ascending order.
@@ -21,6 +24,7 @@ extension Mesh {
 
 /// A handle to a channel, which is a set of replicated CRDTs; see ``Mesh/channel(_:)``.
 public struct SharedChannel: Sendable {
+    /// The name; that of a closed channel starts with its creator's key in hexadecimal and a slash.
     public let name: Bytes
     let host: ChannelHost
 

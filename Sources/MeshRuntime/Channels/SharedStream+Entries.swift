@@ -55,7 +55,7 @@ extension SharedStream {
         try await channel.inspect { [name, channel] node in
             guard let entry = node.entry(id, in: node.storedContent(of: name, at: keys).log) else { return nil }
             return EntryDetails(
-                entry: entry, authorKey: channel.key(of: entry, signature: node.signatures(of: [entry])[0]),
+                entry: entry, authorKey: channel.key(of: entry, signature: node.authorKeys(of: [entry])[0]),
                 vectorClock: node.vectorClock(of: id), acknowledgementCount: node.acknowledgementCount(of: id))
         }
     }
@@ -91,7 +91,7 @@ extension SharedChannel {
 extension MeshError {
     static var unknownCursor: MeshError {
         .configuration(
-            "the cursor refers to edits that this node does not have there; "
+            "the cursor refers to edits that this node does not have there, or that were withdrawn; "
                 + "check the channel and the stream, wait until the node has synced, or start again without a cursor")
     }
 }

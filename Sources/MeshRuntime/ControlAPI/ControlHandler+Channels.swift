@@ -4,7 +4,7 @@ import Synchronization
 
 /// The routes under `/channels`.
 extension ControlHandler {
-    static let channelRoutes: [Route] = wholeChannelRoutes + streamRoutes
+    static let channelRoutes: [Route] = (wholeChannelRoutes + closedChannelRoutes + streamRoutes).map(acceptingCreator)
 
     private static let wholeChannelRoutes: [Route] = [
         Route("GET /channels") { handler, _ in handler.respond { try await handler.mesh.channelNames.json } },
@@ -64,9 +64,9 @@ extension ControlHandler {
         },
     ]
 
-    private typealias ChannelAction = @Sendable (SharedChannel, HTTPRequest) async throws -> JSON
+    typealias ChannelAction = @Sendable (SharedChannel, HTTPRequest) async throws -> JSON
 
-    private static func route(_ pattern: String, options: [String] = [], _ action: @escaping ChannelAction) -> Route {
+    static func route(_ pattern: String, options: [String] = [], _ action: @escaping ChannelAction) -> Route {
         Route(pattern, options: options) { handler, request in
             handler.respond {
                 try await reportingAbsence { try await action(handler.mesh.channel(Bytes(request.path[1])), request) }
@@ -75,7 +75,7 @@ extension ControlHandler {
     }
 
     /// Creates a route that first gives a channel that is new to this node time to sync.
-    private static func read(_ pattern: String, options: [String] = [], _ action: @escaping ChannelAction) -> Route {
+    static func read(_ pattern: String, options: [String] = [], _ action: @escaping ChannelAction) -> Route {
         route(pattern, options: options) { channel, request in
             try await channel.catchUp()
             return try await action(channel, request)

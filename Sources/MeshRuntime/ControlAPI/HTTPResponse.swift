@@ -65,6 +65,7 @@ struct HTTPResponse: Sendable {
         case .outcomeUnknown, .cancelled: 504
         case .tooLarge, .refused: 413
         case .switchedOff: 404
+        case .configuration where error.isForbidden: 403
         // The Raft group rejected a membership change.
         case .configuration: 409
         case .storage, .transport, .shutOut: 500

@@ -326,6 +326,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         if !peers.linked.contains(peer) { peers.linked.append(peer) }
         peers.lastSeen[peer] = now.wall
         hasNewTopology = true
+        channels.identify(peer) { transport.overview.connections.mapValues(\.contact.key) }
         channels.update(linked: peers.linked)
         // Two meshes merge when their nodes trust each other, and a member that was given up returns.
         if let swim = driver.machine.swim, !swim.hasLeft, swim.status(of: peer) ?? .dead == .dead {

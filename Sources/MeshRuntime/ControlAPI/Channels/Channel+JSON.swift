@@ -16,6 +16,8 @@ extension SharedChannel.Health {
             "damagedFiles": damagedFiles.map { .text($0) } ?? .null,
             "pending": .count(pendingCount), "acknowledged": .count(acknowledgedCount),
         ]
+        let creator = ClosedChannelName(qualified: name)?.creator
+        json += ["role": .text("\(role)"), "creator": creator.map { .text("\($0)") } ?? .null]
         json.add("vectorClock", .object(clock.sorted { $0.key < $1.key }.map { ("\($0)", .count($1)) }))
         json.add("lastSync", .object(lastSyncTimes.sorted { $0.key < $1.key }.map { ("\($0)", time($1)) }))
         return json

@@ -5,7 +5,7 @@ import MeshRuntime
 struct ChannelRequest {
     let arguments: Arguments
     /// The channel and the stream, as far as they are given.
-    let names: [Bytes]
+    private(set) var names: [Bytes]
 
     init(_ arguments: Arguments) throws {
         self.arguments = arguments
@@ -13,6 +13,17 @@ struct ChannelRequest {
         // A URL with an empty segment would name something else.
         guard !names.contains(where: \.isEmpty) else { throw UsageError("a channel or a stream needs a name") }
         guard !(isJSON && isRaw) else { throw UsageError("--json and --raw exclude each other") }
+    }
+
+    /// Replaces the name of the channel by the qualified one, if it means a closed channel.
+    mutating func resolveChannel(isChange: Bool, _ client: inout ControlClient) throws {
+        guard let name = names.first else {
+            guard !arguments.has("--creator"), !arguments.has("--open") else {
+                throw UsageError("--creator and --open need a channel")
+            }
+            return
+        }
+        names[0] = try ChannelResolver(name: name, arguments: arguments).resolve(isChange: isChange, &client)
     }
 
     var action: String { arguments.operands[0] }

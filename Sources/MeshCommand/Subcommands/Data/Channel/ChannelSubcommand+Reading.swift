@@ -48,7 +48,10 @@ extension ChannelSubcommand {
     }
 
     @Sendable static func list(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
-        guard !request.names.isEmpty else { return try read(request, &client) }
+        guard !request.names.isEmpty else {
+            let isPlain = !request.isJSON && request.query("after", "limit").isEmpty
+            return try isPlain ? listChannels(request, &client) : read(request, &client)
+        }
         try forEachPage(of: request.channel + "?streams", isText: false, request, &client) { _, items in
             write(items.map { Array((request.isJSON ? "\($0)" : "\(line($0["name"]))\t\(sizes($0["types"]))").utf8) })
         }
@@ -60,7 +63,13 @@ extension ChannelSubcommand {
         guard !request.isRaw || path.kind == .log else { throw UsageError("--raw applies only to watching a log") }
         let url = request.words.isEmpty ? request.stream : try request.url(of: path)
         try client.streamLines(url + "?follow" + request.query("after").replacing("?", with: "&")) { text in
-            write(request.isJSON ? text : format(change: (try? JSON(parsing: text)) ?? .null, of: path.kind, request))
+            let change = request.isJSON ? .null : (try? JSON(parsing: text)) ?? JSON.null
+            if let withdrawn = change["withdrawn"] {
+                let start = withdrawn["after"]?.string.map { " after \($0)" } ?? ""
+                Terminal.error("mesh: the entries of \(line(withdrawn["author"]))\(start) were withdrawn")
+            } else {
+                write(request.isJSON ? text : format(change: change, of: path.kind, request))
+            }
             return true
         }
         return .success
@@ -149,7 +158,7 @@ extension ChannelSubcommand {
 
 extension ChannelSubcommand {
     /// The bytes of a value in a response, which is a string or `{"hex": "00ff"}`; anything else is taken as JSON.
-    private static func bytes(_ json: JSON?) -> [UInt8] {
+    static func bytes(_ json: JSON?) -> [UInt8] {
         guard let json, !json.isNull else { return [] }
         if let digits = json["hex"]?.string, let bytes = Bytes(hexadecimalDigits: digits) { return bytes.storage }
         return Array((json.string ?? json.description).utf8)

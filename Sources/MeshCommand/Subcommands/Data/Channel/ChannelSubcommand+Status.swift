@@ -13,7 +13,7 @@ extension ChannelSubcommand {
         let channels = health.array ?? [health]
         let isHealthy = channels.allSatisfy { $0["problem"]?.string == nil }
         var lines = channels.map(summary)
-        if !request.names.isEmpty, isHealthy {
+        if !request.names.isEmpty, isHealthy, health["role"]?.string != "outsider" {
             let state = try JSON(parsing: client.expect("GET", request.channel + "?sync"))
             health.add("sync", state)
             lines.append(summary(ofSync: state, "operations"))
@@ -24,13 +24,16 @@ extension ChannelSubcommand {
 
     private static func summary(_ channel: JSON) -> String {
         func number(_ name: String) -> Int { channel[name]?.int ?? 0 }
+        let closed = ClosedChannelName(qualified: Bytes(bytes(channel["name"])))
+        let name = closed.map { "\($0.shortName) (closed, creator \($0.creator.id))" } ?? line(channel["name"])
         guard channel["problem"]?.string == nil else {
-            return "\(line(channel["name"]))  \(line(channel["condition"])): \(line(channel["problem"]))"
+            return "\(name)  \(line(channel["condition"])): \(line(channel["problem"]))"
         }
         var parts = [
-            "\(line(channel["name"]))  \(number("entries")) entries in \(number("streams")) streams",
+            "\(name)  \(number("entries")) entries in \(number("streams")) streams",
             "\(number("bytes")) bytes", "\(number("here")) members online",
         ]
+        if closed != nil { parts.append("this node's role: \(line(channel["role"]))") }
         if channel["paused"]?.bool == true { parts.append("paused") }
         if number("waiting") > 0 { parts.append("\(number("waiting")) edits await dependencies") }
         let equivocators = channel["forkers"]?.strings ?? []

@@ -33,10 +33,18 @@ enum ChannelSubcommand {
             Action(word: "list", operands: "[CHANNEL]", counts: 0...1, options: ["--after", "--limit"], run: list),
             Action(word: "status", operands: "[CHANNEL [STREAM]]", counts: 0...2, run: status),
             Action(word: "members", operands: "CHANNEL", counts: 1...1, run: members),
+            Action(word: "create", operands: "CHANNEL", counts: 1...1, run: create),
+            Action(word: "add", operands: "CHANNEL reader|writer KEY...", counts: 3...Int.max, run: assign),
+            Action(word: "remove", operands: "CHANNEL KEY...", counts: 2...Int.max, run: assign),
         ]
         + ["join", "leave", "delete", "accept-loss", "pause", "resume"].map {
             Action(word: $0, operands: "CHANNEL", counts: 1...1, run: manage)
         }
+
+    /// The actions that may take a name alone for the closed channel of another node, because they cannot harm it.
+    private static let harmlessActions: [String] = [
+        "read", "watch", "entry", "compare", "list", "status", "members", "add", "remove",
+    ]
 
     static let definition = Subcommand(
         name: "channel",
@@ -52,6 +60,9 @@ enum ChannelSubcommand {
             Option(name: "--after", value: "CURSOR", summary: "read, list, watch: continue after a cursor or an id"),
             Option(name: "--raw", value: nil, summary: "read, watch, entry: write the exact bytes of values"),
             Option(name: "--hex", value: nil, summary: "each KEY, TEXT and VALUE operand is in hexadecimal"),
+            Option(
+                name: "--creator", value: "NODE", summary: "the closed channel of self, a trusted node id, or a KEY"),
+            Option(name: "--open", value: nil, summary: "the open channel, although a closed one has the same name"),
         ],
         details: """
             A channel is a set of CRDTs that several nodes edit concurrently. A node can edit at any time, even
@@ -65,13 +76,20 @@ enum ChannelSubcommand {
               compare FOLDER CHANNEL ID ID                         print before, after, concurrent or same
               list FOLDER [CHANNEL]                                print the channels, or the streams with their types
               status FOLDER [CHANNEL [STREAM]]                     print health, and what members have acknowledged
-              members FOLDER CHANNEL                               print the members that are online
+              members FOLDER CHANNEL                               print who is online; if closed, all roles and keys
+              create FOLDER CHANNEL                                create a closed channel, managed by this node
+              add FOLDER CHANNEL reader|writer KEY...              add members to it, or change their role
+              remove FOLDER CHANNEL KEY...                         remove members from it
               join FOLDER CHANNEL                                  become a member, even of an empty channel
               leave FOLDER CHANNEL                                 remove the local copy once another member has it all
               delete FOLDER CHANNEL                                remove the local copy at once
               accept-loss FOLDER CHANNEL                           go on with what is readable of a damaged channel
               pause FOLDER CHANNEL                                 stop syncing until "resume" or a restart
               resume FOLDER CHANNEL                                sync again
+
+            Every node can read and edit an open channel, which needs no "create". A closed channel goes only to its
+            members. KEY is what "mesh keys" prints, or the folder of a node. On the creator, the name is enough. Other
+            members add --creator, without which they can only read, and only if the name is unambiguous.
 
             Each stream has one CRDT of every type, and so has each key of its map. PATH is [map KEY]... TYPE, and
             "log" if omitted. The types and their operations are:
@@ -90,14 +108,17 @@ enum ChannelSubcommand {
         exitStatuses: [
             .success: "the operation succeeded",
             .failure: "too few nodes stored the edit in time, but it is applied; there is no such entry or value; "
-                + "status: a channel has a problem; leave: no other member has everything",
-            .usage: "invalid arguments, the node is not running, or the request failed",
+                + "status: a channel has a problem; leave: no other member has everything; "
+                + "remove: a key is not a member's",
+            .usage: "invalid arguments, the node is not running, its role forbids the request, or the request failed",
         ],
         examples: [
             ("mesh channel append a project messages \"hello\"", "through the node in folder a"),
             ("mesh channel watch b project messages", "print all entries, then follow new ones"),
             ("mesh channel edit a project likes map alice counter add 1", "the counter under the key \"alice\""),
             ("mesh channel read b project likes map --limit 100", "the first keys, and a cursor for --after"),
+            ("mesh channel create a plans", "a closed channel, of which a is the only member"),
+            ("mesh channel add a plans writer $(mesh keys b)", "b gets the channel, and may edit it"),
         ],
         operandKind: .wordAndFiles(actions.map(\.word)),
         run: { try await run($0) })
@@ -114,12 +135,16 @@ enum ChannelSubcommand {
         guard action.counts.contains(operands.count - 2) else {
             throw UsageError("\"mesh channel \(action.word)\" needs FOLDER \(action.operands)")
         }
+        let common =
+            ["--json"] + (["create", "add", "remove"].contains(action.word) ? [] : ["--held", "--open"])
+            + (action.word == "create" ? [] : ["--creator"])
         for option in definition.options.map(\.name)
-        where arguments.has(option) && !(action.options + ["--held", "--json"]).contains(option) {
+        where arguments.has(option) && !(action.options + common).contains(option) {
             throw UsageError("\(option) does not apply to \"mesh channel \(action.word)\"")
         }
-        let request = try ChannelRequest(arguments)
+        var request = try ChannelRequest(arguments)
         var client = try await NodeFolder(operands[1]).connect()
+        try request.resolveChannel(isChange: !harmlessActions.contains(action.word), &client)
         do { return try action.run(request, &client) } catch let error as CRDTPath.ParseError {
             throw UsageError("\(error)", hint: "\"mesh channel --help\" lists the types and their operations.")
         }
@@ -180,6 +205,7 @@ enum ChannelSubcommand {
 
     @Sendable private static func members(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus
     {
+        guard ClosedChannelName(qualified: request.names[0]) == nil else { return try roster(request, &client) }
         for member in try JSON(parsing: client.expect("GET", request.channel + "?members")).array ?? [] {
             Terminal.print(request.isJSON ? "\(member)" : "\(line(member["node"]))  \(line(member["status"]))")
         }

@@ -1,0 +1,86 @@
+import MeshCore
+import MeshRuntime
+
+/// The actions that create closed channels, and change and list their members.
+extension ChannelSubcommand {
+    @Sendable static func create(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
+        let name = Bytes(request.arguments.operands[2])
+        guard let closed = ClosedChannelName(qualified: request.names[0]), closed.shortName == name else {
+            throw UsageError("a channel name must be 1 to \(Channel.Address.nameLimit) bytes long")
+        }
+        let listing = try client.request("GET", "/channels?closed")
+        guard listing.status != 400 else { throw UsageError("this node is too old for closed channels; upgrade it") }
+        let before = try JSON(parsing: client.expect("GET", "/channels")).array?.map { Bytes(bytes($0)) } ?? []
+        _ = try client.expect("PUT", request.channel)
+        let isNew = !before.contains(closed.qualified)
+        let json: JSON = [
+            "created": .flag(isNew), "name": .bytes(closed.qualified), "creator": .text("\(closed.creator)"),
+        ]
+        let text =
+            (isNew ? "created the \(closed)" : "the \(closed) exists already")
+            + "\nits members name it with --creator \(closed.creator.id)"
+        Terminal.print(request.isJSON ? "\(json)" : text)
+        if before.contains(name) {
+            Terminal.error(
+                "mesh: warning: the open channel \"\(name)\" stays open and separate; "
+                    + "choose between the two with --creator self or --open")
+        }
+        return .success
+    }
+
+    /// Runs `add` and `remove`.
+    @Sendable static func assign(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
+        var words = request.arguments.operands.dropFirst(3)
+        let role = request.action == "add" ? words.popFirst() : nil
+        if let role, role != "reader", role != "writer" {
+            throw UsageError(
+                "\"\(role)\" is not a role", hint: "write \"mesh channel add FOLDER CHANNEL reader|writer KEY...\"")
+        }
+        // A mistake in any key must change nothing.
+        let keys = try words.map(ChannelResolver.key)
+        let trusted = role == nil ? [] : try ChannelResolver.trustedKeys(&client)
+        var status = ExitStatus.success
+        for key in keys {
+            let query = ChannelRequest.query([(request.action, "\(key)"), ("role", role)])
+            var json = try JSON(parsing: client.expect("POST", request.channel + query))
+            let isChanged = json["changed"]?.bool == true
+            json.add("key", .text("\(key)"))
+            if request.isJSON { Terminal.print("\(json)") }
+            if let role {
+                if !request.isJSON { Terminal.print("\(key.id) is \(isChanged ? "now" : "already") a \(role)") }
+                guard isChanged, !trusted.contains(key) else { continue }
+                Terminal.error("mesh: warning: \(key.id) is not a trusted peer, and gets nothing until it is one")
+            } else if !isChanged {
+                status = failure("\(key.id) is not a member, so nothing was removed")
+            } else if !request.isJSON {
+                Terminal.print("\(key.id) is removed")
+            }
+        }
+        return status
+    }
+
+    /// Prints the readers and writers of a closed channel.
+    static func roster(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
+        for member in try JSON(parsing: client.expect("GET", request.channel + "?roster")).array ?? [] {
+            let columns = [
+                line(member["node"]), member["isCreator"]?.bool == true ? "creator" : line(member["role"]),
+                member["online"]?.bool == true ? "online" : "offline", line(member["key"]),
+            ]
+            Terminal.print(request.isJSON ? "\(member)" : columns.joined(separator: "\t"))
+        }
+        return .success
+    }
+
+    /// Prints the names of the open channels, and then those of the closed ones with their creators and this node's role.
+    static func listChannels(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
+        let names = try JSON(parsing: client.expect("GET", "/channels")).array ?? []
+        let open = names.filter { ClosedChannelName(qualified: Bytes(bytes($0))) == nil }
+        for name in open { Terminal.print(line(name)) }
+        guard open.count < names.count else { return .success }
+        for channel in try JSON(parsing: client.expect("GET", "/channels?closed")).array ?? [] {
+            let creator = channel["isCreator"]?.bool == true ? "self" : line(channel["creatorNode"])
+            Terminal.print("\(line(channel["shortName"]))\tclosed, creator \(creator), \(line(channel["role"]))")
+        }
+        return .success
+    }
+}

@@ -1,0 +1,161 @@
+import MeshCore
+
+/// Enforcing the roster of a closed channel wherever the state machine does not.
+extension HostedChannel {
+    /// This node's relation to a channel, as far as it knows.
+    enum Standing {
+        case member
+        /// No member has told the node of a role, or the node is the creator and has not created the channel.
+        case unknown
+        case removed
+        /// The node has a copy from a backup, in which it never had a role.
+        case restored
+    }
+
+    var standing: Standing {
+        guard closed != nil else { return .member }
+        let machine = machine
+        if machine.role != .outsider { return phase == nil ? .unknown : .member }
+        if machine.hasRemoved(machine.id) { return .removed }
+        return phase == .stored && !machine.streams.isEmpty ? .restored : .unknown
+    }
+
+    var isCreator: Bool { closed != nil && closed?.creator == host.signer.identity?.publicKey }
+
+    // MARK: - The application
+
+    /// Returns whether a request may be served now; otherwise fails it, or holds it until a member names a role.
+    func admit(_ request: ChannelHost.Request, isEdit: Bool, at now: ClockReading) -> Bool {
+        // A channel that is not healthy may have lost its roster, and reports that instead.
+        guard let closed, condition == .healthy else { return true }
+        switch standing {
+        case .member where isEdit && machine.role == .reader: request.fail(.notWriter(of: closed))
+        case .member: return true
+        case .restored where !isEdit: return true
+        case .restored: request.fail(.restored(closed))
+        case .removed: request.fail(.removed(from: closed))
+        case .unknown:
+            if unadmittedRequests.isEmpty, !isCreator { requestRoster(from: closed.creator.id) }
+            unadmittedRequests.append((request, now.elapsed + ChannelPeers.gracePeriod))
+        }
+        return false
+    }
+
+    /// Submits the held requests again once the node knows its role, and refuses those that have waited too long.
+    func releaseUnadmittedRequests(at now: Instant) {
+        guard let closed, !unadmittedRequests.isEmpty else { return }
+        let isKnown = standing != .unknown
+        for (request, deadline) in exchange(&unadmittedRequests, with: []) {
+            if isKnown {
+                host.post(request)
+            } else if deadline > now {
+                unadmittedRequests.append((request, deadline))
+            } else {
+                request.fail(isCreator ? .notCreated(closed) : .notMember(of: closed))
+            }
+        }
+    }
+
+    // MARK: - Peers
+
+    /// The known nodes whose full keys the roster lists as readers or writers; `nil` if the channel is open.
+    var readers: Set<NodeID>? {
+        guard let roster = closed == nil ? nil : machine.roster else { return nil }
+        return Set(peers.identities.lazy.filter { roster.role(of: $0) != .outsider }.map(\.id))
+    }
+
+    /// Whether a peer may learn that this node has the channel, and which batches.
+    func mayInform(_ peer: NodeID) -> Bool {
+        guard let roster = closed == nil ? nil : machine.roster else { return true }
+        guard standing == .member, let identity = peers.identities.first(where: { $0.id == peer }) else { return false }
+        return roster.role(of: identity) != .outsider
+    }
+
+    /// The peers to which probes may be sent; `nil` means all.
+    ///
+    /// A returning node also asks the former members. It has no batches to reveal until it has their roster.
+    var probedPeers: Set<NodeID>? {
+        guard let readers else { return nil }
+        let machine = machine
+        guard phase == .rejoining, machine.batchCount == 0 else { return readers }
+        return readers.union((storage.membership?.members ?? []).filter { !machine.hasRemoved($0) })
+    }
+
+    /// The nodes that may put the channel into a backup; `nil` means all.
+    var backupReaders: Set<NodeID>? {
+        guard let readers else { return nil }
+        let own: Set<NodeID> = [host.configuration.node.id]
+        switch standing {
+        case .member: return readers.union(own)
+        case .restored: return own
+        case .unknown, .removed: return condition == .healthy ? [] : own
+        }
+    }
+
+    /// Returns the message inside that of a closed channel, or `nil` if the machine will not accept it.
+    func content(of message: Channel.Message, from peer: NodeID) -> Channel.Message? {
+        guard closed != nil else { return message }
+        guard case .closed(let hash, let content) = message else { return nil }
+        // The sender takes this node for a member, so it need not wait to be greeted.
+        if hash != rosterHash, standing == .unknown || phase == .empty { requestRoster(from: peer) }
+        return hash == rosterHash && mayInform(peer) ? content : nil
+    }
+
+    /// Makes a member send its roster, or the notice of this node's removal, if the rosters differ.
+    private func requestRoster(from peer: NodeID) {
+        guard isSyncing, let hash = machine.roster?.hash else { return }
+        peers.outgoing.append(ChannelEnvelope(.roster(hash, []), of: name, to: peer))
+    }
+
+    /// Starts an exchange of rosters if a probe shows that they differ.
+    func compareRoster(of probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
+        guard isSyncing, let theirs = probe.roster, theirs != rosterHash else { return }
+        driver?.take(.receive(.roster(theirs, []), from: peer), at: now)
+    }
+
+    /// Reacts to a stored change of the roster, which may have withdrawn batches or this node's right to read.
+    func noteRoster() {
+        guard closed != nil, let hash = machine.roster?.hash, exchange(&rosterHash, with: hash) != hash else { return }
+        for comparison in comparisons { comparison.restart(heads: machine.headHashes) }
+        host.watchers.notify(name, nil)
+    }
+}
+
+extension MeshError {
+    private static let forbiddenPrefix: String = "access denied: "
+
+    private static func forbidden(_ text: String) -> MeshError { .configuration(forbiddenPrefix + text) }
+
+    /// Whether this node's role in a closed channel does not allow the request.
+    var isForbidden: Bool {
+        if case .configuration(let text) = self { text.hasPrefix(Self.forbiddenPrefix) } else { false }
+    }
+
+    static func notMember(of channel: ClosedChannelName) -> MeshError {
+        forbidden(
+            "this node is not a member of the \(channel), or no connected member has told it so; "
+                + "the creator can add its key with \"mesh channel add\"")
+    }
+
+    static func removed(from channel: ClosedChannelName) -> MeshError {
+        forbidden("this node was removed from the \(channel); \"mesh channel delete\" discards its old copy")
+    }
+
+    static func notWriter(of channel: ClosedChannelName) -> MeshError {
+        forbidden("this node may only read the \(channel); the creator can make it a writer")
+    }
+
+    static func notCreator(of channel: ClosedChannelName) -> MeshError {
+        forbidden("only the creator can change the members of the \(channel)")
+    }
+
+    static func restored(_ channel: ClosedChannelName) -> MeshError {
+        forbidden("the \(channel) was restored from a backup and is read-only; copy its contents to a new channel")
+    }
+
+    static func notCreated(_ channel: ClosedChannelName) -> MeshError {
+        .configuration(
+            "this node has no closed channel \"\(channel.shortName)\" of its own; "
+                + "create it with \"mesh channel create\"")
+    }
+}
