@@ -17,7 +17,7 @@ extension HostedChannel {
         let machine = machine
         if machine.role != .outsider { return phase == nil ? .unknown : .member }
         if machine.hasRemoved(machine.id) { return .removed }
-        return phase == .stored && !machine.streams.isEmpty ? .restored : .unknown
+        return phase == .stored && !machine.editedStreams.isEmpty ? .restored : .unknown
     }
 
     var isCreator: Bool { closed != nil && closed?.creator == host.signer.identity?.publicKey }
@@ -114,10 +114,17 @@ extension HostedChannel {
     }
 
     /// Reacts to a stored change of the roster, which may have withdrawn batches or this node's right to read.
-    func noteRoster() {
-        guard closed != nil, let hash = machine.roster?.hash, exchange(&rosterHash, with: hash) != hash else { return }
+    ///
+    /// - Returns: Whether there was a change, after which the machine has messages to send.
+    func noteRoster(at now: ClockReading) -> Bool {
+        guard closed != nil, let hash = machine.roster?.hash, exchange(&rosterHash, with: hash) != hash else {
+            return false
+        }
         for comparison in comparisons { comparison.restart(heads: machine.headHashes) }
         host.watchers.notify(name, nil)
+        // A new member would otherwise seem offline until the next heartbeat.
+        driver?.take(.command(presence ?? .appear(status: "", capabilities: [])), at: now)
+        return true
     }
 }
 

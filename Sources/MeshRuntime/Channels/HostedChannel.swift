@@ -195,7 +195,7 @@ final class HostedChannel {
         try storage.noteStored(latestOwn: driver.machine.latestOwnHash ?? Channel.BatchHash.none)
         for stream in changed { host.watchers.notify(name, stream) }
         if exchange(&driver.isReplaced, with: false) { host.watchers.notifyOfReplacement(name) }
-        noteRoster()
+        if noteRoster(at: now) { try commit(at: now) }
         if !isPaused && !peers.isPaused { peers.outgoing += envelopes }
     }
 

@@ -82,7 +82,7 @@ extension SharedChannel {
             acknowledgedCount = node.acknowledgedOperationCount
             pendingCount = clock[node.id, default: 0] - acknowledgedCount
             onlineCount = node.onlineMembers.count
-            streamCount = node.streams.count
+            streamCount = node.editedStreams.count
             entryCount = node.entryCount
             batchCount = node.batchCount
             byteCount = node.uncompactedBytes + node.snapshotBytes
@@ -103,6 +103,9 @@ extension Mesh {
 }
 
 extension Channel.Node {
+    /// The names of the streams, without the unnamed one that batches without edits leave behind.
+    var editedStreams: [Bytes] { streams.filter { !$0.isEmpty || !storedContent(of: $0).sizes.isEmpty } }
+
     /// The total number of log entries in all streams.
     var entryCount: Int { streams.reduce(0) { $0 + (content(of: $1)?.log.entries.count ?? 0) } }
 }

@@ -47,7 +47,7 @@ public struct SharedChannel: Sendable {
     public func stream(_ name: Bytes) -> SharedStream { SharedStream(channel: self, name: name) }
 
     /// The names of all streams, in ascending order.
-    public var streams: [Bytes] { get async throws(MeshError) { try await inspect { $0.streams } } }
+    public var streams: [Bytes] { get async throws(MeshError) { try await inspect { $0.editedStreams } } }
 
     /// Edits streams atomically.
     ///

@@ -61,7 +61,10 @@ extension KeyedItem {
     /// Returns the next streams of a channel.
     static func streams(of node: Channel.Node, after last: Bytes?, limit: Int) -> Page {
         Page(node.storedStreams.keys(after: last), after: last, limit: limit) { name in
-            Channel.Node.holdsPieces(name) ? nil : KeyedItem(key: name, sizes: node.storedContent(of: name).sizes)
+            guard !Channel.Node.holdsPieces(name) else { return nil }
+            let item = KeyedItem(key: name, sizes: node.storedContent(of: name).sizes)
+            // Batches without edits leave an unnamed stream behind.
+            return name.isEmpty && item.sizes.isEmpty ? nil : item
         }
     }
 }
