@@ -71,7 +71,7 @@ extension ChannelSubcommand {
         return .success
     }
 
-    /// Prints the names of the open channels, and then those of the closed ones with their creators and this node's role.
+    /// Prints the open channels, and then the closed ones with their creators and this node's role.
     static func listChannels(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
         let names = try JSON(parsing: client.expect("GET", "/channels")).array ?? []
         let open = names.filter { ClosedChannelName(qualified: Bytes(bytes($0))) == nil }
