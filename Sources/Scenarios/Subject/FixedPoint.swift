@@ -17,8 +17,17 @@ struct FixedPoint: Comparable {
             whole += value.whole / count
             rest += value.whole % count * 1_000 + value.thousandths
         }
-        rest /= count
-        let thousandths = (rest % 1_000 + 1_000) % 1_000
-        return FixedPoint(whole: whole + (rest - thousandths) / 1_000, thousandths: thousandths)
+        let fraction = FixedPoint(rest, dividedBy: count * 1_000)
+        return FixedPoint(whole: whole + fraction.whole, thousandths: fraction.thousandths)
+    }
+}
+
+extension FixedPoint {
+    /// Creates a quotient, which has a fraction unless the division is exact. The divisor must be positive.
+    init(_ dividend: Int64, dividedBy divisor: Int64) {
+        let (quotient, remainder) = dividend.quotientAndRemainder(dividingBy: divisor)
+        let rest = remainder < 0 ? remainder + divisor : remainder
+        self.init(
+            whole: remainder < 0 ? quotient - 1 : quotient, thousandths: rest == 0 ? 0 : max(rest * 1_000 / divisor, 1))
     }
 }

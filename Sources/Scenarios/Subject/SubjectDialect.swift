@@ -84,6 +84,8 @@ public protocol SubjectDialect<Tested>: Sendable {
     static func value(
         of metric: Bytes, _ statistic: Scenario.Statistic?, in run: BasicRun<Tested>
     ) -> Int64?
+    /// The samples of a metric that has them.
+    static func samples(of metric: Bytes, in run: BasicRun<Tested>) -> Samples?
     /// Adds the values that only the checkers know.
     func complete(_ metrics: inout Metrics)
     /// Returns whether the scenario's protocols have a leader.
@@ -132,6 +134,7 @@ public protocol SubjectDialect<Tested>: Sendable {
 
 extension SubjectDialect {
     public static var renewsRandom: Bool { true }
+    public static func samples(of metric: Bytes, in run: BasicRun<Tested>) -> Samples? { nil }
     public mutating func willStep(
         _ input: Input<Tested.Machine>, at node: NodeID, _ simulation: borrowing View
     ) {}

@@ -8,7 +8,7 @@ private let hasPython = ["/usr/bin", "/usr/local/bin", "/bin"].contains {
 @Suite("A program passes only with positive evidence", .enabled(if: hasPython, "Python is missing: install python3"))
 struct ProgramEvidenceTests {
     /// A stepped program that is `silent`, is `refusing`, only `reads`, `floods` the elements of a set, only adds
-    /// `zero`, or `publishes` a value.
+    /// `zero`, `publishes` a value, stores messages `twice`, or `regrets` and refuses an element that it has added.
     private static let program = """
         import json, sys
         def tell(**effect): print(json.dumps(effect))
@@ -20,6 +20,20 @@ struct ProgramEvidenceTests {
             elif mode == "zero" and not line["body"].get("delta"):
                 tell(answer=line["id"], body={"type": line["body"]["type"] + "_ok", "value": 0})
             elif mode == "zero":
+                tell(answer=line["id"], body={"type": "error", "code": 11})
+            elif mode == "twice":
+                body, reply = line["body"], {"type": line["body"]["type"] + "_ok", "offsets": {}}
+                if body["type"] == "send":
+                    reply["offset"] = len(values)
+                    values += [body] * 2
+                elif body["type"] == "poll":
+                    reply["msgs"] = {
+                        key: [[at, sent["msg"]] for at, sent in enumerate(values) if sent["key"] == key and at >= start]
+                        for key, start in body["offsets"].items()
+                    }
+                tell(answer=line["id"], body=reply)
+            elif mode == "regrets" and line["body"].get("element", 0) % 2:
+                values.append(line["body"]["element"])
                 tell(answer=line["id"], body={"type": "error", "code": 11})
             elif mode == "silent":
                 pass
@@ -84,6 +98,17 @@ struct ProgramEvidenceTests {
     func numbers(value: String, expectation: String, status: Int32) throws {
         try replay("publishes \(value)", "expect \(expectation)") {
             #expect($0.status == status, "\($0.output)\($0.error)")
+        }
+    }
+
+    @Test(
+        "A refused value must not appear, nor a message twice",
+        arguments: [("regrets", "g-set", "which was refused"), ("twice", "kafka", "and so does offset")])
+    func unexplained(mode: String, workload: String, text: String) throws {
+        try replay(
+            mode, "workload program mix \(workload) 100% rate 40/s on n1 until 1s\nexpect always program-workload"
+        ) {
+            #expect($0.status == 1 && $0.output.contains(text), "\($0.output)\($0.error)")
         }
     }
 

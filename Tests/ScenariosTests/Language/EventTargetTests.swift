@@ -46,6 +46,17 @@ struct EventTargetTests {
         #expect(text.hasPrefix("unknown") && text.contains(reason), "\(text)")
     }
 
+    @Test(
+        "A rate or a mean is compared with its fraction",
+        arguments: [
+            ("crashes per node == 0", "broken"), ("crashes per second > 0", "held"), ("crashes per node < 1", "held"),
+            ("mean raft log length == 1", "broken"), ("mean raft log length > 1", "held"),
+        ])
+    func fractions(expectation: String, expected: String) throws {
+        let faults = "\n  at 1s crash follower for 1s\n  at 3s isolate follower\n  at 4s propose \"x\" on leader"
+        #expect(try verdict(faults, expectation).hasPrefix(expected))
+    }
+
     @Test("A single node has no rival")
     func singleNode() throws {
         #expect(try verdict("at 2s restart n1", "never leader changes", nodes: 1).contains("only one node"))

@@ -58,9 +58,12 @@ struct VacuousConditionTests {
     @Test(
         "Nodes that never took part are no evidence",
         arguments: [
-            ("raft raft voters n1..n3", "workload kv until 5s", "at end: caught up among n4", "too few of these"),
-            ("raft", "workload kv on n1\ntimeline at 3s remove n4", "at end: caught up among n4", "too few of these"),
-            ("raft", "workload kv on n1\ntimeline at 3s remove n4", "at end: converged among n1, n4", "too few"),
+            ("raft raft voters n1..n3", "workload kv until 5s", "at end: caught up among n4", "n4 is not a member"),
+            ("raft", "workload kv on n1\ntimeline at 3s remove n4", "at end: caught up among n4", "n4 is not a member"),
+            (
+                "raft", "workload kv on n1\ntimeline at 3s remove n4", "at end: converged among n1, n4",
+                "n4 is not a member"
+            ),
             ("raft", "timeline at 1s crash all", "never leader changes from 3s until 9s", "none of the nodes"),
             ("raft", "timeline at 1s crash all", "never leader elected after crash", "none of the nodes"),
             ("raft", "", "never progress", "nothing was proposed"),

@@ -3,8 +3,8 @@ import Simulator
 
 /// Metrics of broadcasts and direct messages.
 extension Run {
-    /// Returns the value of a broadcast metric in its smallest unit, or `nil` if it has none.
-    func broadcastValue(of name: Bytes, _ statistic: Scenario.Statistic?) -> Int64? {
+    /// Returns a count of broadcasts or direct messages, or `nil` for any other metric.
+    func broadcastCount(of name: Bytes) -> Int64? {
         let messages = checkers.broadcast.messages
         switch name {
         case "broadcasts": return Int64(messages.count)
@@ -15,12 +15,19 @@ extension Run {
         case "direct messages": return checkers.broadcast.direct.sent
         case "confirmed messages": return checkers.broadcast.direct.confirmed
         case "undeliverable messages": return checkers.broadcast.direct.undeliverable
-        case "duplicates": return sampled(Samples(of: messages) { $0.copies - $0.deliveries }, statistic)
-        case "reach": return sampled(Samples(of: messages) { $0.deliveries + 1 }, statistic)
-        case "last hop": return sampled(Samples(of: messages) { Int64($0.lastHop) }, statistic)
-        case "last delivery time":
-            return sampled(Samples(of: messages) { $0.lastDelay.nanoseconds }, statistic)
-        case "delivery time": return sampled(Samples(nanoseconds: checkers.broadcast.delays), statistic)
+        case _: return nil
+        }
+    }
+
+    /// Returns the samples of a broadcast metric, or `nil` for any other metric.
+    func broadcastSamples(of name: Bytes) -> Samples? {
+        let messages = checkers.broadcast.messages
+        switch name {
+        case "duplicates": return Samples(of: messages) { $0.copies - $0.deliveries }
+        case "reach": return Samples(of: messages) { $0.deliveries + 1 }
+        case "last hop": return Samples(of: messages) { Int64($0.lastHop) }
+        case "last delivery time": return Samples(of: messages) { $0.lastDelay.nanoseconds }
+        case "delivery time": return Samples(nanoseconds: checkers.broadcast.delays)
         case _: return nil
         }
     }

@@ -64,7 +64,11 @@ extension MeshCheckers: SubjectDialect {
     }
 
     public static func value(of metric: Bytes, _ statistic: Scenario.Statistic?, in run: Run) -> Int64? {
-        run.nodeValue(of: metric, statistic) ?? run.broadcastValue(of: metric, statistic)
+        samples(of: metric, in: run).flatMap { run.sampled($0, statistic) } ?? run.broadcastCount(of: metric)
+    }
+
+    public static func samples(of metric: Bytes, in run: Run) -> Samples? {
+        run.nodeSamples(of: metric) ?? run.broadcastSamples(of: metric)
     }
 
     public func complete(_ metrics: inout Metrics) {

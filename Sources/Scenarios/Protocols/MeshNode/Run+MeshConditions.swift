@@ -69,8 +69,8 @@ extension Run {
         checkers.broadcast.checkReach(observers, catchUp: scenario.cluster.configuration.catchUp, at: simulation.now)
     }
 
-    /// Returns a statistic of the size of some state over the running nodes, or `nil` for any other metric.
-    func nodeValue(of name: Bytes, _ statistic: Scenario.Statistic?) -> Int64? {
+    /// Returns the size of some state at each running node, or `nil` for any other metric.
+    func nodeSamples(of name: Bytes) -> Samples? {
         let size: (NodeID) -> Int?
         switch name {
         case "raft log length": size = { simulation[$0].raft?.log.count }
@@ -88,6 +88,6 @@ extension Run {
         case "swim rumors": size = { simulation[$0].swim?.rumorCount }
         case _: return nil
         }
-        return sampled(Samples(nanoseconds: upNodes.compactMap(size).map { Int64($0) }), statistic)
+        return Samples(nanoseconds: upNodes.compactMap(size).map { Int64($0) })
     }
 }

@@ -115,7 +115,7 @@ extension BasicRun {
             switch per {
             case nil: return total
             case .node: return total / Int64(clamping: max(simulation.nodeCount, 1))
-            case .second: return total * 1_000 / max((simulation.now - Instant.zero).nanoseconds / 1_000_000, 1)
+            case .second: return total * 1_000 / elapsedMilliseconds
             }
         }
     }
@@ -147,14 +147,28 @@ extension BasicRun {
     }
 
     func compares(_ comparison: Scenario.Comparison) -> Bool {
-        if scenario.cluster.custom != nil, case .named(let name, let statistic, nil) = comparison.metric,
-            let value = self.statistic(ofFact: name, statistic)
-        {
-            return comparison.relation.holds(value, FixedPoint(whole: comparison.bound.units.highest))
-        }
-        guard let value = value(of: comparison.metric) else { return false }
-        return comparison.relation.holds(value, comparison.bound.units.highest)
+        guard let value = unroundedValue(of: comparison.metric) else { return false }
+        return comparison.relation.holds(value, FixedPoint(whole: comparison.bound.units.highest))
     }
+
+    /// Returns the value of a metric with its fraction, so that a mean or a rate of 0.5 does not equal 0.
+    func unroundedValue(of metric: Scenario.Metric) -> FixedPoint? {
+        if case .named(let name, let statistic, let per) = metric {
+            switch per {
+            case .node:
+                return total(name, statistic).map { FixedPoint($0, dividedBy: Int64(max(simulation.nodeCount, 1))) }
+            case .second: return total(name, statistic).map { FixedPoint($0 * 1_000, dividedBy: elapsedMilliseconds) }
+            case nil:
+                if scenario.cluster.custom != nil, let value = self.statistic(ofFact: name, statistic) { return value }
+                if statistic == .mean, let samples = Tested.Dialect.samples(of: name, in: self) {
+                    return samples.exactMean
+                }
+            }
+        }
+        return value(of: metric).map { FixedPoint(whole: $0) }
+    }
+
+    private var elapsedMilliseconds: Int64 { max((simulation.now - Instant.zero).nanoseconds / 1_000_000, 1) }
 }
 
 extension Scenario.Relation {

@@ -9,7 +9,7 @@ extension BasicRun {
         guard compares(comparison) == mustHold, case .named(let name, _, _) = comparison.metric else { return nil }
         // These have a sample for each broadcast, even if it reached nobody.
         if name == "duplicates" || name == "last hop" || name == "last delivery time" { return noMessagesReason }
-        guard value == 0 else { return nil }
+        guard value == 0, unroundedValue(of: comparison.metric)?.thousandths == 0 else { return nil }
         if let reason = missingProtocolReason(name) { return reason }
         if name == "leader changes" { return noRivalReason }
         if name == "snapshots" { return noSnapshotsReason }
@@ -29,7 +29,8 @@ extension BasicRun {
         case "lost messages": cause = "messages"
         case _: return nil
         }
-        guard scenario.cluster.custom == nil, recorded == nil, value(of: .named(cause, statistic: nil, per: nil)) == 0 else {
+        guard scenario.cluster.custom == nil, recorded == nil, value(of: .named(cause, statistic: nil, per: nil)) == 0
+        else {
             return nil
         }
         return UntestedReason("there were no \(cause)", "add a workload or a line that causes some")

@@ -93,6 +93,8 @@ public struct Samples: Equatable, Sendable {
     /// The number of samples.
     public var count: Int { times.samples.count }
 
+    var exactMean: FixedPoint? { count == 0 ? nil : .mean(of: times.samples.map { FixedPoint(whole: $0) }) }
+
     mutating func add(_ interval: Interval) { times.samples.append(interval.nanoseconds) }
 
     /// Returns a statistic of the samples, or zero if there are none.

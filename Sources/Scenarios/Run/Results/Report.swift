@@ -156,7 +156,10 @@ extension BasicRun {
                 return .unknown("the metric has no value in this run")
             }
             let word = isMedian(comparison.metric) ? "median" : "value"
-            return resultAtEnd(compares(comparison), "the \(word) is \(Amount.text(value, beside: comparison))")
+            let isRounded = unroundedValue(of: comparison.metric)?.thousandths != 0
+            let above = isRounded && value == comparison.bound.units.highest ? "above " : ""
+            return resultAtEnd(
+                compares(comparison), "the \(word) is \(above)\(Amount.text(value, beside: comparison))")
         case .digest(let seed, let expected):
             guard seed == self.seed else { return .holds }
             if unknownReason != nil || stopsAt != nil { return .unknown("the run was cut short") }

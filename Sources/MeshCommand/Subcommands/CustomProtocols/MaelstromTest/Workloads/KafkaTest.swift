@@ -91,7 +91,31 @@ struct KafkaTest: TestWorkload {
                 findings += Self.check(poll, key, pairs.map(\.offset), from: asked[key] ?? 0, logs[key] ?? [:])
             }
         }
+        findings += Self.unexplainedMessages(logs, history)
         return Array((findings + Self.uncommittedOffsets(history) + Self.missing(history)).prefix(5))
+    }
+
+    /// Finds messages that nobody sent to their log, that were refused, or that have two offsets.
+    private static func unexplainedMessages(
+        _ logs: [String: [Int: (text: String, source: TestOperation)]], _ history: [TestOperation]
+    ) -> [TestFinding] {
+        var sent: Set<[String]> = []
+        for send in history where send.kind == "send" && send.outcome != .failed {
+            sent.insert([send.request["key"] as? String ?? "", MaelstromServices.text(send.request["msg"])])
+        }
+        var findings: [TestFinding] = []
+        for (key, log) in logs.sorted(by: { $0.key < $1.key }) {
+            var offsets: [String: Int] = [:]
+            for (offset, message) in log.sorted(by: { $0.key < $1.key }) {
+                let place = "offset \(offset) of \(key) holds \(message.text)"
+                if !sent.contains([key, message.text]) {
+                    findings.append(TestFinding("kafka", "\(place), which was refused or never sent", [message.source]))
+                } else if let earlier = offsets.updateValue(offset, forKey: message.text) {
+                    findings.append(TestFinding("kafka", "\(place), and so does offset \(earlier)", [message.source]))
+                }
+            }
+        }
+        return findings
     }
 
     /// Finds offsets that are listed as committed although no client committed them.

@@ -31,9 +31,11 @@ struct SetTest: TestWorkload {
 
     func check(_ history: [TestOperation]) -> [TestFinding] {
         var asked: Set<String> = []
+        var refused: [String: TestOperation] = [:]
         var acknowledged: [String: TestOperation] = [:]
         for operation in history where operation.kind == adding.type {
             let value = MaelstromServices.text(operation.request[adding.field])
+            if operation.outcome == .failed { refused[value] = operation }
             asked.insert(value)
             if operation.outcome == .succeeded { acknowledged[value] = operation }
         }
@@ -45,6 +47,9 @@ struct SetTest: TestWorkload {
             }
             if let unexpected = values.first(where: { !asked.contains($0) }) {
                 findings.append(TestFinding("values", "\(read.node) has \(unexpected), which nobody sent", [read]))
+            }
+            if let value = values.first(where: { refused[$0] != nil }), let add = refused[value] {
+                findings.append(TestFinding("values", "\(read.node) has \(value), which was refused", [add, read]))
             }
             guard read.isFinal else { continue }
             let missing = Set(acknowledged.keys).subtracting(values)

@@ -7,14 +7,15 @@ struct UniqueIDsTest: TestWorkload {
     }
 
     func check(_ history: [TestOperation]) -> [TestFinding] {
-        var owners: [String: TestOperation] = [:]
+        // Strings would compare equal if they differ only in Unicode normalisation.
+        var owners: [Bytes: TestOperation] = [:]
         var findings: [TestFinding] = []
         for operation in history where operation.outcome == .succeeded {
             guard let id = operation.answer?["id"] else {
                 findings.append(TestFinding("unique-ids", "an answer has no id", [operation]))
                 continue
             }
-            let text = MaelstromServices.text(id)
+            let text = Bytes(MaelstromServices.text(id))
             if let other = owners[text] {
                 findings.append(TestFinding("unique-ids", "the id \(text) was given out twice", [other, operation]))
             }
