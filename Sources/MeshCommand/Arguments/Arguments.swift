@@ -65,7 +65,7 @@ struct Arguments: Sendable {
 }
 
 /// An error in the arguments or in the files they name, with an optional hint on how to fix it.
-struct UsageError: Error {
+struct UsageError: Error, CustomStringConvertible {
     var message: String
     var hint: String?
 
@@ -73,4 +73,6 @@ struct UsageError: Error {
         self.message = message
         self.hint = hint
     }
+
+    var description: String { message + (hint.map { "\n" + $0 } ?? "") }
 }

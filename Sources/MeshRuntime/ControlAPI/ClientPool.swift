@@ -123,6 +123,7 @@ final class ClientPool {
             }
         }
         let route = try found.get()
+        try Router.checkSegments(of: target, for: route)
         if head.hasUnknownExpectation { throw RequestError(status: 417, "the only expectation is 100-continue") }
         if let name = head.conditionalField, request.method != "GET" {
             throw RequestError("the header \(name) is not supported; the store has ?expected= and ?absent")

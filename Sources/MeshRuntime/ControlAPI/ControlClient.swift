@@ -15,8 +15,15 @@ package struct ControlClient: ~Copyable {
         package var status: Int
         package var body: [UInt8]
 
-        /// The error message in the body.
-        package var reason: String {
+        /// Whether the node lacks the route; the commands use only routes of their own build.
+        package var isUnknownRoute: Bool {
+            status == 405 || status == 404 && message.hasPrefix("there is no ") && message.hasSuffix(" here")
+        }
+
+        /// The error message in the body, unless the node lacks the route.
+        package var reason: String { isUnknownRoute ? ControlClient.tooOld : message }
+
+        private var message: String {
             (try? JSON(parsing: body))?["error"]?.string ?? "the node answered with status \(status)"
         }
     }
@@ -35,6 +42,9 @@ package struct ControlClient: ~Copyable {
         /// `nil` if the body ends with the connection.
         let body: BodyReader?
     }
+
+    /// The error for a request that the node's build does not have.
+    package static let tooOld: String = "the node is too old for this command, which had no effect; upgrade it"
 
     private static let defaultTimeout: Interval = .seconds(30)
 
@@ -146,7 +156,7 @@ extension ControlClient {
         let head = try readHead()
         guard head.status == 200 else { throw Failure(status: head.status, reason: try readResponse(head).reason) }
         // A stream that follows changes may be quiet for any length of time.
-        if head.body == nil, timeout == nil { setTimeout(.seconds(0)) }
+        if timeout == nil, path.split(whereSeparator: "?&".contains).contains("follow") { setTimeout(.seconds(0)) }
         try readBody(head, content)
     }
 
@@ -200,7 +210,8 @@ extension ControlClient {
             try reader.read(from: &input) { parts.append($0) }
             guard try parts.allSatisfy(content), !reader.isComplete else { return }
             guard try readMore() else {
-                throw Failure(status: nil, reason: "\(folder): the node's response is incomplete; see the node's log")
+                let advice = "the node was killed, or its log says why it closed the connection"
+                throw Failure(status: nil, reason: "\(folder): the node's response is incomplete; \(advice)")
             }
         }
     }

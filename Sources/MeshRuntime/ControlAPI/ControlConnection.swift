@@ -129,6 +129,14 @@ final class ControlConnection {
         close()
     }
 
+    /// Completes an endless response whose lines have all been sent, so that the client can tell a stop from a crash.
+    func endStream() {
+        guard case .streaming(let source, let isChunked) = phase, source.isEndless else { return }
+        write([], isChunked: isChunked)
+        enter(.closing)
+        _ = flush()
+    }
+
     /// Releases everything but the descriptor.
     func close() {
         guard !isClosed else { return }
@@ -259,9 +267,9 @@ extension ControlConnection {
             response.write(to: &output, reader.format)
             return enter(reader.format.keepsAlive ? .reading : .closing)
         }
-        // Clients of earlier releases read an endless body as plain lines.
-        let isChunked = !source.isEndless && !reader.format.isVersion10
-        if !isChunked { reader.format.keepsAlive = false }
+        // Commands of earlier releases read an endless body as plain lines.
+        let isChunked = !reader.format.isVersion10 && (!source.isEndless || reader.acceptsChunks)
+        if !isChunked || source.isEndless { reader.format.keepsAlive = false }
         response.write(to: &output, reader.format, isChunked: isChunked)
         if source.isEndless { reader = RequestReader() }
         enter(.streaming(source, isChunked: isChunked))
@@ -281,20 +289,25 @@ extension ControlConnection {
         }
         switch source.take() {
         case .pending: return false
-        case .bytes(let bytes) where isChunked:
-            output += "\(String(bytes.count, radix: 16))\r\n".utf8
-            output += bytes
-            output += "\r\n".utf8
-        case .bytes(let bytes): output = bytes
+        case .bytes(let bytes): write(bytes, isChunked: isChunked)
         case .end:
-            if isChunked { output += "0\r\n\r\n".utf8 }
+            write([], isChunked: isChunked)
             enter(reader.format.keepsAlive ? .reading : .closing)
         case .failure(let reason):
-            if source.isEndless { output = HTTPResponse(500, reason).body }
+            if source.isEndless {
+                for bytes in [HTTPResponse(500, reason).body, []] { write(bytes, isChunked: isChunked) }
+            }
             pool.report(.brokenStream, "a response ended early: \(reason)")
             enter(.closing)
         }
         beginTransfer()
         return true
+    }
+
+    /// Adds a part of a body to the output; an empty part ends the body.
+    private func write(_ bytes: [UInt8], isChunked: Bool) {
+        if isChunked { output += "\(String(bytes.count, radix: 16))\r\n".utf8 }
+        output += bytes
+        if isChunked { output += "\r\n".utf8 }
     }
 }

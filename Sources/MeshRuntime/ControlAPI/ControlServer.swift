@@ -114,7 +114,10 @@ extension ControlServer {
                     }
                 }
                 guard isStopping else { continue }
-                for connection in connections.values where !connection.isWaiting { disconnect(connection) }
+                for connection in connections.values where !connection.isWaiting {
+                    connection.endStream()
+                    disconnect(connection)
+                }
             }
             for pool in pools { close(pool.listener.descriptor) }
         }

@@ -35,6 +35,20 @@ struct Router: Sendable {
         throw Self.explain(request, forms)
     }
 
+    /// Refuses an empty segment, such as an unset variable leaves, because without it the path names something else.
+    ///
+    /// Slashes at the start are harmless, and so is a slash at the end of a read. Those in a key are part of the key.
+    static func checkSegments(of target: ArraySlice<UInt8>, for route: Route) throws(RequestError) {
+        guard !route.path.hasSuffix("KEY...") else { return }
+        let slash = UInt8(ascii: "/")
+        let path = target.prefix { $0 != UInt8(ascii: "?") }.drop { $0 == slash }
+        let isRead = route.method == "GET" || route.method == "OPTIONS"
+        guard
+            zip(path, path.dropFirst()).contains(where: { $0 == slash && $1 == slash }) || path.last == slash && !isRead
+        else { return }
+        throw RequestError("the path has an empty segment; supply the missing name, or remove the slash")
+    }
+
     /// The route that answers `OPTIONS`, including a browser's preflight request, which never carries a token.
     static func options(_ methods: String) -> Route {
         Route("OPTIONS /", access: .probe) { handler, _ in

@@ -29,6 +29,7 @@ enum SyncSubcommand {
         let folder = NodeFolder(arguments.operands[0])
         let query = try arguments.value("--peer").map { "?peer=\(try NodeID(operand: $0))" } ?? ""
         var client = try await folder.connect()
+        if !query.isEmpty { try client.requireCheckedParameters() }
         let report = try JSON(parsing: client.expect("POST", "/sync" + query))
         let isSettled = report["settled"]?.bool == true
         let peers = report["peers"]?.strings ?? report["peer"]?.string.map { [$0] } ?? []

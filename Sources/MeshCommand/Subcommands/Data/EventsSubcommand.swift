@@ -16,8 +16,8 @@ enum EventsSubcommand {
             members, heartbeats and the leader, messages and their receipts, finished syncs, pauses and problems.
             """,
         exitStatuses: [
-            .success: "the node closed the connection",
-            .usage: "invalid arguments, the node is not running, or the connection failed",
+            .success: "the node was stopped",
+            .usage: "invalid arguments, the node is not running or was killed, or the connection failed",
             .interrupted: "stopped by Ctrl-C",
         ],
         examples: [("mesh events b --messages", "what \"mesh send\" delivers to b")],

@@ -15,8 +15,8 @@ enum WatchSubcommand {
             node stops. KEY* follows all keys that start with KEY.
             """,
         exitStatuses: [
-            .success: "the node closed the connection",
-            .usage: "invalid arguments, the node is not running, or the connection failed",
+            .success: "the node was stopped",
+            .usage: "invalid arguments, the node is not running or was killed, or the connection failed",
             .interrupted: "stopped by Ctrl-C",
         ],
         examples: [("mesh watch b 'cursor:*'", "every cursor")],
