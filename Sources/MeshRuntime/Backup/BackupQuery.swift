@@ -5,14 +5,14 @@ enum BackupQuery: Sendable {
     /// Asks which writes a node has, given the asker's ``bucketHashes(of:)``; the answer lists ``Holding`` values.
     case survey(bucketHashes: [UInt64])
     /// Asks for the items of a channel; the answer is empty unless the node has applied all the given batches.
-    case channel(Bytes, including: [Channel.BatchHash])
+    case channel(Bytes, including: [Channel.BatchReference])
 
     /// One item of the answer to a survey.
     enum Holding: Sendable {
         /// The latest write to a key of the gossip state, without its value.
         case write(key: Bytes, Gossip.Version, isDeletion: Bool)
         /// A channel and its latest batches; `nil` if the node cannot read its replica.
-        case channel(Bytes, heads: [Channel.BatchHash]?, batchCount: Int)
+        case channel(Bytes, heads: [Channel.BatchReference]?, operationCount: Int)
         /// The node has closed channels that the asker may not read; it reveals nothing else about them.
         case withheld
     }
@@ -41,13 +41,14 @@ enum BackupQuery: Sendable {
             }
             for channel in channels where channel.readers?.contains(asker) != false {
                 let holding = Holding.channel(
-                    channel.name, heads: channel.machine?.headHashes, batchCount: channel.machine?.batchCount ?? 0)
+                    channel.name, heads: channel.machine?.heads,
+                    operationCount: channel.machine?.latestOperations.reduce(0) { $0 + Int($1.number) } ?? 0)
                 try await emit(holding.bytes)
             }
         case .channel(let name, let heads):
             guard let channel = try await stored(name, of: mesh).first, channel.readers?.contains(asker) != false,
                 let machine = channel.machine,
-                let stable = channel.stable, heads.allSatisfy({ machine.hasApplied($0) })
+                let stable = channel.stable, heads.allSatisfy({ machine.contains(reference: $0) })
             else { return }
             for item in BackupItem.items(of: name, machine, stable) { try await emit(item.bytes) }
         }
@@ -109,13 +110,13 @@ extension BackupQuery.Holding {
             writer.bytes(key)
             version.encode(into: &writer)
             writer.flag(isDeletion)
-        case .channel(let name, let heads, let batchCount):
+        case .channel(let name, let heads, let operationCount):
             writer.byte(1)
             writer.bytes(name)
             writer.flag(heads != nil)
             writer.number(heads?.count ?? 0)
             for head in heads ?? [] { head.encode(into: &writer) }
-            writer.number(batchCount)
+            writer.number(operationCount)
         case .withheld: writer.byte(2)
         }
         return Bytes(writer.take())
@@ -129,8 +130,8 @@ extension BackupQuery.Holding {
             self = .write(key: key, try Gossip.Version(from: &reader), isDeletion: try reader.flag())
         case 1:
             let (name, isReadable) = (try BackupItem.channelName(&reader), try reader.flag())
-            let heads: [Channel.BatchHash] = try reader.list(limit: Frame.byteLimit)
-            self = .channel(name, heads: isReadable ? heads : nil, batchCount: Int(clamping: try reader.number()))
+            let heads: [Channel.BatchReference] = try reader.list(limit: Frame.byteLimit)
+            self = .channel(name, heads: isReadable ? heads : nil, operationCount: Int(clamping: try reader.number()))
         case 2: self = .withheld
         case let tag: throw .unknownTag(UInt64(tag))
         }

@@ -15,8 +15,8 @@ struct OnlineBackup: Sendable {
     /// One node's replica of a channel.
     private struct Replica {
         var node: NodeID
-        var heads: [Channel.BatchHash]?
-        var batchCount: Int
+        var heads: [Channel.BatchReference]?
+        var operationCount: Int
     }
 
     init(_ mesh: Mesh, timeout: Interval) { (self.mesh, self.timeout) = (mesh, timeout) }
@@ -156,10 +156,11 @@ extension OnlineBackup {
         let readers = Dictionary(uniqueKeysWithValues: stored.map { ($0.name, $0.readers ?? []) })
         for survey in surveys {
             for case .withheld in survey.holdings ?? [] { try await sink(.withheld(by: survey.node)) }
-            for case .channel(let name, let heads, let batchCount) in survey.holdings ?? [] {
+            for case .channel(let name, let heads, let operationCount) in survey.holdings ?? [] {
                 // A node may not know yet that it was removed, and must not be told the heads of the members.
                 if let known = readers[name], !known.isEmpty, !known.contains(survey.node) { continue }
-                channels[name, default: []].append(Replica(node: survey.node, heads: heads, batchCount: batchCount))
+                channels[name, default: []].append(
+                    Replica(node: survey.node, heads: heads, operationCount: operationCount))
             }
         }
         let deadline = deadline
@@ -170,7 +171,7 @@ extension OnlineBackup {
                 try await sink(
                     .gap("\(replica.node) cannot read channel \(name): edits that only it has are missing"))
             }
-            let readable = replicas.filter { $0.heads != nil }.sorted { $0.batchCount > $1.batchCount }
+            let readable = replicas.filter { $0.heads != nil }.sorted { $0.operationCount > $1.operationCount }
             let heads = Array(Set(readable.flatMap { $0.heads ?? [] }))
             let nodes = readable.map(\.node)
             let localFirst = nodes.filter { $0 == mesh.id } + nodes.filter { $0 != mesh.id }
@@ -193,7 +194,7 @@ extension OnlineBackup {
 
     /// Emits a channel from the first node that has the given batches, and returns that node.
     private func copy(
-        _ name: Bytes, including heads: [Channel.BatchHash], from nodes: [NodeID], _ silent: inout Set<NodeID>,
+        _ name: Bytes, including heads: [Channel.BatchReference], from nodes: [NodeID], _ silent: inout Set<NodeID>,
         to sink: BackupItem.Sink
     ) async throws -> NodeID? {
         for node in nodes where !silent.contains(node) {

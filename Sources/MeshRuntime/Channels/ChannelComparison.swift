@@ -28,7 +28,9 @@ final class ChannelComparison {
         /// The latest answer.
         var answer: ChannelProbe.Kind?
         /// The heads in the peer's first answer as a member.
-        var heads: [Channel.BatchHash]?
+        var heads: [Channel.BatchReference]?
+        /// The number of the peer's checkpoint in its latest answer.
+        var checkpoint: UInt64 = 0
         /// Whether this node has the peer's batches.
         var isFetched: Bool = false
         var firstQuestionTime: Instant
@@ -43,17 +45,17 @@ final class ChannelComparison {
     private(set) var ticket: UInt64 = .random(in: 0 ... .max)
     let deadline: Instant
     private var completions: [Completion]
-    private var heads: [Channel.BatchHash]
+    private var heads: [Channel.BatchReference]
+    /// The checkpoint that the peers must have reached, if the goal includes the exchange of checkpoints.
+    private let checkpoint: UInt64?
     private(set) var progress: [NodeID: Progress] = [:]
     /// Whether this node has fetched all batches of a peer that has some.
     private(set) var hasCaughtUp: Bool = false
 
-    init(
-        _ goal: Goal, heads: [Channel.BatchHash], until deadline: Instant,
-        completion: @escaping Completion
-    ) {
+    init(_ goal: Goal, of machine: Channel.Node, until deadline: Instant, completion: @escaping Completion) {
         self.goal = goal
-        self.heads = heads
+        self.heads = machine.heads
+        if case .sync = goal { self.checkpoint = machine.checkpointNumber } else { self.checkpoint = nil }
         self.deadline = deadline
         self.completions = [completion]
     }
@@ -61,7 +63,9 @@ final class ChannelComparison {
     func add(_ completion: @escaping Completion) { completions.append(completion) }
 
     /// Discards all answers, because the batches that they name may have been withdrawn.
-    func restart(heads: [Channel.BatchHash]) { (self.heads, progress, ticket) = (heads, [:], .random(in: 0 ... .max)) }
+    func restart(heads: [Channel.BatchReference]) {
+        (self.heads, progress, ticket) = (heads, [:], .random(in: 0 ... .max))
+    }
 
     func finish(_ result: Result<Bool, MeshError>) {
         for completion in completions { completion(self, result) }
@@ -78,6 +82,12 @@ final class ChannelComparison {
         }
     }
 
+    /// Whether a request waits for a peer's checkpoint and the later batches, which would otherwise take two rounds.
+    var awaitsCheckpoint: Bool {
+        guard case .catchUp = goal else { return false }
+        return progress.values.contains { $0.checkpoint > 0 }
+    }
+
     /// - Parameter roster: The hash of this node's roster, if the channel is closed.
     func take(_ answer: ChannelProbe, from peer: NodeID, under roster: Channel.BatchHash?, at now: Instant) {
         guard var known = progress[peer], known.answer != .hasBatches else { return }
@@ -86,7 +96,7 @@ final class ChannelComparison {
             progress[peer] = known
             return
         }
-        known.answer = answer.kind
+        (known.answer, known.checkpoint) = (answer.kind, answer.checkpoint)
         if answer.kind == .lacksBatches || answer.kind == .hasBatches { known.heads = known.heads ?? answer.heads }
         if answer.kind == .lacksBatches, isUrgent { known.nextQuestionTime = now + Self.pollInterval }
         progress[peer] = known
@@ -104,13 +114,16 @@ final class ChannelComparison {
     func advance(_ name: Bytes, _ machine: Channel.Node, _ peers: ChannelPeers, at now: Instant) {
         for peer in candidates(peers) {
             var known = progress[peer] ?? Progress(firstQuestionTime: now, nextQuestionTime: now)
-            if !known.isFetched, let heads = known.heads, heads.allSatisfy(machine.hasApplied) {
+            if !known.isFetched, let heads = known.heads, heads.allSatisfy(machine.contains(reference:)),
+                checkpoint == nil || machine.checkpointNumber >= known.checkpoint
+            {
                 known.isFetched = true
                 hasCaughtUp = hasCaughtUp || !heads.isEmpty
             }
             if known.answer != .hasBatches, known.nextQuestionTime <= now {
                 let question = ChannelProbe(
-                    channel: name, ticket: ticket, kind: .question, heads: heads, roster: machine.roster?.hash)
+                    channel: name, ticket: ticket, kind: .question, heads: heads, checkpoint: checkpoint ?? 0,
+                    roster: machine.roster?.hash)
                 peers.outgoing.append(question.envelope(to: peer))
                 known.nextQuestionTime = now + .seconds(1)
             }

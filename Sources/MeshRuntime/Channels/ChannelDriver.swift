@@ -47,6 +47,7 @@ final class ChannelDriver {
         switch appendRequest.edits {
         case .fixed(let fixed): editRequests = fixed
         case .assignment(let role, to: let member): return assign(role, to: member, appendRequest, at: now)
+        case .checkpoint: return requestCheckpoint(for: appendRequest, at: now)
         case .computed(let compute):
             submitAppends(at: now)
             editRequests = compute(driver.machine)
@@ -72,6 +73,13 @@ final class ChannelDriver {
             edits: request.edits, others: 0, deadline: request.deadline
         ) { _, result in request.finish(result.map { _ in 1 }) }
         take(.command(.assign(id: lastAppendID, role, to: member)), at: now)
+    }
+
+    /// Makes a checkpoint, and finishes the request, if there is one, when that is durable.
+    func requestCheckpoint(for request: ChannelHost.AppendRequest? = nil, at now: ClockReading) {
+        lastAppendID += 1
+        pendingAppends[lastAppendID] = request
+        take(.command(.checkpoint(id: lastAppendID)), at: now)
     }
 
     /// Passes the queued appends to the machine.

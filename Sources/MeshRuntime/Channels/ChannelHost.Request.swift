@@ -43,6 +43,8 @@ extension ChannelHost {
             case computed(@Sendable (Channel.Node) -> [Channel.EditRequest])
             /// Changes a role in a closed channel; the result is the number of changes, 0 or 1.
             case assignment(Channel.Role, to: Channel.Identity)
+            /// Makes a checkpoint.
+            case checkpoint
         }
 
         /// Receives the ID of the first edit if any was applied, even if waiting for acknowledgements then failed, and
@@ -70,6 +72,8 @@ extension ChannelHost {
         case leave
         case delete
         case acceptLoss
+        /// Removes from the files what compaction has discarded.
+        case erase
     }
 }
 

@@ -103,7 +103,7 @@ final class ChannelHost: Sendable {
         state.withLock { state in
             state.linked.time = SystemClock.now.elapsed
             state.send = send
-            if hasChannels { startThread(&state) }
+            if hasChannels || configuration.isCheckpointAuthor { startThread(&state) }
         }
     }
 

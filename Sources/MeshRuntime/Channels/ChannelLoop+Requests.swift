@@ -131,6 +131,9 @@ extension ChannelLoop {
                     if !unmatched.isEmpty {
                         let names = unmatched.map(\.description).joined(separator: ", ")
                         report.problems.append("channel \(channel.name) has not matched \(names) in time")
+                        if let cause = channel.checkpointRejection(at: SystemClock.now.elapsed) {
+                            report.problems.append(cause)
+                        }
                     }
                 case .failure(let error):
                     if channel.problem == nil, !isPaused, !error.isChannelLeft { report.problems.append("\(error)") }

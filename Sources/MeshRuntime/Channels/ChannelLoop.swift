@@ -195,7 +195,7 @@ struct ChannelLoop: ~Copyable {
         if name.count > Channel.Address.nameLimit, channels[name] == nil {
             acceptInvitation(message, to: name, at: now)
         }
-        if channels[name] == nil, !peers.isPaused, dormant.contains(name) {
+        if channels[name] == nil, !peers.isPaused, joinsOnContact(name) {
             switch message {
             case .here:
                 // Only a peer with data answers the digest of an empty replica.
@@ -210,7 +210,15 @@ struct ChannelLoop: ~Copyable {
         markDue(channel)
     }
 
+    /// Whether to join a channel once a peer has data: the checkpoint author must be a member of its channels.
+    private func joinsOnContact(_ name: Bytes) -> Bool {
+        let configuration = host.configuration
+        return dormant.contains(name)
+            || name.count <= Channel.Address.nameLimit && left[name] == nil
+                && configuration.settings(ofChannel: name).checkpointAuthor == configuration.node.id
+    }
+
     private mutating func revive(_ name: Bytes, at now: ClockReading) -> HostedChannel? {
-        dormant.contains(name) && closedNames[name] == nil ? try? channel(name, rejoins: false, at: now) : nil
+        joinsOnContact(name) && closedNames[name] == nil ? try? channel(name, rejoins: false, at: now) : nil
     }
 }

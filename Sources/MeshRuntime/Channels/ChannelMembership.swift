@@ -2,7 +2,7 @@ import MeshCore
 
 /// What a node records about a channel outside the channel's folder, so that it notices when that folder loses data.
 ///
-/// Layout: magic, version (1), phase (1), whether the hash is known (1), hash (16), members, CRC-32C (4).
+/// Layout: magic, version (1), phase (1), whether the batch is known (1), batch (36), members, CRC-32C (4).
 struct ChannelMembership: Equatable {
     private static let magic: [UInt8] = Array("meshchn".utf8)
     private static let version: UInt8 = 1
@@ -19,17 +19,17 @@ struct ChannelMembership: Equatable {
     }
 
     var phase: Phase
-    /// The node's latest batch, `BatchHash.none` if it has none, or `nil` if that is unknown.
+    /// The node's latest batch, `BatchReference.none` if it has none, or `nil` if that is unknown.
     ///
     /// An edit made without this batch would reuse its operation numbers, which is an equivocation.
-    var latestOwn: Channel.BatchHash? = Channel.BatchHash.none
+    var latestOwn: Channel.BatchReference? = Channel.BatchReference.none
     /// The other members at the time of leaving, which may have that batch.
     var members: [NodeID] = []
 
     var encoded: [UInt8] {
         var writer = WireWriter(appendingTo: Self.magic + [Self.version, phase.rawValue])
         writer.flag(latestOwn != nil)
-        (latestOwn ?? Channel.BatchHash.none).encode(into: &writer)
+        (latestOwn ?? Channel.BatchReference.none).encode(into: &writer)
         members.encode(into: &writer)
         writer.fixed32(Checksum.crc32c(writer.bytes))
         return writer.take()
@@ -43,9 +43,9 @@ struct ChannelMembership: Equatable {
         guard content[magic.count] == version else { throw .newer(path) }
         var reader = WireReader(Array(content.dropFirst(magic.count + 1)))
         guard let phase = try? Phase(rawValue: reader.byte()), let isKnown = try? reader.flag(),
-            let hash = try? Channel.BatchHash(from: &reader), let members = try? [NodeID](from: &reader)
+            let batch = try? Channel.BatchReference(from: &reader), let members = try? [NodeID](from: &reader)
         else { return nil }
-        return ChannelMembership(phase: phase, latestOwn: isKnown ? hash : nil, members: members)
+        return ChannelMembership(phase: phase, latestOwn: isKnown ? batch : nil, members: members)
     }
 
     /// Whether a replica is known to have all of this node's own batches.
@@ -53,6 +53,6 @@ struct ChannelMembership: Equatable {
         // The batches of a former writer may have been withdrawn.
         if machine.roster != nil, machine.role == .reader || machine.hasRemoved(machine.id) { return true }
         guard let latestOwn else { return false }
-        return latestOwn == Channel.BatchHash.none || machine.hasApplied(latestOwn)
+        return latestOwn == Channel.BatchReference.none || machine.contains(reference: latestOwn)
     }
 }

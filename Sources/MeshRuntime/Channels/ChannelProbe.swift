@@ -24,7 +24,9 @@ struct ChannelProbe {
     let ticket: UInt64
     let kind: Kind
     /// The sender's latest batches, which imply all its others.
-    var heads: [Channel.BatchHash] = []
+    var heads: [Channel.BatchReference] = []
+    /// The number of the sender's checkpoint, or in a question the least that the peer must have; 0 for none.
+    var checkpoint: UInt64 = 0
     /// The hash of the sender's roster if the channel is closed; heads are comparable only under the same roster.
     var roster: Channel.BatchHash?
 
@@ -35,10 +37,11 @@ struct ChannelProbe {
         var reader = WireReader(Array(content.dropFirst(prefix.count)))
         guard let channel = try? reader.bytes(limit: ClosedChannelName.qualifiedLimit),
             let ticket = try? reader.number(), let kind = try? Kind(rawValue: reader.byte()),
-            let heads = try? [Channel.BatchHash](from: &reader)
+            let heads = try? [Channel.BatchReference](from: &reader), let checkpoint = try? reader.number()
         else { return nil }
         let roster = channel.count > Channel.Address.nameLimit ? try? Channel.BatchHash(from: &reader) : nil
-        return ChannelProbe(channel: channel, ticket: ticket, kind: kind, heads: heads, roster: roster)
+        return ChannelProbe(
+            channel: channel, ticket: ticket, kind: kind, heads: heads, checkpoint: checkpoint, roster: roster)
     }
 
     func envelope(to peer: NodeID) -> ChannelEnvelope {
@@ -47,6 +50,7 @@ struct ChannelProbe {
         writer.number(ticket)
         writer.byte(kind.rawValue)
         heads.encode(into: &writer)
+        writer.number(checkpoint)
         roster?.encode(into: &writer)
         return ChannelEnvelope(writer.take(), peer)
     }

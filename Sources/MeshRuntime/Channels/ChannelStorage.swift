@@ -179,7 +179,7 @@ final class ChannelStorage: FileRecordStore {
     /// Records that the log has data up to this node's latest batch, without a sync.
     ///
     /// The file is smaller than a sector and keeps its size, so a power failure leaves an earlier version at worst.
-    func noteStored(latestOwn: Channel.BatchHash) throws(FileError) {
+    func noteStored(latestOwn: Channel.BatchReference) throws(FileError) {
         let new = ChannelMembership(phase: .stored, latestOwn: latestOwn)
         guard let old = membership, old != new,
             old.phase == .stored || (old.phase == .empty && (hasCommitted || hasRecords))

@@ -120,7 +120,7 @@ extension HostedChannel {
         guard closed != nil, let hash = machine.roster?.hash, exchange(&rosterHash, with: hash) != hash else {
             return false
         }
-        for comparison in comparisons { comparison.restart(heads: machine.headHashes) }
+        for comparison in comparisons { comparison.restart(heads: machine.heads) }
         host.watchers.notify(name, nil)
         // A new member would otherwise seem offline until the next heartbeat.
         driver?.take(.command(presence ?? .appear(status: "", capabilities: [])), at: now)

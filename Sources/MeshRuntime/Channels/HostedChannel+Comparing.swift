@@ -9,8 +9,7 @@ extension HostedChannel {
         _ goal: ChannelComparison.Goal, within timeout: Interval, at now: ClockReading,
         completion: @escaping ChannelComparison.Completion
     ) {
-        comparisons.append(
-            ChannelComparison(goal, heads: machine.headHashes, until: now.elapsed + timeout, completion: completion))
+        comparisons.append(ChannelComparison(goal, of: machine, until: now.elapsed + timeout, completion: completion))
     }
 
     func receive(_ probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
@@ -39,10 +38,12 @@ extension HostedChannel {
             // Two members that leave at the same time must not rely on each other.
             if isInformed, isSyncing, !isLeaving {
                 let machine = machine
+                let hasAll = question.heads.allSatisfy(machine.contains(reference:))
                 let kind: ChannelProbe.Kind =
-                    question.heads.allSatisfy(machine.hasApplied) ? .hasBatches : .lacksBatches
+                    hasAll && machine.checkpointNumber >= question.checkpoint ? .hasBatches : .lacksBatches
                 answer = ChannelProbe(
-                    channel: name, ticket: question.ticket, kind: kind, heads: machine.headHashes, roster: rosterHash)
+                    channel: name, ticket: question.ticket, kind: kind, heads: machine.heads,
+                    checkpoint: machine.checkpointNumber, roster: rosterHash)
             }
             peers.outgoing.append(answer.envelope(to: peer))
         }
@@ -64,7 +65,9 @@ extension HostedChannel {
                 lastSyncTimes[peer] = now.wall
                 transferTime = nil
             }
-            if comparison.isUrgent { requestReconciliation(for: comparison, machine, at: now.elapsed) }
+            if comparison.isUrgent || comparison.awaitsCheckpoint {
+                requestReconciliation(for: comparison, machine, at: now.elapsed)
+            }
         }
         advanceRecovery(at: now)
         // A completion may end the other comparisons, or start one.
@@ -83,7 +86,10 @@ extension HostedChannel {
         }
         guard let peer = differing.randomElement() else { return }
         transferTime = now
-        peers.outgoing.append(ChannelEnvelope(machine.enclosed(machine.reconciliationRequest), of: name, to: peer))
+        // Only nodes with the same checkpoint can compare their items.
+        let isComparable = comparison.progress[peer]?.checkpoint == machine.checkpointNumber
+        let request = isComparable ? machine.reconciliationRequest : machine.checkpointOffer
+        peers.outgoing.append(ChannelEnvelope(machine.enclosed(request), of: name, to: peer))
     }
 
     /// Updates what this node knows about the progress of the online members.

@@ -110,14 +110,17 @@ extension HostedChannel {
         if condition != before { host.watchers.notify(name, nil) }
     }
 
+    /// Replaces the name of the file, which changes between attempts and so would be logged each time.
+    func naming(folderIn error: FileError) -> FileError {
+        switch error {
+        case .full: .full(path: storage.path)
+        case .tooLarge: .tooLarge(path: storage.path)
+        case _: error
+        }
+    }
+
     private func fail(_ cause: FileError, since start: Instant) {
-        // The name of the file changes between attempts, which would be logged each time.
-        let error: FileError =
-            switch cause {
-            case .full: .full(path: storage.path)
-            case .tooLarge: .tooLarge(path: storage.path)
-            case _: cause
-            }
+        let error = naming(folderIn: cause)
         // Reading a large log is slow, so attempts get at most a tenth of the thread's time.
         let end = SystemClock.now.elapsed
         let earliest = end + min((end - start) * 9, .seconds(30))
@@ -153,14 +156,15 @@ extension HostedChannel {
                 }
         }
         guard let latestOwn = membership.latestOwn else { return hasCaughtUp && machine.waitingCount == 0 }
-        let isAlone = latestOwn != Channel.BatchHash.none && machine.members.count == 1 && machine.waitingCount == 0
+        let isAlone =
+            latestOwn != Channel.BatchReference.none && machine.members.count == 1 && machine.waitingCount == 0
         return membership.isOwnHistory(in: machine) && (hasCaughtUp || isAlone)
     }
 
     /// Declares the replica complete.
     func endRecovery() throws(FileError) {
         let phase: ChannelMembership.Phase = storage.hasRecords ? .stored : .empty
-        try storage.save(ChannelMembership(phase: phase, latestOwn: machine.latestOwnHash ?? Channel.BatchHash.none))
+        try storage.save(ChannelMembership(phase: phase, latestOwn: machine.latestOwnBatch))
         publishCondition()
         host.watchers.notify(name, nil)
     }

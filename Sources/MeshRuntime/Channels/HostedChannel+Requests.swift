@@ -81,6 +81,7 @@ extension HostedChannel {
             case .poll: return poll(at: now) { reply(.success(wasMember)) }
             case .join: if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
             case .acceptLoss: try acceptLoss()
+            case .erase: try eraseLog(at: now)
             case .leave where standing == .removed: try remove()
             case .leave where machine.batchCount > 0 || condition != .healthy || !heldRequests.isEmpty:
                 return try leave(at: now, reply)
@@ -101,7 +102,10 @@ extension HostedChannel {
         guard failure != nil || phase == .recovering || phase == .rejoining else {
             throw .configuration("channel \(name) has lost nothing")
         }
-        try store { () throws(FileError) in try endRecovery() }
+        try store { () throws(FileError) in
+            try storage.keepDamagedCopies()
+            try endRecovery()
+        }
         unreportedDamage = nil
     }
 
@@ -141,6 +145,7 @@ extension HostedChannel {
         }
         (failure, damagedFiles, isRemoved) = (nil, nil, true)
         publishCondition()
+        endErasure()
         failRequests(.left(channel: name))
         host.watchers.finish(name)
     }

@@ -30,6 +30,7 @@ final class HostedChannel {
     /// Damage that no sync has reported yet.
     var unreportedDamage: String?
     var checkTime: Instant
+    var erasure: ErasureState = ErasureState()
 
     var comparisons: [ChannelComparison] = []
     /// The questions to answer once all received batches are durable.
@@ -93,7 +94,7 @@ final class HostedChannel {
         note(try storage.load())
         var machine = makeMachine(storage.stable)
         let hasData = storage.stable.map { !$0.records.isEmpty } ?? false
-        let latestOwn = machine.latestOwnHash ?? Channel.BatchHash.none
+        let latestOwn = machine.latestOwnBatch
         switch storage.membership {
         case let known? where known.phase == .stored && !known.isOwnHistory(in: machine):
             note(try storage.salvage(because: "the log in \(storage.path) lacks this node's latest edit"))
@@ -122,7 +123,7 @@ final class HostedChannel {
     private func makeMachine(_ stable: Channel.Stable?) -> Channel.Node {
         var machine = Channel.Node(
             hosting: closed, on: host.configuration.node.id, key: host.signer.identity?.publicKey,
-            settings: host.configuration.channels)
+            settings: host.configuration.settings(ofChannel: name))
         if let stable { machine.restore(stable) }
         return machine
     }
@@ -142,6 +143,7 @@ final class HostedChannel {
         guard driver != nil else { return }
         do throws(FileError) {
             if failure != nil || !storage.isUntouched { note(try storage.reopen()) }
+            try storage.erase()
             try storage.close()
         } catch {
             if failure == nil { host.configuration.problems.report(.channelFailed, subject: "\(name)", text(error)) }
@@ -153,7 +155,10 @@ final class HostedChannel {
     func updatePeers(at now: ClockReading) {
         guard failure == nil else { return }
         // In-process nodes have no keys, and their signatures do not start with one.
-        if !peers.identities.isEmpty { driver?.take(.command(.identify(peers.identities)), at: now) }
+        if !peers.identities.isEmpty {
+            let author = host.configuration.checkpointKey(of: name).map { [Channel.Identity($0)] } ?? []
+            driver?.take(.command(.identify(author + peers.identities)), at: now)
+        }
         driver?.take(.command(.reach(isSyncing ? peers.linked : [])), at: now)
         driver?.take(.command(.dismiss(peers.revoked)), at: now)
     }
@@ -161,8 +166,9 @@ final class HostedChannel {
     func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {
         guard isSyncing, let driver else { return }
         switch content(of: message, from: peer) {
-        case .digest(let hash, ask: _)? where hash == driver.machine.itemHash: noteEqualDigest(of: peer, at: now)
-        case .summary?, .entries?, .symbols?, .state?, .sequel?: transferTime = now.elapsed
+        case .checkpoint(let header)?: note(header, at: now)
+        case let digest? where driver.machine.isEqualDigest(digest): noteEqualDigest(of: peer, at: now)
+        case .summary?, .entries?, .symbols?, .state?, .sequel?, .part?: transferTime = now.elapsed
         case _: break
         }
         driver.take(.receive(message, from: peer), at: now)
@@ -180,6 +186,7 @@ final class HostedChannel {
         driver?.submitAppends(at: now)
         settle(at: now)
         releaseUnadmittedRequests(at: now.elapsed)
+        advanceErasure(at: now)
         answerQuestions()
         advanceComparisons(at: now)
         guard releaseHeldRequests(at: now) else { return }
@@ -192,7 +199,7 @@ final class HostedChannel {
         guard let driver else { return }
         var envelopes: [ChannelEnvelope] = []
         let changed = try driver.settle(at: now, into: &envelopes)
-        try storage.noteStored(latestOwn: driver.machine.latestOwnHash ?? Channel.BatchHash.none)
+        try storage.noteStored(latestOwn: driver.machine.latestOwnBatch)
         for stream in changed { host.watchers.notify(name, stream) }
         if exchange(&driver.isReplaced, with: false) { host.watchers.notifyOfReplacement(name) }
         if noteRoster(at: now) { try commit(at: now) }

@@ -38,6 +38,12 @@ extension SharedChannel {
         public let problem: String?
         /// The folder to which damaged files were last moved since the node started, as long as it exists.
         public let damagedFiles: String?
+        /// The node whose checkpoints this node accepts; `nil` if the channel uses none.
+        public let checkpointAuthor: NodeID?
+        /// The checkpoint that has replaced the earlier history on this node, if any.
+        public let checkpoint: Channel.CheckpointHeader?
+        /// Why deleted data remains on this node or its checkpoint keeps it from syncing, and what to do about it.
+        public let warnings: [String]
         /// Whether syncing is paused on this node.
         public let isPaused: Bool
         /// The number of online members, including this node.
@@ -46,7 +52,7 @@ extension SharedChannel {
         public let streamCount: Int
         /// The total number of log entries in all streams.
         public let entryCount: Int
-        /// The number of applied batches of all members, which is usually one per editing call.
+        /// The number of applied batches of all members, at most one per editing call; a checkpoint drops most.
         public let batchCount: Int
         /// The total size of the uncompacted batches and the snapshot.
         public let byteCount: Int
@@ -76,6 +82,9 @@ extension SharedChannel {
             condition = channel.condition
             problem = channel.problem
             damagedFiles = channel.damagedFiles
+            checkpointAuthor = node.settings.checkpointAuthor
+            checkpoint = node.checkpoint
+            warnings = channel.erasure.warnings.values.sorted()
             isPaused = channel.isPaused
             lastSyncTimes = channel.lastSyncTimes
             clock = Dictionary(uniqueKeysWithValues: node.latestOperations.map { ($0.author, Int($0.number)) })

@@ -32,6 +32,9 @@ extension ControlHandler {
             try await channel.acceptLoss()
             return ["accepted": .flag(true)]
         },
+        route("POST /channels/CHANNEL?checkpoint") { channel, _ in
+            ["checkpoint": .number(try await channel.checkpoint().number)]
+        },
         route("POST /channels/CHANNEL?pause") { channel, _ in
             try await channel.pause()
             return ["paused": .flag(true)]

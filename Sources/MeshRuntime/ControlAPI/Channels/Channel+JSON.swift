@@ -18,6 +18,11 @@ extension SharedChannel.Health {
         ]
         let creator = ClosedChannelName(qualified: name)?.creator
         json += ["role": .text("\(role)"), "creator": creator.map { .text("\($0)") } ?? .null]
+        json += [
+            "checkpoint": checkpoint.map { .number($0.number) } ?? .null,
+            "checkpointAuthor": checkpointAuthor.map { .node($0) } ?? .null,
+            "warnings": .list(warnings.map { .text($0) }),
+        ]
         json.add("vectorClock", .object(clock.sorted { $0.key < $1.key }.map { ("\($0)", .count($1)) }))
         json.add("lastSync", .object(lastSyncTimes.sorted { $0.key < $1.key }.map { ("\($0)", time($1)) }))
         return json

@@ -19,7 +19,7 @@ extension ChannelSubcommand {
             lines.append(summary(ofSync: state, "operations"))
         }
         for line in request.isJSON ? ["\(health)"] : lines { Terminal.print(line) }
-        return isHealthy ? .success : .failure
+        return isHealthy && channels.allSatisfy { ($0["warnings"]?.array ?? []).isEmpty } ? .success : .failure
     }
 
     private static func summary(_ channel: JSON) -> String {
@@ -34,6 +34,10 @@ extension ChannelSubcommand {
             "\(number("bytes")) bytes", "\(number("here")) members online",
         ]
         if closed != nil { parts.append("this node's role: \(line(channel["role"]))") }
+        if let author = channel["checkpointAuthor"]?.string {
+            parts.append(
+                number("checkpoint") > 0 ? "checkpoint \(number("checkpoint"))" : "no checkpoint of \(author) yet")
+        }
         if channel["paused"]?.bool == true { parts.append("paused") }
         if number("waiting") > 0 { parts.append("\(number("waiting")) edits await dependencies") }
         let equivocators = channel["forkers"]?.strings ?? []
@@ -47,7 +51,8 @@ extension ChannelSubcommand {
         if channel["damagedFiles"]?.string != nil {
             parts.append("damaged files were moved to \(line(channel["damagedFiles"]))")
         }
-        return parts.joined(separator: ", ")
+        let warnings = (channel["warnings"]?.array ?? []).map { "\n  warning: \(line($0))" }
+        return parts.joined(separator: ", ") + warnings.joined()
     }
 
     private static func summary(ofSync state: JSON, _ unit: String) -> String {

@@ -37,7 +37,7 @@ enum ChannelSubcommand {
             Action(word: "add", operands: "CHANNEL reader|writer KEY...", counts: 3...Int.max, run: assign),
             Action(word: "remove", operands: "CHANNEL KEY...", counts: 2...Int.max, run: assign),
         ]
-        + ["join", "leave", "delete", "accept-loss", "pause", "resume"].map {
+        + ["join", "leave", "delete", "accept-loss", "checkpoint", "pause", "resume"].map {
             Action(word: $0, operands: "CHANNEL", counts: 1...1, run: manage)
         }
 
@@ -84,6 +84,7 @@ enum ChannelSubcommand {
               leave FOLDER CHANNEL                                 remove the local copy once another member has it all
               delete FOLDER CHANNEL                                remove the local copy at once
               accept-loss FOLDER CHANNEL                           go on with what is readable of a damaged channel
+              checkpoint FOLDER CHANNEL                            on the checkpoint author: erase deleted data now
               pause FOLDER CHANNEL                                 stop syncing until "resume" or a restart
               resume FOLDER CHANNEL                                sync again
 
@@ -197,6 +198,9 @@ enum ChannelSubcommand {
         guard answer.status == 200 else { throw UsageError(ControlClient.reason(answer)) }
         if request.isJSON { Terminal.writeExactly(answer.body) }
         let json = try JSON(parsing: answer.body)
+        if let number = json["checkpoint"]?.int, !request.isJSON {
+            Terminal.print("made checkpoint \(number); \"mesh sync\" waits until the connected members have it")
+        }
         if (json["left"] ?? json["deleted"])?.bool == false {
             Terminal.error("mesh: this node was not a member of the channel \"\(request.names[0])\"")
         }

@@ -1,0 +1,80 @@
+import MeshCore
+
+/// Watching over a channel's checkpoints.
+extension HostedChannel {
+    /// Notes a checkpoint that a peer offers.
+    func note(_ header: Channel.CheckpointHeader, at now: ClockReading) {
+        if header.author != machine.settings.checkpointAuthor { erasure.untrusted = (header, now.elapsed) }
+    }
+
+    /// Starts the first checkpoint of a lone author, and returns the texts of the current problems.
+    func reviewCheckpoints(at now: ClockReading) -> (overdue: String?, rejection: String?) {
+        let machine = machine
+        // An exclusion usually ends within a few rounds.
+        let isLasting = !machine.isExcludedFromCheckpoint || erasure.excludedAt == machine.checkpointNumber
+        erasure.excludedAt = machine.isExcludedFromCheckpoint ? machine.checkpointNumber : nil
+        let rejection = isLasting ? checkpointRejection(at: now.elapsed) : nil
+        guard let author = machine.settings.checkpointAuthor, machine.settings.compactionThreshold > 0,
+            machine.hasChangesSinceCheckpoint, machine.role != .outsider
+        else {
+            erasure.waiting = nil
+            return (nil, rejection)
+        }
+        if erasure.waiting?.checkpoint != machine.checkpointNumber {
+            erasure.waiting = (machine.checkpointNumber, now.elapsed)
+        }
+        let (age, delay) = (now.elapsed - (erasure.waiting?.since ?? now.elapsed), machine.settings.compactionDelay)
+        let isLarge = machine.uncompactedBytes + machine.snapshotBytes > machine.settings.compactionThreshold
+        // The machine waits for a peer before its first checkpoint, which would be forever.
+        if author == machine.id, machine.checkpoint == nil, !isNew || isLarge || age >= delay, isAlone(at: now.elapsed)
+        {
+            driver?.requestCheckpoint(at: now)
+            settle(at: now)
+        }
+        guard age - delay > delay + Self.checkInterval * 2 else { return (nil, rejection) }
+        let advice =
+            author == machine.id
+            ? "\"mesh channel checkpoint\" makes one, or says why it cannot"
+            : "check that \(author) is running and connected, and has the same setting \"channel-checkpoints\""
+        return ("the checkpoint of channel \(name) is overdue, so deleted data remains; \(advice)", rejection)
+    }
+
+    /// Whether no other node has the channel, and so none has a checkpoint from before this node lost its disk.
+    private func isAlone(at now: Instant) -> Bool {
+        let machine = machine
+        let known = host.configuration.node.peers + peers.identities.map(\.id)
+        return phase == .stored && isSyncing && !peers.isConnecting(at: now) && erasure.untrusted == nil
+            && machine.members == [machine.id] && machine.onlineMembers.count <= 1
+            && known.allSatisfy { $0 == machine.id || peers.linked.contains($0) || peers.revoked.contains($0) }
+    }
+
+    /// Returns why the channel cannot use the checkpoint of its peers, and what to do about it.
+    func checkpointRejection(at now: Instant) -> String? {
+        let machine = machine
+        let author = machine.settings.checkpointAuthor.map(\.description) ?? "nobody"
+        if machine.hasConflictingCheckpoint { return MeshError.conflictingCheckpointText(of: name) }
+        if machine.isExcludedFromCheckpoint {
+            return "channel \(name) has edits that the latest checkpoint lacks, and does not sync until its author "
+                + "has fetched them; connect this node to \(author)"
+        }
+        // Peers repeat their offer in every round in which this node chooses them.
+        guard let (header, time) = erasure.untrusted, now - time < machine.settings.interval * 30,
+            header.number >= machine.checkpointNumber, header != machine.checkpoint
+        else { return nil }
+        return "channel \(name) does not sync, because a peer has a checkpoint of \(header.author), and this node "
+            + "trusts \(author) to make them; give all nodes the same setting \"channel-checkpoints\""
+    }
+}
+
+extension Channel.Node {
+    /// The number of the checkpoint; 0 without one.
+    var checkpointNumber: UInt64 { checkpoint?.number ?? 0 }
+}
+
+extension MeshError {
+    static func conflictingCheckpointText(of channel: Bytes) -> String {
+        "channel \(channel) does not sync, because a peer's checkpoint lacks part of this node's; run "
+            + "\"mesh channel delete\" and \"mesh channel join\" on the side that has lost data, usually the "
+            + "checkpoint author"
+    }
+}

@@ -1,0 +1,45 @@
+public import MeshCore
+
+extension SharedChannel {
+    /// Replaces the channel's history by its contents now, which erases deleted data.
+    ///
+    /// Call it on the node that ``Mesh/Configuration/checkpoints`` names. It returns when this node's files hold no
+    /// deleted data. The other members follow when they receive the checkpoint, which ``sync(with:)`` waits for.
+    ///
+    /// - Throws: ``MeshError/configuration(_:)`` if this node is not the checkpoint author, the channel is empty, or a
+    ///   member runs a build without checkpoints.
+    @discardableResult
+    public func checkpoint() async throws(MeshError) -> Channel.CheckpointHeader {
+        try await catchUp()
+        if let reason = try await inspect({ [name] in $0.objectionToCheckpoint(of: name) }) {
+            throw .configuration(reason)
+        }
+        let deadline = SystemClock.now.elapsed + host.configuration.operationTimeout
+        let _: Int = try await Mesh.awaitReply { [name, host] reply in
+            let request = ChannelHost.AppendRequest(edits: .checkpoint, others: 0, deadline: deadline) { reply($1) }
+            host.post(.append(name, request))
+        }
+        try await perform(.erase)
+        guard let header = try await inspect({ $0.checkpoint }) else { throw .outcomeUnknown }
+        return header
+    }
+}
+
+extension Channel.Node {
+    fileprivate func objectionToCheckpoint(of name: Bytes) -> String? {
+        guard let author = settings.checkpointAuthor else {
+            return "channel \(name) does not use checkpoints; name their author in the setting "
+                + "\"channel-checkpoints\" on all nodes"
+        }
+        if author != id { return "only \(author) makes the checkpoints of channel \(name); ask that node" }
+        if hasConflictingCheckpoint { return MeshError.conflictingCheckpointText(of: name) }
+        return batchCount == 0 ? "this node has no edits of channel \(name); check the name" : nil
+    }
+}
+
+extension Mesh.Configuration {
+    /// Whether this node may have to make the checkpoints of channels that it has not joined yet.
+    var isCheckpointAuthor: Bool {
+        channels.checkpointAuthor == node.id || checkpoints.contains { $0.author?.id == node.id }
+    }
+}
