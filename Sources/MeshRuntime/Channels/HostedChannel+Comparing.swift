@@ -81,8 +81,9 @@ extension HostedChannel {
     /// Reconciles with one peer at a time, because each would send the same missing batches.
     private func requestReconciliation(for comparison: ChannelComparison, _ machine: Channel.Node, at now: Instant) {
         guard transferTime.map({ now - $0 >= Self.transferTimeout }) ?? true else { return }
+        // A peer that ignores probes confirms a match by its next digest, which requests would keep postponing.
         let differing = comparison.unmatchedPeers(machine, peers, at: now).filter {
-            comparison.progress[$0]?.heads != nil || peers.answersProbes[$0] == false
+            comparison.progress[$0]?.heads != nil
         }
         guard let peer = differing.randomElement() else { return }
         transferTime = now
