@@ -18,6 +18,8 @@ extension ChannelHost {
         /// Replies with the durable state of a channel, or with `nil` of all, without joining any.
         case stored(Bytes?, Reply<[StoredChannel]>)
 
+        var isAppend: Bool { if case .append = self { true } else { false } }
+
         func fail(_ error: MeshError) {
             switch self {
             case .append(_, let appendRequest): appendRequest.finish(.failure(error))
@@ -55,7 +57,7 @@ extension ChannelHost {
         /// The number of other members that must acknowledge the edits.
         let others: Int
         let deadline: Instant
-        let completion: Completion
+        var completion: Completion
         /// The ID of the first edit, once it has been applied.
         var firstEdit: Channel.EntryID?
 

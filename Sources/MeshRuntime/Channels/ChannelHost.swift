@@ -47,6 +47,7 @@ final class ChannelHost: Sendable {
         /// The signing identity; `nil` for in-process nodes, which trust each other.
         var identity: Identity?
         var usage = Usage()
+        var groupCommit: GroupCommit = GroupCommit()
     }
 
     let configuration: Mesh.Configuration
@@ -75,13 +76,27 @@ final class ChannelHost: Sendable {
 
     /// Passes a request to the channel thread, or fails it if the node is not running.
     func post(_ request: Request) {
-        let isRunning = state.withLock { state in
-            guard state.send != nil else { return false }
-            state.input.requests.append(request)
+        let counted = counting(request)
+        let needsWakeup: Bool? = state.withLock { state in
+            guard state.send != nil else { return nil }
+            let wasSignaled = !state.input.requests.isEmpty && !state.groupCommit.isWaiting
+            state.input.requests.append(counted)
+            state.groupCommit.addRequest(isAppend: request.isAppend)
             startThread(&state)
-            return true
+            return !wasSignaled && !state.groupCommit.isWaiting
         }
-        if isRunning { wakeup.signal() } else { request.fail(.notRunning) }
+        guard let needsWakeup else { return request.fail(.notRunning) }
+        if needsWakeup { wakeup.signal() }
+    }
+
+    /// Makes an append tell the ``GroupCommit`` when it is answered.
+    private func counting(_ request: Request) -> Request {
+        guard case .append(let name, var append) = request else { return request }
+        append.completion = { [self, completion = append.completion] id, result in
+            state.withLock { $0.groupCommit.removeAppend() }
+            completion(id, result)
+        }
+        return .append(name, append)
     }
 
     /// Stops or resumes the syncing of all channels, independently of each channel's own pause.
@@ -153,7 +168,7 @@ final class ChannelHost: Sendable {
                 state.input.byteCount += content.count
                 state.input.envelopes.append(ChannelEnvelope(content, peer))
             }
-            return true
+            return !state.groupCommit.isWaiting
         }
         if isWanted { wakeup.signal() }
     }
@@ -197,6 +212,7 @@ final class ChannelHost: Sendable {
     func takeInput() -> LoopInbox? {
         state.withLock { state in
             guard state.send != nil else { return nil }
+            state.groupCommit.beginIteration()
             defer { state.input = LoopInbox() }
             return state.input
         }
@@ -207,5 +223,21 @@ final class ChannelHost: Sendable {
         send(envelopes)
     }
 
-    func wait(until deadline: Instant?) { wakeup.wait(until: deadline) }
+    /// Waits for input or a deadline, or briefly for the next appends of the callers that were just answered.
+    ///
+    /// - Parameter start: The time at which the last iteration started.
+    func wait(until deadline: Instant?, afterIterationFrom start: Instant) {
+        guard state.withLock({ $0.groupCommit.beginWaiting() }) else { return wakeup.wait(until: deadline) }
+        var now = SystemClock.now.elapsed
+        // A pause in the arrivals is worth at most the commit that it may save.
+        let (pause, end) = (now - start, now + GroupCommit.maxDelay)
+        var (missing, pauseEnd) = (Int.max, now)
+        while now < end {
+            let count = state.withLock { $0.groupCommit.missingCount }
+            if count < missing { (missing, pauseEnd) = (count, now + pause) }
+            guard count > 0, now < pauseEnd else { return }
+            wakeup.wait(until: min(pauseEnd, end))
+            now = SystemClock.now.elapsed
+        }
+    }
 }

@@ -43,6 +43,7 @@ struct ChannelLoop: ~Copyable {
         openStoredChannels()
         while let input = host.takeInput() {
             var now = SystemClock.now
+            let start = now.elapsed
             if let listingFailure, listingFailure.retryTime <= now.elapsed { openStoredChannels() }
             updatePeers(input, at: now)
             for (index, envelope) in input.envelopes.enumerated() {
@@ -62,7 +63,8 @@ struct ChannelLoop: ~Copyable {
             }
             advance(at: now)
             updateUsage(at: now)
-            host.wait(until: [deadlines.first?.time, listingFailure?.retryTime].compactMap { $0 }.min())
+            let deadline = [deadlines.first?.time, listingFailure?.retryTime].compactMap { $0 }.min()
+            host.wait(until: deadline, afterIterationFrom: start)
         }
         for channel in channels.values { channel.close() }
     }

@@ -42,6 +42,7 @@ final class HostedChannel {
     var lastSyncTimes: [NodeID: Instant] = [:]
     /// The last time a reconciliation or a download was seen to be in progress.
     var transferTime: Instant?
+    private var gate: ReconciliationGate = ReconciliationGate()
 
     /// The requests that wait until the channel has caught up, oldest first.
     var heldRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
@@ -161,11 +162,18 @@ final class HostedChannel {
         }
         driver?.take(.command(.reach(isSyncing ? peers.linked : [])), at: now)
         driver?.take(.command(.dismiss(peers.revoked)), at: now)
+        guard let driver, gate.update(hasPeers: isSyncing && !peers.linked.isEmpty) else { return }
+        // The machine reconciles at once only with members that it had considered offline.
+        if driver.machine.onlineMembers.contains(where: { peers.linked.contains($0.node) }) {
+            driver.take(.timer(.round), at: now)
+        }
     }
 
     func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {
         guard isSyncing, let driver else { return }
-        switch content(of: message, from: peer) {
+        let content = content(of: message, from: peer)
+        guard gate.admits(message, content: content, from: peer, at: now.elapsed) else { return }
+        switch content {
         case .checkpoint(let header)?: note(header, at: now)
         case let digest? where driver.machine.isEqualDigest(digest): noteEqualDigest(of: peer, at: now)
         case .summary?, .entries?, .symbols?, .state?, .sequel?, .part?: transferTime = now.elapsed
@@ -183,6 +191,7 @@ final class HostedChannel {
             checkFiles(at: now)
             storage.releaseIfIdle()
         }
+        for (message, peer) in gate.takeDue(at: now.elapsed) { receive(message, from: peer, at: now) }
         driver?.submitAppends(at: now)
         settle(at: now)
         releaseUnadmittedRequests(at: now.elapsed)
@@ -209,7 +218,7 @@ final class HostedChannel {
     /// The next time at which ``advance(at:)`` must be called.
     func nextDeadline(after now: Instant) -> Instant {
         if let failure { return failure.retryTime }
-        var deadline = min(checkTime, driver?.nextDeadline ?? checkTime)
+        var deadline = min(checkTime, driver?.nextDeadline ?? checkTime, gate.deadline ?? checkTime)
         if !comparisons.isEmpty || !heldRequests.isEmpty || !unadmittedRequests.isEmpty {
             deadline = min(deadline, now + ChannelComparison.pollInterval)
         }

@@ -50,6 +50,24 @@ struct ChannelScalingTests {
         await nodes.stop()
     }
 
+    @Test("A returning member catches up at once, without a periodic round", arguments: [false, true])
+    func returning(restarts: Bool) async throws {
+        let nodes = try await StoringNodes(3) { settings in
+            (settings.interval, settings.presenceInterval) = (.seconds(1_000_000), .seconds(1_000_000))
+            (settings.maxMessageBytes, settings.compactionThreshold) = (4_096, 4_096)
+        }
+        let channels = (0..<3).map { nodes[$0].channel("c") }
+        for channel in channels { try await channel.join() }
+        for channel in channels { try await nodes.wait { try await channel.onlineMembers.count == 3 } }
+        try await nodes.stream(2).append("first", until: .heldBy(2))
+        if restarts { await nodes.stop(2) } else { try await channels[2].pause() }
+        for number in 0..<100 { try await nodes.stream(number % 2).append(Bytes("\(number)"), until: .heldBy(1)) }
+        if restarts { try await nodes.start(2) } else { try await channels[2].resume() }
+        try await nodes.wait { try await nodes.entries(2).count == 101 }
+        #expect(try await nodes.entries(2) == nodes.entries(0))
+        await nodes.stop()
+    }
+
     @Test("In a large group, reading the sync state asks the members, which acknowledge nothing by themselves")
     func polling() async throws {
         let nodes = try await StoringNodes(7) { $0.interval = .seconds(1_000_000) }
