@@ -279,6 +279,7 @@ int fstat(int file, struct stat *status) {
 }
 
 int fstatat(int folder, const char *path, struct stat *status, int flags) {
+    if (folder == AT_FDCWD && is_node()) return fill(ask(system_size_of, -1, (long)path, 0, 0, 0), status);
     if (!is_simulated(folder)) return ORIGINAL(fstatat)(folder, path, status, flags);
     return fill(ask(system_size_of, folder, (long)path, 0, 0, 0), status);
 }

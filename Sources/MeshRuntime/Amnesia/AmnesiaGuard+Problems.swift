@@ -42,6 +42,20 @@ extension AmnesiaGuard {
         problems.raise(.logLost, cause + advice)
     }
 
+    /// Withdraws the prospect of a repair from a node whose log has turned out to have diverged.
+    func raiseUnrepairable() {
+        guard problems.current.contains(where: { $0.kind == .logLost }) else { return }
+        problems.raise(.logLost, "this node's log was emptied or rolled back, and no leader can repair it")
+    }
+
+    func raiseSecondFounding() {
+        problems.raise(
+            .firstStartUnconfirmed,
+            "this node's log is empty and not marked as new, so it waits for a leader instead of founding its cluster "
+                + "again; start the other nodes, and if it refuses them, trust one with \"mesh keys --trust\". If there "
+                + "are none, use \"mesh restore\", or continue with an empty store: \"mesh recover --accept-loss\"")
+    }
+
     func raiseUnconfirmedStart(waitingFor peers: [NodeID]) {
         let names = peers.map(\.description).joined(separator: ", ")
         problems.raise(

@@ -32,6 +32,8 @@ final class AmnesiaGuard: @unchecked Sendable {
     private let exchange: LogExchange
     private let settings: Raft.Settings
     private let presumesFirstStart: Bool
+    /// Whether the folder shows that the node's cluster exists already.
+    private let isFounded: Bool
     /// How long to wait for peers after the start.
     private let waitTime: Interval
     private let trusted: Set<NodeID>
@@ -39,6 +41,7 @@ final class AmnesiaGuard: @unchecked Sendable {
     private let joined: Set<NodeID>
 
     private var hold: VotingHold = VotingHold()
+    private var divergence: DivergenceGuard
     /// The node's state at the start of this process.
     private var initial: Raft.Status?
     private var isAmnesiac: Bool = false
@@ -60,6 +63,8 @@ final class AmnesiaGuard: @unchecked Sendable {
         self.settings = settings
         exchange = LogExchange()
         history.exchange = exchange
+        divergence = DivergenceGuard(history, exchange)
+        isFounded = transport.isFounded
         presumesFirstStart = transport.presumesFirstStart || history.isNew
         waitTime = transport.peerWaitTime ?? transport.limits.dialDelay + .milliseconds(1_500)
         self.trusted = Set(trusted.map(\.key.id))
@@ -77,6 +82,7 @@ final class AmnesiaGuard: @unchecked Sendable {
     /// Remembers how far a peer has got, and returns whether the node may process its message.
     func admits(_ message: Raft.Message, from peer: NodeID) -> Bool {
         if let mark = LogMark(message) { history.raiseMark(of: peer, to: mark) }
+        guard divergence.admits(message, from: peer) else { return false }
         guard hold.isActive else { return true }
         if hold.isUnproven {
             if case .append = message { leader = peer }
@@ -91,25 +97,36 @@ final class AmnesiaGuard: @unchecked Sendable {
         // Until its first term is saved, the history calls the node new, and would excuse the loss of its log.
         let isUnmarked = history.ownMark.term == 0
         // Reading the Raft state copies it, so a healthy node does that only once a second.
-        guard hasNews || hold.isActive || isAmnesiac || isUnmarked || now >= nextSave, let status = node.raft?.status
-        else {
-            return .nothing
-        }
+        guard hasNews || hold.isActive || isAmnesiac || isUnmarked || divergence.hasNews || now >= nextSave,
+            let raft = node.raft
+        else { return .nothing }
+        let status = raft.status
         if initial == nil { begin(status, at: now) }
         if !status.isAmnesiac, !isAmnesiac, let found = findLoss(status) {
             evidence = found
             if let initial, LogMark(initial) != LogMark(status) { reportLateDetection() }
             return .becomeAmnesiac
         }
-        let hasChanged = status.isAmnesiac != isAmnesiac
-        if hasChanged { noteChange(status) }
+        let isDue = hasNews || now >= nextSave
+        var hasChanged = divergence.advance(status, raft.log, comparing: isDue)
+        if isDue || hasChanged { divergence.publish(status, to: problems, at: now) }
+        if history.divergedFrom != nil, !status.isAmnesiac {
+            // As an amnesiac, the node stops leading, and stays out of elections even under an older build.
+            save(status, at: now)
+            return .becomeAmnesiac
+        }
+        if hasChanged, isAmnesiac, history.divergedFrom != nil { raiseUnrepairable() }
+        if status.isAmnesiac != isAmnesiac {
+            noteChange(status)
+            hasChanged = true
+        }
         if hasChanged || now >= nextSave || (isUnmarked && status.term > .zero) { save(status, at: now) }
         let report = LogReport(status, repairIndex: history.repairIndex)
         if hasChanged || exchange.hasNewHello { exchange.send(report, toAll: hasChanged) }
         takeReports(status, at: now)
         hold.expire(at: now, ownEnd: report.end, exchange)
         if hold.isUnproven { checkFirstStart(status, at: now) }
-        return isAmnesiac ? checkStalemate(status, report, at: now) : .nothing
+        return isAmnesiac && history.divergedFrom == nil ? checkStalemate(status, report, at: now) : .nothing
     }
 
     /// Saves the marks before the node stops.
@@ -120,6 +137,7 @@ final class AmnesiaGuard: @unchecked Sendable {
 
     private func begin(_ status: Raft.Status, at now: Instant) {
         initial = status
+        divergence.begin(status)
         let voters = Set(status.configuration.voters).subtracting([status.id])
         hold.awaited = voters.isEmpty ? trusted.subtracting([status.id]) : voters
         hold.deadline = now + waitTime
@@ -165,7 +183,7 @@ final class AmnesiaGuard: @unchecked Sendable {
         }
         hold = VotingHold()
         problems.clear(.firstStartUnconfirmed)
-        raiseAmnesia(evidence, isStuck: false)
+        if history.divergedFrom == nil { raiseAmnesia(evidence, isStuck: false) }
     }
 
     private func takeReports(_ status: Raft.Status, at now: Instant) {
@@ -187,6 +205,10 @@ final class AmnesiaGuard: @unchecked Sendable {
     private func checkFirstStart(_ status: Raft.Status, at now: Instant) {
         guard status.configuration.isVoter(status.id) else { return }
         let voters = Set(status.configuration.voters).subtracting([status.id])
+        guard !voters.isEmpty || !isFounded else {
+            if now >= hold.deadline { raiseSecondFounding() }
+            return
+        }
         let missing = voters.union(joined).union(exchange.formerPeer.map { [$0] } ?? []).filter { id in
             guard let peer = exchange.peers[id] else { return true }
             guard voters.contains(id) else { return false }
@@ -219,7 +241,10 @@ final class AmnesiaGuard: @unchecked Sendable {
         leaderlessSince = since
         guard now - since >= settings.electionTimeoutMax * 3 else { return .nothing }
         let voters = status.configuration.voters
-        let reports = voters.compactMap { $0 == status.id ? own : exchange.peers[$0]?.currentReport }
+        // Logs with different histories cannot be ranked.
+        let reports = voters.filter { !divergence.foreign.contains($0) }.compactMap { id in
+            id == status.id ? own : exchange.peers[id]?.currentReport
+        }
         let (lost, quorum) = (reports.filter(\.isAmnesiac), voters.count / 2 + 1)
         let best = reports.map(\.end).max()
         guard voters.contains(status.id), !status.configuration.isJoint, reports.count == voters.count,

@@ -9,6 +9,12 @@ final class LogExchange {
         let starts: IncarnationHistory.Starts?
         /// What the peer remembers of this node.
         let record: PeerRecord?
+        /// The latest summary of the peer's log; `nil` if its build sends none.
+        var summary: LogSummary?
+        /// An entry of this node's log that contradicts the peer's; reports include it, so that both sides know.
+        var conflict: LogSummary.Sample?
+        /// Whether a message of the peer as a leader or candidate was dropped because of its history.
+        var hasRaftMessage: Bool = false
         var isAnswered: Bool = false
         var report: LogReport?
 
@@ -16,7 +22,21 @@ final class LogExchange {
         var currentReport: LogReport? { link?.phase == .open ? report : nil }
     }
 
+    /// A node that is not trusted, but remembers this one.
+    struct RefusedPeer {
+        let key: PublicKey
+        let record: PeerRecord
+        /// Whether it has shown a token that this node once issued.
+        let hasToken: Bool
+    }
+
     var peers: [NodeID: Peer] = [:]
+    /// The summary of this node's log for its hello frames, which is up to a second old.
+    var summary: LogSummary?
+    /// The peers whose summaries the guard has not seen.
+    var newSummaries: Set<NodeID> = []
+    /// The latest such node that the guard has not seen.
+    var refusedPeer: RefusedPeer?
     /// Whether a hello has arrived that the guard has not answered.
     var hasNewHello: Bool = false
     /// A node that is not trusted but remembers this one, as the members do whose keys were lost with the log.
@@ -32,6 +52,9 @@ final class LogExchange {
         for (id, peer) in peers where toAll || !peer.isAnswered {
             peers[id]?.isAnswered = true
             guard peer.starts != nil, let link = peer.link, link.phase == .open else { continue }
+            var report = report
+            report.summary = summary
+            if let conflict = peer.conflict { report.summary?.samples.append(conflict) }
             LinkFrame.append(.logReport, to: &link.outgoing) { report.encode(into: &$0) }
             unflushed.append(link)
         }

@@ -32,6 +32,7 @@ struct LogReport: Sendable {
     var isAmnesiac: Bool
     /// A checksum of the voters in the node's configuration.
     var voters: UInt64
+    var summary: LogSummary?
 }
 
 extension LogReport {
@@ -48,6 +49,8 @@ extension LogReport: WireCodable {
         for number in [repairIndex] + mark.numbers + [end.term, end.index, isAmnesiac ? 1 : 0, voters] {
             writer.number(number)
         }
+        writer.flag(summary != nil)
+        summary?.encode(into: &writer)
     }
 
     /// Reads the fields of this version, and ignores additional ones of later versions.
@@ -56,6 +59,7 @@ extension LogReport: WireCodable {
             repairIndex: try reader.number(), mark: try LogMark(from: &reader),
             end: LogEnd(term: try reader.number(), index: try reader.number()), isAmnesiac: try reader.number() != 0,
             voters: try reader.number())
+        if reader.remaining > 0, try reader.flag() { summary = try LogSummary(from: &reader) }
         _ = reader.rest()
     }
 }

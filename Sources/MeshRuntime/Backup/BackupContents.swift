@@ -62,6 +62,7 @@ package struct BackupContents {
         guard unsafe mkdir(staging, 0o700) == 0 else { throw FileError(errno, at: folder) }
         do throws(FileError) {
             try Self.write(MeshNode.Stable.self, records(voters: voters), into: staging)
+            try IncarnationHistory.create(in: staging, clusterID: clusterID(voters: voters))
             for (qualified, records) in channels
             where includesClosedChannels || ClosedChannelName(qualified: qualified) == nil {
                 let (root, name) = ChannelDirectory.location(of: qualified, in: staging)
@@ -85,6 +86,15 @@ package struct BackupContents {
         var trust = Trust(own: own)
         for key in summary.memberKeys { trust.revoke(key) }
         try TrustFile(path: path).save(trust)
+    }
+
+    /// An id for the restored cluster, which is the same for each of its nodes.
+    private func clusterID(voters: [NodeID]) -> UInt64 {
+        var digest = Digest()
+        digest.mix(summary.node)
+        digest.mix(summary.time)
+        for voter in voters.sorted() { digest.mix(voter) }
+        return max(2, digest.value)
     }
 
     /// The records of the node's own log: the old content, followed by a change to the new voters in a new term.

@@ -18,6 +18,8 @@ public final class FileDirectory: StorageDirectory, Sendable {
     private let lock: Int32
     /// The names of removed segment files that new segments may reuse.
     private let spares = Mutex<[String]>([])
+    /// The size of each file that must stay in place; `nil` unless the folder is watched.
+    let watchedSizes: Mutex<[Storage.File: Int64]?> = Mutex(nil)
 
     public var isLocked: Bool { lock >= 0 }
 

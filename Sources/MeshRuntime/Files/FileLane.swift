@@ -101,7 +101,9 @@ public struct FileLane: ~Copyable {
         #endif
         let wasOpen = open.contains { $0.file == file }
         // `EINTR` counts as a failure, because it may hide an error.
-        try check(fdatasync(open[try openIndex(of: file)].descriptor), path(of: file))
+        let descriptor = open[try openIndex(of: file)].descriptor
+        try check(fdatasync(descriptor), path(of: file))
+        try folder.checkIsInPlace(file, descriptor)
         if !wasOpen { release(file) }
     }
 
@@ -109,6 +111,8 @@ public struct FileLane: ~Copyable {
         try check(
             unsafe renameat(folder.descriptor, file.description, folder.descriptor, other.description),
             path(of: file))
+        folder.unwatch(file)
+        folder.watch(other)
         // A segment is renamed before its first write, a snapshot after its last.
         if case .newSegment = file, let index = open.firstIndex(where: { $0.file == file }) {
             open[index].file = other
@@ -170,6 +174,7 @@ extension FileLane {
 
     private mutating func delete(_ file: Storage.File) throws(FileError) {
         release(file)
+        folder.unwatch(file)
         if case .segment(let number) = file, recycledSector != nil, folder.wantsSpares(besides: removed.count) {
             let spare = FileDirectory.spareName(number)
             if unsafe renameat(folder.descriptor, file.description, folder.descriptor, spare) == 0 {

@@ -46,7 +46,8 @@ package struct QuorumLossRecovery: ~Copyable {
     /// - Parameters:
     ///   - trustFile: The file with the trusted keys.
     ///   - contacts: Additional known nodes, such as the initial voters.
-    /// - Throws: ``MeshError/configuration(_:)`` if another member still accepts connections.
+    /// - Throws: ``MeshError/configuration(_:)`` if another member still accepts connections, or if the log is empty
+    ///   and other nodes are known.
     package mutating func forceSingleVoter(trustFile: String, _ contacts: [Contact]) throws(MeshError) {
         let ownKey = identity.publicKey
         let members = status.configuration.members.map(\.id)
@@ -56,6 +57,11 @@ package struct QuorumLossRecovery: ~Copyable {
         let file = TrustFile(path: trustFile)
         var trust: Trust
         do { trust = try file.load(for: ownKey) } catch { throw .transport(error) }
+        guard status.lastIndex > .zero || (trust.contacts + contacts).allSatisfy({ $0.key == ownKey }) else {
+            throw .configuration(
+                "its log is empty, so the cluster would continue without any data; recover a node that has a log. If "
+                    + "none is left, use \"mesh restore\" or \"mesh init\"")
+        }
         for contact in trust.contacts + contacts where contact.key != ownKey && members.contains(contact.key.id) {
             if let address = contact.address, Self.acceptsConnections(address) {
                 throw .configuration(

@@ -71,7 +71,8 @@ public final class Mesh: Sendable {
                         NodeDriver(node, recordStore: VolatileRecordStore()), restart, try makeTransport(), started)
                 }
                 let log = try Self.open(folder, mesh.configuration.storage)
-                let restart = try mesh.makeRestart()
+                var restart = try mesh.makeRestart()
+                restart.logFolder = log.folder
                 let node = restart.makeNode(log.log.stable, at: SystemClock.now)
                 return mesh.run(NodeDriver(node, recordStore: log), restart, try makeTransport(), started)
             } catch {
@@ -250,7 +251,13 @@ extension Mesh {
     private static func open(
         _ folder: String, _ settings: Storage.Settings
     ) throws(MeshError) -> LogDriver<MeshNode.Stable> {
-        do { return try LogDriver(opening: folder, settings: settings) } catch { throw .storage(error) }
+        do throws(FileError) {
+            let log = try LogDriver<MeshNode.Stable>(opening: folder, settings: settings)
+            try log.folder.beginWatching()
+            return log
+        } catch {
+            throw .storage(error)
+        }
     }
 
     /// Opens the recording, if configured.

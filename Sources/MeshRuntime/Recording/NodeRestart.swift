@@ -9,6 +9,9 @@ struct NodeRestart: Sendable {
     let recorder: Recorder?
     /// The guard against a lost log; `nil` unless the node runs Raft over TCP and has a folder.
     var amnesiaGuard: AmnesiaGuard?
+    /// The folder of the log; `nil` if the node has none.
+    var logFolder: FileDirectory?
+    private var nextFolderCheck: Instant = .zero
     /// The minimum duration of an incarnation, 5 s; if the recording fills up sooner, the rest is not recorded.
     ///
     /// Otherwise a flood of inputs would keep the node restarting.
@@ -33,12 +36,16 @@ struct NodeRestart: Sendable {
         return node
     }
 
-    /// Lets the guard examine the log; call it before the driver takes the inputs of an iteration.
+    /// Checks that the log is in place and lets the guard examine it; call it before the inputs of an iteration.
     ///
     /// - Returns: Whether the node was restarted as an amnesiac.
-    func checkLog<Log: FileRecordStore & ~Copyable>(
+    mutating func checkLog<Log: FileRecordStore & ~Copyable>(
         _ driver: inout NodeDriver<MeshNode, Log>, at now: ClockReading
     ) throws(FileError) -> Bool where Log.Stable == MeshNode.Stable {
+        if now.elapsed >= nextFolderCheck {
+            nextFolderCheck = now.elapsed + .seconds(1)
+            try logFolder?.checkIsInPlace()
+        }
         guard let amnesiaGuard else { return false }
         let action = amnesiaGuard.advance(driver.machine, at: now.elapsed)
         // The first phase of the timer must expire, or the node would reject every candidate for a dead leader's sake.

@@ -33,7 +33,7 @@ package final class IncarnationHistory: @unchecked Sendable {
         }
     }
 
-    private let folder: String
+    let folder: String
     private let owner: NodeID
     package private(set) var starts = Starts(count: 0, numbers: [])
     private(set) var last: [NodeID: PeerRecord] = [:]
@@ -43,6 +43,10 @@ package final class IncarnationHistory: @unchecked Sendable {
     var ownMark: LogMark = LogMark() { didSet { if ownMark != oldValue { hasChanged = true } } }
     /// The commit index at the end of the node's last repair, which orders repairs even across the loss of this file.
     private(set) var repairIndex: UInt64 = 0
+    /// Identifies the founding, restore or recovery from which the log descends; 0 while it is unknown.
+    var clusterID: UInt64 = 0 { didSet { if clusterID != oldValue { hasChanged = true } } }
+    /// The peer that revealed that the log has another history than the cluster's.
+    var divergedFrom: NodeID? { didSet { if divergedFrom != oldValue { hasChanged = true } } }
     /// The exchange of reports with the peers; `nil` without an ``AmnesiaGuard``.
     var exchange: LogExchange?
     private var hasChanged: Bool = false
@@ -94,7 +98,14 @@ package final class IncarnationHistory: @unchecked Sendable {
         try history.load()
         history.ownMark = LogMark()
         history.noteRepair(at: index)
+        history.clusterID = .random(in: 2 ... .max)
+        history.divergedFrom = nil
         do { try history.save() } catch { throw .storage(error) }
+    }
+
+    /// Creates the history in the log folder of a restored node, whose first start adds the owner.
+    static func create(in folder: String, clusterID: UInt64) throws(FileError) {
+        try write(line("cluster", clusterID, []), to: "\(folder)/\(fileName)")
     }
 
     /// Whether a peer's process that does not check its own log is a valid successor of the last one seen.
@@ -144,9 +155,15 @@ package final class IncarnationHistory: @unchecked Sendable {
             text += Self.line("peer-progress", peer.rawValue, [record.repairIndex] + record.mark.numbers)
         }
         if let refusedBy { text += "refused-by \(refusedBy.rawValue)\n" }
-        let head = "\(Self.headerPrefix)\(Self.version) \(Checksum.crc32c(Array(text.utf8)))\n"
-        try WholeFile.replace(path, with: Array((head + text).utf8))
+        if clusterID != 0 { text += Self.line("cluster", clusterID, []) }
+        if let divergedFrom { text += Self.line("diverged-from", divergedFrom.rawValue, []) }
+        try Self.write(text, to: path)
         hasChanged = false
+    }
+
+    private static func write(_ text: String, to path: String) throws(FileError) {
+        let head = "\(headerPrefix)\(version) \(Checksum.crc32c(Array(text.utf8)))\n"
+        try WholeFile.replace(path, with: Array((head + text).utf8))
     }
 
     private static func line(_ name: String, _ first: UInt64, _ others: [UInt64]) -> String {
@@ -185,6 +202,8 @@ package final class IncarnationHistory: @unchecked Sendable {
                 repairIndex = first
                 ownMark = LogMark(term: numbers[1], index: numbers[2], hasVoted: numbers[3] != 0)
             case "new": isNew = true
+            case "cluster": clusterID = first
+            case "diverged-from": divergedFrom = NodeID(first)
             case "refused-by": refusedBy = NodeID(first)
             // Later builds may add lines.
             case _: break

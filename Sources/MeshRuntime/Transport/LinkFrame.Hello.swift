@@ -27,6 +27,8 @@ extension LinkFrame {
         var checksLog: Bool = false
         /// What the node remembers of the receiver.
         var record: PeerRecord?
+        /// The history of the node's log; `nil` without an ``AmnesiaGuard``.
+        var summary: LogSummary?
 
         package init(instance: UInt64) { self.instance = instance }
     }
@@ -61,6 +63,8 @@ extension LinkFrame.Hello: WireCodable {
         writer.flag(checksLog)
         writer.flag(record != nil)
         record?.encode(into: &writer)
+        writer.flag(summary != nil)
+        summary?.encode(into: &writer)
     }
 
     /// Reads the fields of this version, and ignores additional ones of later versions.
@@ -88,6 +92,7 @@ extension LinkFrame.Hello: WireCodable {
             checksLog = try reader.flag()
             if try reader.flag() { record = try PeerRecord(from: &reader) }
         }
+        if reader.remaining > 0, try reader.flag() { summary = try LogSummary(from: &reader) }
         _ = reader.rest()
     }
 }

@@ -103,21 +103,35 @@ extension TCPTransport {
     func addHistory(to hello: inout LinkFrame.Hello, for link: Link) {
         hello.starts = history?.starts
         hello.checksLog = history?.exchange != nil
+        hello.summary = history?.exchange?.summary
         if hello.checksLog, let key = link.key { hello.record = history?.last[key.id] }
     }
 
     /// Records the incarnation of a newly linked peer, or waits for its report to do so.
     mutating func noteStart(_ hello: LinkFrame.Hello, of peer: NodeID) {
         let starts = exchangesReports(hello) ? hello.starts : nil
-        history?.exchange?.peers[peer] = LogExchange.Peer(link: peers[peer]?.link, starts: starts, record: hello.record)
+        history?.exchange?.peers[peer] = LogExchange.Peer(
+            link: peers[peer]?.link, starts: starts, record: hello.record, summary: hello.summary)
+        history?.exchange?.newSummaries.insert(peer)
         history?.exchange?.hasNewHello = true
         if starts == nil { note(hello.starts, nil, of: peer) }
+    }
+
+    /// Records that a node was refused although it remembers this one.
+    func noteFormerPeer(_ key: PublicKey, _ hello: LinkFrame.Hello, refusedAs refusal: Refusal) {
+        guard let record = hello.record, refusal != .revoked, let exchange = history?.exchange else { return }
+        exchange.formerPeer = key.id
+        guard exchange.refusedPeer?.hasToken != true else { return }
+        exchange.refusedPeer = LogExchange.RefusedPeer(
+            key: key, record: record, hasToken: refusal == .expiredToken || refusal == .usedToken)
     }
 
     /// Handles a peer's ``LogReport``.
     mutating func receive(_ report: LogReport, from link: Link) {
         guard let id = link.key?.id, let exchange = history?.exchange, exchange.peers[id]?.link === link else { return }
         exchange.peers[id]?.report = report
+        exchange.peers[id]?.summary = report.summary
+        exchange.newSummaries.insert(id)
         if !exchange.newReports.contains(id) { exchange.newReports.append(id) }
         note(exchange.peers[id]?.starts, report, of: id)
     }

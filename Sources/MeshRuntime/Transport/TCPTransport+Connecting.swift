@@ -199,7 +199,7 @@ extension TCPTransport {
     ) {
         guard let key = link.key else { return }
         if let refusal = verify(key, hello) {
-            if hello.record != nil, refusal != .revoked { history?.exchange?.formerPeer = key.id }
+            noteFormerPeer(key, hello, refusedAs: refusal)
             return disconnect(link, refusal, at: now, into: &events)
         }
         guard !suspension.contains(key.id) else { return disconnect(link, .suspended, at: now, into: &events) }
@@ -216,6 +216,7 @@ extension TCPTransport {
             guard isDialedByLargerID || isNewer else { return disconnect(link, .duplicate, at: now, into: &events) }
             // A connected peer stays connected, over the new link.
             peer.link = link
+            relinked.insert(key.id)
             disconnect(other, .duplicate, at: now, into: &events)
         } else {
             guard makeRoom(at: now, into: &events) else {

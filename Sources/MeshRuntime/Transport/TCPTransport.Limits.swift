@@ -89,6 +89,8 @@ extension TCPTransport {
         package var peerWaitTime: Interval?
         /// A file that marks the node as one that has never run; the first start removes it.
         package var firstStartMarker: String?
+        /// Whether the node's cluster exists already unless that file does, so that an only voter must not start one.
+        package var isFounded: Bool = false
         /// Whether probes and small gossip travel over UDP where it gets through.
         public var usesDatagrams = true
         /// Replaces the system's resolver in tests.

@@ -43,7 +43,7 @@ enum InitSubcommand {
         return .success
     }
 
-    /// Creates the folders of a new cluster.
+    /// Creates the folders of a new cluster; after an error, it removes what it has created.
     ///
     /// - Parameter prepare: Called when the keys exist, and before the settings are written.
     static func create(
@@ -68,6 +68,8 @@ enum InitSubcommand {
         // Check all folders before creating any.
         for folder in folders { try folder.checkIsFree() }
         let ports = try FreePorts.find(folders.count * 2)
+        var created = folders.flatMap(\.missingPaths)
+        defer { for path in created { try? FileManager.default.removeItem(atPath: path) } }
         var contacts: [Contact] = []
         for (index, folder) in folders.enumerated() {
             let identity = try folder.make()
@@ -86,6 +88,10 @@ enum InitSubcommand {
                     ("http", "127.0.0.1:\(ports[folders.count + index])"),
                     ("voters", voters),
                 ] + shared)
+            if folders.count == 1 { try folder.markAsFounded() }
+        }
+        created = []
+        for (index, folder) in folders.enumerated() {
             Terminal.print("\(folder.path): \(contacts[index].key.id) at \(Address(host: host, port: ports[index]))")
         }
     }
@@ -100,6 +106,15 @@ enum InitSubcommand {
 }
 
 extension NodeFolder {
+    /// The files of a node that do not exist yet, and the folder itself if it is missing.
+    fileprivate var missingPaths: [String] {
+        [keyPath, settingsPath, trustPath, logPath, "\(path)/new", path].filter { path in
+            // Only what is certainly absent may be removed later; a dangling link, for example, is not.
+            var status = stat()
+            return unsafe lstat(path, &status) != 0 && errno == ENOENT
+        }
+    }
+
     /// Marks the node as one that has never run, so that its empty log is not mistaken for a lost one.
     func markAsNew() throws {
         let text = "This node has never run. Its first start removes this file; never restore it.\n"

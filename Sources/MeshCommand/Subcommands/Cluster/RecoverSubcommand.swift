@@ -20,11 +20,13 @@ enum RecoverSubcommand {
             it are lost. The keys of all other members are revoked, so none of them can come back; other survivors
             must join with a new folder ("mesh token", "mesh join").
             A voter whose log was emptied or rolled back does not count toward the majority until a leader has
-            repaired it. If it was the only voter, recovering it lets it continue with what it has.
+            repaired it. If it was the only voter, recovering it lets it continue with what it has. A node with an
+            empty log cannot be recovered if it knows other nodes.
             """,
         exitStatuses: [
             .success: "the logs were compared, or the node was recovered",
-            .usage: "invalid arguments, the node is running or is already the only voter, or another voter responds",
+            .usage:
+                "invalid arguments, the node is running, empty or already the only voter, or another voter responds",
         ],
         examples: [
             ("mesh recover a b", "compare the logs of the survivors"),
@@ -54,6 +56,10 @@ enum RecoverSubcommand {
         }
         TextPrinter.table(["folder", "node", "voters", "last term", "last entry"], rows)
         guard let best = logEnds.max(by: { ($0.term, $0.index) < ($1.term, $1.index) }) else { return .success }
+        guard best.index > .zero else {
+            Terminal.print("No log has an entry. Nothing has changed.")
+            return .success
+        }
         Terminal.print(
             """
             \(folders.count > 1 ? "\(best.name) has the most up-to-date log. " : "")Nothing has changed.
@@ -74,7 +80,7 @@ enum RecoverSubcommand {
         let settings = try NodeSettings(folder, arguments)
         var recovery = try open(folder, arguments)
         let others = recovery.otherVoters
-        guard !others.isEmpty || recovery.status.isAmnesiac else {
+        guard !others.isEmpty || recovery.status.isAmnesiac || recovery.status.lastIndex == .zero else {
             throw UsageError("\(folder.path): is already the only voter of its group", hint: "run it")
         }
         let status = recovery.status

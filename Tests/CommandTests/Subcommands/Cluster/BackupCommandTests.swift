@@ -26,6 +26,7 @@ struct BackupCommandTests {
         try bytes.dropLast().write(to: nodes.folder.appendingPathComponent("cut"))
         #expect(try mesh("backup --verify saved cut", status: 1).contains("cut is truncated"))
         #expect(try mesh("restore cut x", status: 2).contains("cut is truncated"))
+        #expect(try mesh("restore saved x cut/y", status: 2).contains("cannot be created"))
         #expect(!FileManager.default.fileExists(atPath: nodes.path("x")))
 
         try mesh("propose a put colour red")
@@ -39,6 +40,9 @@ struct BackupCommandTests {
         #expect(nodes.stop("b") == 0)
         #expect(try mesh("backup a saved --timeout 200ms", status: 1).contains("saved.unconfirmed"))
         #expect(try mesh("restore b z").contains("made from the folder of a stopped node"))
+        #expect(try mesh("backup b copy --offline", status: 1).contains("only a running cluster can confirm"))
+        try FileManager.default.removeItem(atPath: nodes.path("b/log/channels/chat"))
+        #expect(try mesh("restore b incomplete", status: 1).contains("channel chat had lost records"))
         try nodes.start("z")
         #expect(try mesh("propose z get colour") == "red")
         for name in ["x", "z"] {

@@ -1,4 +1,5 @@
 import Foundation
+import MeshRuntime
 import Testing
 
 @Suite("A voter whose log was emptied or rolled back", .serialized)
@@ -65,6 +66,9 @@ struct LostLogTests {
         for name in ["a", "b", "c"] { try nodes.start(name) }
         for name in ["b", "c"] { #expect(nodes.logs("run \"mesh recover\"", at: name)) }
         for name in ["a", "b", "c"] { nodes.kill(name) }
+        let refused = try nodes.mesh("recover b --accept-loss")
+        #expect(refused.status == 2 && refused.error.contains("its log is empty"), "\(refused)")
+        #expect(try !nodes.mesh("recover b c").output.contains("--accept-loss"))
         #expect(try MeshCommand.run(["recover", "a", "--accept-loss"], folder: nodes.folder).status == 0)
         try nodes.start("a")
         #expect(nodes.value(at: "a") == "old")
@@ -114,26 +118,131 @@ struct LostLogTests {
         try nodes.put("new", at: "a")
     }
 
-    @Test("The emptied founder of a cluster that others joined does not start a second one")
-    func founder() throws {
-        let nodes = try Self.cluster(["a"], starting: ["a"])
+    @Test(
+        "The emptied founder of a cluster that others joined does not start a second one",
+        arguments: [Loss.logFolder, .newVolume])
+    func founder(_ loss: Loss) throws {
+        let nodes = try Self.joinedCluster()
         defer { for name in ["d", "e"] { nodes.kill(name) } }
+        try nodes.remove(in: "a") { loss == .newVolume ? $0 != "key" && $0 != "settings" : $0 == "log" }
+        try nodes.start("a")
+        #expect(nodes.logs("instead of founding its cluster again", at: "a"))
+        #expect(nodes.leads("a") == false)
+        for name in ["d", "e"] { try nodes.start(name) }
+        #expect(nodes.logs("resolved: log-lost", at: "a"))
+        #expect(nodes.value(at: "a") == "acknowledged")
+    }
+
+    @Test("The folder of an older build founds its cluster once, and again only if the operator accepts the loss")
+    func olderFolder() throws {
+        let nodes = try NodeProcesses(["a"], starting: [])
+        let path = nodes.path("a/settings")
+        let lines = try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n")
+        try Data(lines.filter { !$0.hasPrefix("#") }.joined(separator: "\n").utf8).write(to: URL(filePath: path))
+        try nodes.remove("a/new")
+        try nodes.start("a")
+        try nodes.put("old", at: "a")
+        try require { try String(contentsOfFile: path, encoding: .utf8).contains("\n# founded:") }
+        nodes.kill("a")
+        try nodes.remove("a/log")
+        try nodes.start("a")
+        #expect(nodes.logs("instead of founding its cluster again", at: "a"))
+        nodes.kill("a")
+        #expect(try nodes.mesh("recover a --accept-loss").status == 0)
+        try nodes.start("a")
+        try nodes.put("new", at: "a")
+    }
+
+    @Test("A founder that has started a second cluster leaves Raft, keeps its log, and says so until it is emptied")
+    func secondFounding() throws {
+        let nodes = try Self.joinedCluster()
+        defer { for name in ["d", "e", "x"] { nodes.kill(name) } }
+        try nodes.remove(in: "a") { $0 != "key" && $0 != "settings" }
+        try Data().write(to: URL(filePath: nodes.path("a/new")))
+        try nodes.start("a")
+        try nodes.put("second", at: "a")
+        for name in ["d", "e"] { try nodes.start(name) }
+        #expect(nodes.logs("are not in the cluster, but only in a/log", at: "a"))
+        #expect(nodes.logs("has another history", at: "d"))
+        #expect(nodes.value(at: "d") == "acknowledged")
+        nodes.kill("a")
+        try nodes.start("a")
+        try require {
+            var client = try ControlClient(folder: nodes.path("a"))
+            let health = try client.request("GET", "/health")
+            return health.status == 503 && String(decoding: health.body, as: UTF8.self).contains("\"log-diverged\"")
+        }
+        nodes.kill("a")
+        #expect(try nodes.mesh("restore a x").status == 1)
+        try nodes.start("x")
+        #expect(nodes.value(at: "x") == "second")
+        try nodes.remove("a/log")
+        try nodes.start("a")
+        #expect(nodes.value(at: "a") == "acknowledged")
+    }
+
+    @Test("If it has helped to elect a second leader of a term, the stores do not differ silently")
+    func secondLeader() throws {
+        let nodes = try Self.cluster()
+        for name in nodes.names { try #require(nodes.value(at: name) == "old") }
+        for name in nodes.names { nodes.kill(name) }
+        try nodes.remove("b/control")
+        try FileManager.default.copyItem(atPath: nodes.path("b"), toPath: nodes.path("older"))
+        for name in ["a", "b"] { try nodes.start(name) }
+        try nodes.put("first", at: "a")
+        for name in ["a", "b"] { nodes.kill(name) }
+        try nodes.replace("b", with: "older")
+        for name in ["b", "c"] { try nodes.start(name) }
+        try nodes.put("second", at: "c")
+        try nodes.start("a")
+        // After a split vote the terms differ, and Raft replaces one of the writes.
+        try require {
+            if nodes.errors(of: "a").contains("another history") { return true }
+            let reads = try ["a", "c"].map { try nodes.mesh("propose \($0) get k") }
+            return reads.allSatisfy { $0.status == 0 && $0.output == reads[0].output }
+        }
+    }
+
+    enum Removal: CaseIterable {
+        case folder, segments, moved, replacedFolder, replacedSegments, truncated
+    }
+
+    @Test("A node whose log is taken away while it runs acknowledges nothing, and stops", arguments: Removal.allCases)
+    func removedWhileRunning(_ removal: Removal) throws {
+        let nodes = try Self.cluster(["a"], starting: ["a"])
+        let files = FileManager.default
+        try nodes.copy("a", to: "copy")
+        let segments = try files.contentsOfDirectory(atPath: nodes.path("a/log")).filter { $0.hasPrefix("log-") }
+        switch removal {
+        case .folder: try require { (try? nodes.remove("a/log")) != nil }
+        case .segments: try nodes.remove(in: "a/log", where: segments.contains)
+        case .moved: try files.moveItem(atPath: nodes.path("a/log"), toPath: nodes.path("moved"))
+        case .replacedFolder:
+            try files.moveItem(atPath: nodes.path("a/log"), toPath: nodes.path("moved"))
+            try files.moveItem(atPath: nodes.path("copy/log"), toPath: nodes.path("a/log"))
+        case .replacedSegments: for name in segments { try nodes.replace("a/log/\(name)", with: "copy/log/\(name)") }
+        case .truncated: for name in segments { try Data().write(to: URL(filePath: nodes.path("a/log/\(name)"))) }
+        }
+        // An idle node must notice too.
+        if removal != .folder {
+            #expect(try nodes.mesh(removal == .moved ? "set a k 1" : "propose a put k 1").status != 0)
+        }
+        try require { nodes.end(of: "a") != nil }
+        #expect(nodes.end(of: "a")?.status == 1 && nodes.errors(of: "a").contains("while the node was running"))
+    }
+
+    /// Creates a stopped cluster that a has founded and d and e have joined, whose key has the value `acknowledged`.
+    private static func joinedCluster() throws -> NodeProcesses {
+        let nodes = try Self.cluster(["a"], starting: ["a"])
+        defer { for name in ["a", "d", "e"] { nodes.kill(name) } }
         for name in ["d", "e"] {
-            let token = try MeshCommand.run(["token", "a"], folder: nodes.folder).output.split { $0.isWhitespace }
-            try #require(MeshCommand.run(["join", name] + token.map(String.init), folder: nodes.folder).status == 0)
+            try #require(nodes.mesh("join \(name) \(nodes.mesh("token a").output)").status == 0)
             try nodes.start(name)
             try require { try nodes.voterCount(at: name) == (name == "d" ? 2 : 3) }
         }
         try nodes.put("acknowledged", at: "a")
         for name in ["d", "e"] { try #require(nodes.value(at: name) == "acknowledged") }
-        for name in ["a", "d", "e"] { nodes.kill(name) }
-        try nodes.remove("a/log")
-        try nodes.start("a")
-        #expect(nodes.logs("log is empty and not marked as new", at: "a"))
-        #expect(nodes.leads("a") == false)
-        for name in ["d", "e"] { try nodes.start(name) }
-        #expect(nodes.logs("resolved: log-lost", at: "a"))
-        #expect(nodes.value(at: "a") == "acknowledged")
+        return nodes
     }
 
     /// Creates a cluster whose key has the value `old`.
@@ -162,6 +271,10 @@ private func require(sourceLocation: SourceLocation = #_sourceLocation, _ condit
 }
 
 extension NodeProcesses {
+    fileprivate func mesh(_ line: String) throws -> MeshCommand.Result {
+        try MeshCommand.run(line.split(whereSeparator: \.isWhitespace).map(String.init), folder: folder)
+    }
+
     fileprivate func put(_ value: String, at name: String) throws {
         try require { try MeshCommand.run(["propose", name, "put", "k", value], folder: folder).status == 0 }
     }

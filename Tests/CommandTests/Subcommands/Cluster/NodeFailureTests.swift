@@ -112,7 +112,7 @@ struct NodeFailureTests {
         try Data((text + "electoin-timeout 1s\n").utf8).write(to: url)
         let typo = try MeshCommand.run(["node", "run", "a"], folder: nodes.folder)
         #expect(typo.status == 2)
-        #expect(typo.error.contains("a/settings, line 5: there is no setting \"electoin-timeout\""), "\(typo.error)")
+        #expect(typo.error.contains("a/settings, line 6: there is no setting \"electoin-timeout\""), "\(typo.error)")
         #expect(typo.error.contains("did you mean \"election-timeout\"?"))
         try Data(text.utf8).write(to: url)
         let variable = try MeshCommand.run(

@@ -21,6 +21,7 @@ enum BackupSubcommand {
             those that this node has not joined, with every write that was acknowledged before the command began.
             If that cannot be confirmed, for example because a member is down, the backup is still saved and the
             reasons are printed. It then never replaces an existing backup, but becomes FILE.unconfirmed.
+            A backup with --offline is always unconfirmed.
             A closed channel is included only if this node may read it; the report says if any were omitted.
             FILE appears atomically, only its owner can read it, and it contains no private key. FILE can be - for
             standard output, or for standard input with --verify. "mesh restore" creates a new cluster from it.
@@ -55,8 +56,11 @@ enum BackupSubcommand {
         let isJSON = arguments.has("--json")
         let report = isJSON ? "\(BackupReport.json(backup))" : BackupReport.text(backup, "saved")
         if path == "-" { Terminal.error(report) } else { Terminal.print(report) }
-        guard backup.gaps.contains(where: { $0 != OfflineBackup.gap }) else { return .success }
-        Terminal.error("mesh: the backup may lack acknowledged writes; fix the cause and make another one")
+        guard !backup.isComplete else { return .success }
+        let advice =
+            backup.gaps == [OfflineBackup.gap]
+            ? "only a running cluster can confirm a backup" : "fix the cause and make another one"
+        Terminal.error("mesh: the backup may lack acknowledged writes; \(advice)")
         return .failure
     }
 

@@ -20,6 +20,7 @@ enum RestoreSubcommand {
             """,
         exitStatuses: [
             .success: "the folders were created",
+            .failure: "the folders were created, but from a folder that has lost data",
             .usage: "invalid arguments, a damaged backup, or a folder that is not empty or cannot be written",
         ],
         examples: [
@@ -40,7 +41,6 @@ enum RestoreSubcommand {
         try check(folders)
         signal(SIGXFSZ, SIG_IGN)
         let contents = try await read(source, arguments)
-        let missing = folders.filter { !Files.exists($0.path) }
         try InitSubcommand.create(folders, arguments) { contacts in
             let progress = BackupProgress("restoring")
             defer { progress.end() }
@@ -52,9 +52,6 @@ enum RestoreSubcommand {
                         into: folder.logPath, voters: contacts.map(\.key.id), includesClosedChannels: number == 0)
                 }
             } catch {
-                // The folders were empty, so everything in them is from this command.
-                let made = folders.flatMap { [$0.keyPath, $0.trustPath, $0.logPath] } + missing.map(\.path)
-                for path in made { try? FileManager.default.removeItem(atPath: path) }
                 throw UsageError("nothing was restored: \(error)")
             }
         }
@@ -65,7 +62,10 @@ enum RestoreSubcommand {
             Terminal.print("Closed channels are read-only, and only in \(folders[0].path): no new node is a member.")
         }
         Terminal.print("Add your own settings to each folder, and run \"mesh node run \(folders[0].path)\" and so on.")
-        return .success
+        // The gaps of a file were reported when it was made.
+        guard Files.isFolder(source) == true, summary.gaps != [OfflineBackup.gap] else { return .success }
+        Terminal.error("mesh: \(source) has lost data, which the new nodes lack; prefer another copy if there is one")
+        return .failure
     }
 
     /// Throws unless the folders are separate from each other, and missing or empty.

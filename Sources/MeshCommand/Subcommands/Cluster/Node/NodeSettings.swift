@@ -119,10 +119,10 @@ struct NodeSetting: Sendable {
         NodeSetting(
             name: "election-timeout", value: "D",
             summary: "the minimum election timeout; the maximum is twice that (default: 500ms)",
-            apply: { $0.electionTimeout = try OptionValueParser.interval($1) }),
+            apply: { $0.electionTimeout = try timeout($1) }),
         NodeSetting(
             name: "patience", value: "D", summary: "the request timeout (default: 10s)",
-            apply: { $0.requestTimeout = try OptionValueParser.interval($1) }),
+            apply: { $0.requestTimeout = try timeout($1) }),
         NodeSetting(
             name: "record", value: "FILE.recording",
             summary: "record the inputs of this node, for \"mesh replay FILE.recording\"",
@@ -140,7 +140,10 @@ struct NodeSetting: Sendable {
         NodeSetting(
             name: "segment", value: "BYTES",
             summary: "the size of a log segment (default: 67108864, and less on disks under 8 GiB)",
-            apply: { $0.segmentBytes = try OptionValueParser.count($1, of: "segment") }),
+            apply: { settings, text in
+                let minimum = 2 * Storage.Settings().sectorBytes
+                settings.segmentBytes = try OptionValueParser.count(text, of: "segment", minimum: minimum)
+            }),
         NodeSetting(
             name: "log", value: "PART=LEVEL,...",
             summary: "what to write to standard error: transport, raft, swim, gossip, messages or all; info or debug",
@@ -153,10 +156,16 @@ struct NodeSetting: Sendable {
             }),
     ]
 
+    private static func timeout(_ text: String) throws -> Interval {
+        let timeout = try OptionValueParser.interval(text)
+        guard timeout >= .milliseconds(1) else { throw UsageError("the timeout must be at least 1ms") }
+        return timeout
+    }
+
     private static func levels(_ text: String) throws -> [Mesh.Logging.Part: Mesh.Logging.Level] {
         var levels: [Mesh.Logging.Part: Mesh.Logging.Level] = [:]
         for pair in text.split(separator: ",") {
-            let sides = pair.split(separator: "=").map { String($0) }
+            let sides = pair.split(separator: "=", omittingEmptySubsequences: false).map { String($0) }
             let parts =
                 sides[0] == "all" ? Mesh.Logging.Part.allCases : Mesh.Logging.Part(rawValue: sides[0]).map { [$0] }
             let level = Mesh.Logging.Level.allCases.first { "\($0)" == sides.last }
@@ -224,8 +233,13 @@ extension NodeSettings {
     }
 
     private mutating func set(_ setting: NodeSetting, _ text: String, _ source: String) throws {
-        do { try setting.apply(&self, text) } catch let error as UsageError {
+        do {
+            try setting.apply(&self, text)
+            try channels.check()
+        } catch let error as UsageError {
             throw UsageError("\(source): \(error.message)", hint: error.hint)
+        } catch let error as Channel.SettingsError {
+            throw UsageError("\(source): \(error)")
         }
     }
 
@@ -240,6 +254,7 @@ extension NodeSettings {
         configuration.presumesFirstStart = false
         // "mesh init" and "mesh join" create this file.
         configuration.firstStartMarker = "\(folder.path)/new"
+        configuration.isFounded = folder.isMarkedAsFounded
         configuration.trustFile = folder.trustPath
         return configuration
     }

@@ -86,10 +86,12 @@ enum NodeSubcommand {
         await monitor.check()
         let monitoring = Task { await monitor.run() }
         defer { monitoring.cancel() }
+        let marking = settings.voters.map(\.key.id) == [mesh.id] ? Task { await folder.markAsFounded(once: mesh) } : nil
+        defer { marking?.cancel() }
         let control: ControlServer
         do { control = try serve(mesh, folder, settings) } catch {
             await mesh.stop()
-            throw UsageError("\(error)")
+            throw error as? UsageError ?? UsageError("\(error)")
         }
         let error = await mesh.waitUntilStopped()
         control.stop()

@@ -1,0 +1,171 @@
+import MeshCore
+
+/// Keeps Raft from combining two logs with different histories, which it cannot tell apart by itself.
+///
+/// Peers compare a ``LogSummary`` before each other's messages. A node drops the Raft messages of a peer with another
+/// history, and leaves Raft permanently if that peer leads its cluster. It deletes nothing, because both logs may hold
+/// acknowledged writes.
+struct DivergenceGuard {
+    /// The id of every cluster whose first leader chose none; it is fixed, so that two leaders cannot disagree.
+    private static let defaultClusterID: UInt64 = 1
+
+    let history: IncarnationHistory
+    let exchange: LogExchange
+    /// The peers whose logs have another history.
+    private(set) var foreign: Set<NodeID> = []
+    /// The peers that the operator is warned about.
+    var reported: Set<NodeID> = []
+    /// The untrusted node that the operator is warned about, and the end of that warning.
+    var stranger: (peer: LogExchange.RefusedPeer, deadline: Instant)?
+    /// Whether the node has led a group of which it is the only voter, so that no other node can lead or campaign.
+    private(set) var isAlone: Bool = false
+    /// Whether no other node has ever received entries of this log, so that the first to reply must have none.
+    private var isUnshared: Bool = false
+    /// A peer whose message as a leader or candidate was dropped; a candidate has the term 0.
+    private var rival: (id: NodeID, term: Raft.Term)?
+    /// Whether the log began empty, and the node may yet be the first leader.
+    private var mayFound: Bool = false
+    /// Whether the summary has changed in a way that peers must learn at once.
+    private var hasChanged: Bool = false
+
+    init(_ history: IncarnationHistory, _ exchange: LogExchange) {
+        self.history = history
+        self.exchange = exchange
+    }
+
+    /// Whether ``advance(_:_:comparing:)`` is due.
+    var hasNews: Bool { rival != nil || mayFound || hasChanged }
+
+    mutating func begin(_ status: Raft.Status) {
+        guard status.lastIndex == .zero else { return }
+        // An empty log has no history, even if the file beside it has survived.
+        (history.clusterID, history.divergedFrom) = (0, nil)
+        mayFound = true
+    }
+
+    /// Returns whether the node may process a peer's message.
+    mutating func admits(_ message: Raft.Message, from peer: NodeID) -> Bool {
+        guard history.divergedFrom == nil else { return false }
+        if isUnshared, case .appendReply(let reply) = message, let hasEntries = Self.hasEntries(reply) {
+            isUnshared = false
+            // A former member of an older build sends no summary, and looks like a new one until it replies.
+            if exchange.peers[peer]?.summary == nil, hasEntries {
+                (history.divergedFrom, hasChanged) = (peer, true)
+                return false
+            }
+        }
+        if isAlone || foreign.contains(peer) {
+            switch message {
+            case .append(let append): rival = (peer, append.term)
+            case .snapshot(let snapshot): rival = (peer, snapshot.term)
+            case .preVote, .vote: rival = rival ?? (peer, .zero)
+            case _ where foreign.contains(peer): return false
+            case _:
+                // The group has gained a member, which may soon campaign.
+                if case .appendReply = message { isAlone = false }
+                return true
+            }
+            exchange.peers[peer]?.hasRaftMessage = true
+            return false
+        }
+        guard history.clusterID == 0 else { return true }
+        switch message {
+        case .append, .snapshot: adopt(exchange.peers[peer]?.summary?.clusterID)
+        case _: break
+        }
+        return true
+    }
+
+    /// Whether the sender of a reply has entries; `nil` if the reply does not tell.
+    private static func hasEntries(_ reply: Raft.AppendReply) -> Bool? {
+        switch reply.result {
+        case .rejected(_, let hintIndex, _): hintIndex > .zero
+        case .accepted(let match): match > .zero ? true : nil
+        case .stale: nil
+        }
+    }
+
+    /// Acts on what the peers have sent.
+    ///
+    /// - Parameter comparing: Whether to renew the node's summary, and to compare those of the peers.
+    /// - Returns: Whether to save the history and send a report to all peers.
+    mutating func advance(_ status: Raft.Status, _ log: Raft.Log, comparing: Bool) -> Bool {
+        if comparing { compare(status, log) }
+        if history.clusterID == 0, history.divergedFrom == nil { adopt(proposedClusterID(status, log)) }
+        if status.commitIndex > .zero { mayFound = false }
+        isAlone =
+            status.configuration.voters == [status.id] && !status.configuration.isJoint
+            && status.votedFor == status.id && status.lastIndex > .zero
+            // A member that was removed may not know it yet.
+            && (status.configurationIndex == .zero || status.isAmnesiac)
+        if isAlone || status.isAmnesiac { isUnshared = !status.isAmnesiac }
+        if let rival = rival.take(), isAlone || isLeader(rival.id, in: rival.term, of: status) {
+            history.divergedFrom = rival.id
+            hasChanged = true
+        }
+        if comparing || hasChanged {
+            exchange.summary = LogSummary(log, commitIndex: status.commitIndex)
+            exchange.summary?.clusterID = history.clusterID
+            exchange.summary?.isDiverged = history.divergedFrom != nil
+        }
+        defer { hasChanged = false }
+        return hasChanged
+    }
+
+    /// Whether a peer with another history leads the node's own group, and is not merely a deposed leader.
+    private func isLeader(_ peer: NodeID, in term: Raft.Term, of status: Raft.Status) -> Bool {
+        guard foreign.contains(peer), term > .zero, status.leader ?? peer == peer else { return false }
+        return status.configuration.members.contains { $0.id == peer } && (term >= status.term || hasOtherID(peer))
+    }
+
+    private func hasOtherID(_ peer: NodeID) -> Bool {
+        let other = exchange.peers[peer]?.summary?.clusterID ?? 0
+        return other != 0 && history.clusterID != 0 && other != history.clusterID
+    }
+
+    private mutating func compare(_ status: Raft.Status, _ log: Raft.Log) {
+        // The members are compared again, because this log and its commit index grow.
+        for id in status.configuration.members.map(\.id) + exchange.newSummaries {
+            guard let peer = exchange.peers[id], peer.conflict == nil, !hasOtherID(id),
+                let conflict = peer.summary?.conflict(in: log, commitIndex: status.commitIndex)
+            else { continue }
+            exchange.peers[id]?.conflict = conflict
+            hasChanged = true
+            // Entries of that leader would soon hide the difference from later comparisons.
+            if status.leader == id { rival = (id, status.term) }
+        }
+        exchange.newSummaries = []
+        findForeignPeers()
+    }
+
+    private mutating func findForeignPeers() {
+        foreign = Set(
+            exchange.peers.lazy.filter { [self] in $0.value.conflict != nil || hasOtherID($0.key) }.map(\.key))
+    }
+
+    // MARK: The cluster id
+
+    private mutating func adopt(_ id: UInt64?) {
+        guard let id, id != 0 else { return }
+        history.clusterID = id
+        hasChanged = true
+        findForeignPeers()
+    }
+
+    /// The id for a node that has none, if it can be sure that no member has another.
+    private func proposedClusterID(_ status: Raft.Status, _ log: Raft.Log) -> UInt64? {
+        guard let leader = status.leader, !foreign.contains(leader) else { return nil }
+        guard leader == status.id else { return exchange.peers[leader]?.summary?.clusterID }
+        guard status.commitIndex > .zero else { return nil }
+        // Only one leader ever commits the first entry in its own term.
+        if log.term(at: Raft.LogIndex(1)) == status.term { return .random(in: Self.defaultClusterID + 1 ... .max) }
+        var known: Set<UInt64> = []
+        for member in status.configuration.members where member.id != status.id {
+            guard let peer = exchange.peers[member.id], peer.currentReport?.isAmnesiac == false, peer.conflict == nil,
+                let summary = peer.summary
+            else { return nil }
+            if summary.clusterID != 0 { known.insert(summary.clusterID) }
+        }
+        return known.count > 1 ? nil : known.first ?? Self.defaultClusterID
+    }
+}
