@@ -181,7 +181,8 @@ struct MutantSpec {
         MutantSpec(.sharedAppendOmitted, "", .channels, ["journal-no-loss"]),
         MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
         MutantSpec(
-            .concurrentEditsDropped, "", .channels, ["journal-convergence", "journal-holding", "journal-authorization"]),
+            .concurrentEditsDropped, "", .channels,
+            ["journal-convergence", "journal-holding", "journal-authorization"]),
         MutantSpec(.checkpointedBatchesKept, "", .channels, ["journal-erasure"]),
         MutantSpec(.restartNotMarked, "", .channel("checkpoint-after-lost-disk"), ["journal-no-loss"]),
         MutantSpec(.onlyIDCompared, "", .channel("impostor"), ["journal-authenticity"]),

@@ -32,8 +32,8 @@ extension Channel {
         case assign(id: UInt64, Role, to: Identity)
         /// Names the keys that the application knows, including this node's and those that authenticate its links.
         ///
-        /// From then on, each signature must start with the public key that verifies it, and the node accepts only one key
-        /// per author. Repeat the command after a restart. A closed channel syncs only with the nodes that are named here.
+        /// From then on, each signature must start with the public key that verifies it, and the node accepts only one
+        /// key per author. Repeat the command after a restart. A closed channel syncs only with the nodes named here.
         case identify([Identity])
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {

@@ -82,7 +82,7 @@ extension Channel {
         case olderMember
         /// The node may only read the closed channel.
         case notWriter
-        /// The node lost the right to write while the append was waiting; the edits remain if a writer has built on them.
+        /// The node lost the right to write while the append waited; the edits remain if a writer has built on them.
         case revoked
         /// A role was assigned on a node other than the creator of a closed channel.
         case notCreator

@@ -1,8 +1,8 @@
 /// The batches of former writers in a closed channel.
 ///
 /// The contents are the result of the current writers' batches and their causal past. A batch of a former writer
-/// therefore counts only if it is **endorsed**: a writer's batch depends on it. The rule uses no timestamps and no order
-/// of arrival, so all nodes with the same roster agree, and no batch that counts ever lacks a dependency.
+/// therefore counts only if it is **endorsed**: a writer's batch depends on it. The rule uses no timestamps and no
+/// order of arrival, so all nodes with the same roster agree, and no batch that counts ever lacks a dependency.
 extension Channel.Node {
     private func isFormerWriter(_ author: NodeID) -> Bool { roster.map { $0.role(of: author) != .writer } ?? false }
 

@@ -102,7 +102,7 @@ extension Channel.Node {
     private func heads(
         of log: Channel.Log, from start: Channel.Stamp, and earlier: [Channel.BatchHash]
     ) -> [Channel.BatchHash] {
-        // A batch that a checkpoint had excluded loses part of its causal past, so each author is named if they are few.
+        // A batch that a checkpoint excluded loses part of its causal past, so each author is named if they are few.
         let namesEachAuthor = settings.checkpointAuthor != nil && replica.graph.branches.count <= 16
         var (heads, covered, start) = ([Channel.BatchHash](), Channel.BranchVersionVector(), start)
         func add(_ hash: Channel.BatchHash) {
