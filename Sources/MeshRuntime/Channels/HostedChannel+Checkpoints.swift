@@ -73,8 +73,8 @@ extension Channel.Node {
 
 extension MeshError {
     static func conflictingCheckpointText(of channel: Bytes) -> String {
-        "channel \(channel) does not sync, because a peer's checkpoint lacks part of this node's; run "
-            + "\"mesh channel delete\" and \"mesh channel join\" on the side that has lost data, usually the "
-            + "checkpoint author"
+        "channel \(channel) does not sync, because a peer's checkpoint lacks part of this node's; on the side that "
+            + "has lost data, usually the checkpoint author, copy any new edits and then run \"mesh channel delete\" "
+            + "and \"mesh channel join\""
     }
 }

@@ -49,7 +49,9 @@ extension HostedChannel {
         warn(.channelCheckpointRejected, rejection)
     }
 
-    /// Rewrites the log now. A failure does not stop the channel: there may be room for edits, but not for a copy.
+    /// Rewrites the log now.
+    ///
+    /// A failure does not stop the channel: there may be room for edits, but not for a copy.
     func eraseLog(at now: ClockReading) throws(MeshError) {
         if let failure { throw .storage(failure.error) }
         let start = SystemClock.now.elapsed
