@@ -105,8 +105,10 @@ public struct Bytes: Sendable, Comparable, ExpressibleByStringLiteral, CustomStr
     /// - Complexity: O(length of the common prefix).
     public static func < (left: Bytes, right: Bytes) -> Bool {
         let shared = left.count < right.count ? left.count : right.count
-        for index in 0..<shared where left[index] != right[index] {
-            return left[index] < right[index]
+        let one = left.buffer.span.extracting(Int(left.start)..<Int(left.start) + shared)
+        let other = right.buffer.span.extracting(Int(right.start)..<Int(right.start) + shared)
+        for index in 0..<shared where one[index] != other[index] {
+            return one[index] < other[index]
         }
         return left.count < right.count
     }

@@ -48,18 +48,18 @@ public struct KeyedHash: Sendable {
     ///
     /// - Complexity: O(number of bytes).
     public mutating func mixWords(of bytes: Bytes) {
-        var word: UInt64 = 0
-        var filled: UInt64 = 0
-        for byte in bytes.slice {
-            word |= UInt64(byte) &<< filled
-            filled &+= 8
-            if filled == 64 {
-                mix(word)
-                word = 0
-                filled = 0
+        var rest = bytes.buffer.span.extracting(Int(bytes.start)..<Int(bytes.end))
+        while !rest.isEmpty {
+            var word: UInt64 = 0
+            if rest.count >= 8 {
+                // With a constant count, the bytes are loaded together.
+                for index in 0..<8 { word |= UInt64(rest[index]) &<< UInt64(8 * index) }
+            } else {
+                for index in rest.indices { word |= UInt64(rest[index]) &<< UInt64(8 * index) }
             }
+            mix(word)
+            rest = rest.extracting(droppingFirst: 8)
         }
-        if filled > 0 { mix(word) }
     }
 
     public consuming func finish() -> UInt64 {

@@ -18,3 +18,8 @@ public struct NodeID: Hashable, Sendable, Comparable, CustomStringConvertible {
     /// The form in scenarios, such as `n3`.
     public var description: String { "n\(rawValue)" }
 }
+
+extension [NodeID] {
+    /// Returns the other nodes, without allocating if the node is not among them.
+    func removing(_ node: NodeID?) -> [NodeID] { contains { $0 == node } ? filter { $0 != node } : self }
+}

@@ -8,56 +8,64 @@ public enum SHA256 {
     public static func hash(_ bytes: [UInt8]) -> [UInt8] {
         var result: [UInt8] = []
         result.reserveCapacity(32)
-        for word in words(bytes) {
-            for shift in 0..<4 { result.append(UInt8(truncatingIfNeeded: word >> UInt32(24 - 8 * shift))) }
+        let words = words(bytes)
+        for index in 0..<8 {
+            for shift in 0..<4 { result.append(UInt8(truncatingIfNeeded: words[index] >> UInt32(24 - 8 * shift))) }
         }
         return result
     }
 
     /// The hash as eight words.
-    static func words(_ bytes: [UInt8]) -> [UInt32] {
+    static func words(_ bytes: [UInt8]) -> InlineArray<8, UInt32> {
         var state = initial
-        var schedule = [UInt32](repeating: 0, count: 64)
-        let whole = bytes.count / 64 * 64
-        var start = 0
-        while start < whole {
-            compress(bytes, from: start, &state, &schedule)
-            start += 64
+        var schedule = InlineArray<64, UInt32>(repeating: 0)
+        var rest = bytes.span
+        var filled = 0
+        while rest.count >= 4 {
+            schedule[filled] = UInt32(rest[0]) << 24 | UInt32(rest[1]) << 16 | UInt32(rest[2]) << 8 | UInt32(rest[3])
+            rest = rest.extracting(droppingFirst: 4)
+            filled = (filled + 1) & 15
+            if filled == 0 { compress(&schedule, into: &state) }
         }
-        var tail = Array(bytes[whole...])
-        tail.append(0x80)
-        while tail.count % 64 != 56 { tail.append(0) }
+        // The padding is a one bit, zeros, and the length in the last two words of a block.
+        var last: UInt32 = 0
+        for index in rest.indices { last = last << 8 | UInt32(rest[index]) }
+        schedule[filled] = (last << 8 | 0x80) &<< UInt32(24 - 8 * rest.count)
+        for index in filled + 1..<16 { schedule[index] = 0 }
+        if filled >= 14 {
+            compress(&schedule, into: &state)
+            for index in 0..<14 { schedule[index] = 0 }
+        }
         let bits = UInt64(UInt(bytes.count)) * 8
-        for shift in 0..<8 { tail.append(UInt8(truncatingIfNeeded: bits >> UInt64(56 - 8 * shift))) }
-        compress(tail, from: 0, &state, &schedule)
-        if tail.count > 64 { compress(tail, from: 64, &state, &schedule) }
+        schedule[14] = UInt32(bits >> 32)
+        schedule[15] = UInt32(truncatingIfNeeded: bits)
+        compress(&schedule, into: &state)
         return state
     }
 
-    private static func compress(
-        _ bytes: [UInt8], from start: Int, _ state: inout [UInt32], _ schedule: inout [UInt32]
-    ) {
-        for index in 0..<16 {
-            let at = start + 4 * index
-            schedule[index] =
-                UInt32(bytes[at]) << 24 | UInt32(bytes[at + 1]) << 16 | UInt32(bytes[at + 2]) << 8
-                | UInt32(bytes[at + 3])
-        }
+    /// Mixes in the block in the first 16 words of the schedule.
+    private static func compress(_ schedule: inout InlineArray<64, UInt32>, into state: inout InlineArray<8, UInt32>) {
+        // Rotating partial results instead of the word itself saves copies; the functions are those of the standard.
         for index in 16..<64 {
             let early = schedule[index - 15]
             let late = schedule[index - 2]
-            let first = rotated(early, 7) ^ rotated(early, 18) ^ early >> 3
-            let second = rotated(late, 17) ^ rotated(late, 19) ^ late >> 10
+            let first = rotated(rotated(early, 11) ^ early, 7) ^ early >> 3
+            let second = rotated(rotated(late, 2) ^ late, 17) ^ late >> 10
             schedule[index] = schedule[index - 16] &+ first &+ schedule[index - 7] &+ second
         }
         var (a, b, c, d) = (state[0], state[1], state[2], state[3])
         var (e, f, g, h) = (state[4], state[5], state[6], state[7])
-        for index in 0..<64 {
-            let mixed = rotated(e, 6) ^ rotated(e, 11) ^ rotated(e, 25)
-            let one = h &+ mixed &+ (e & f ^ ~e & g) &+ constants[index] &+ schedule[index]
-            let other = (rotated(a, 2) ^ rotated(a, 13) ^ rotated(a, 22)) &+ (a & b ^ a & c ^ b & c)
-            (h, g, f, e) = (g, f, e, d &+ one)
-            (d, c, b, a) = (c, b, a, one &+ other)
+        let constants = constants.span
+        for group in 0..<8 {
+            // The compiler unrolls this loop, after which the variables need not move.
+            for step in 0..<8 {
+                let index = 8 &* group &+ step
+                let mixed = rotated(e, 6) ^ rotated(e, 11) ^ rotated(e, 25)
+                let one = h &+ constants[index] &+ schedule[index] &+ (g ^ e & (f ^ g)) &+ mixed
+                let other = rotated(rotated(rotated(a, 9) ^ a, 11) ^ a, 2) &+ (b ^ (a ^ b) & (b ^ c))
+                (h, g, f, e) = (g, f, e, d &+ one)
+                (d, c, b, a) = (c, b, a, one &+ other)
+            }
         }
         state[0] = state[0] &+ a
         state[1] = state[1] &+ b
@@ -74,7 +82,7 @@ public enum SHA256 {
         word &>> bitCount | word &<< (32 &- bitCount)
     }
 
-    private static let initial: [UInt32] = [
+    private static let initial: InlineArray<8, UInt32> = [
         0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19,
     ]
 

@@ -142,7 +142,7 @@ extension Channel.Node {
     }
 
     private mutating func append(_ batch: Channel.Batch, into outbox: inout Effects) {
-        _ = replica.add(batch)
+        replica.addLocal(batch)
         checkpoints.lastOwnBatch = batch.hash
         unsigned.append(Channel.SyncItem(batch))
         outbox.output(.applied(batch))
@@ -159,15 +159,15 @@ extension Channel.Node {
             checkpoints.next?.checkpoint.header.signature = signature
             checkpoints.next?.stage = .complete
         }
-        guard let first = unsigned.first, first.hash == hash else { return }
-        _ = unsigned.popFirst()
-        let item = first.signed(signature)
+        guard !unsigned.isEmpty, unsigned[0].hash == hash, let item = unsigned.popFirst()?.signed(signature) else {
+            return
+        }
         store(item, into: &outbox)
         switch item.kind {
-        case .batch(let batch):
+        case .batch:
             reportAcknowledged(into: &outbox)
             acknowledgeIfUrgent(at: now, into: &outbox)
-            publish(batch, as: item, at: now, into: &outbox)
+            publish(hash, as: item, at: now, into: &outbox)
         case .receipt(let acknowledgement): publish(acknowledgement, at: now, into: &outbox)
         case .forgotten: break
         }

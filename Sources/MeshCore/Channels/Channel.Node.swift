@@ -106,7 +106,7 @@ extension Channel {
 
         /// The other nodes that this node can sync with.
         var peers: [NodeID] {
-            let others = (reachable ?? members).filter { $0 != id }
+            let others = (reachable ?? members).removing(id)
             return isClosed ? others.filter { serves($0) } : others
         }
 

@@ -48,7 +48,7 @@ extension Reconciliation {
         @discardableResult
         mutating func put(_ item: Item) -> Item? {
             let (new, old) = store.put(item)
-            if let old { unindex(old.hash) }
+            if let old { unindex(old.hash, old.item.name) }
             index.insert(new, item.name)
             sketch.insert(new)
             strata.insert(new, salt: sketch.salt)
@@ -61,12 +61,12 @@ extension Reconciliation {
         /// Removes and returns an item.
         mutating func remove(_ name: Bytes) -> Item? {
             guard let old = store.remove(name) else { return nil }
-            unindex(old.hash)
+            unindex(old.hash, old.item.name)
             return old.item
         }
 
-        private mutating func unindex(_ hash: UInt64) {
-            index.remove(hash)
+        private mutating func unindex(_ hash: UInt64, _ name: Bytes) {
+            index.remove(hash, name)
             sketch.remove(hash)
             strata.remove(hash, salt: sketch.salt)
         }

@@ -38,6 +38,8 @@ extension Reconciliation {
         private(set) var count = 0
         /// The sum of all items' hashes modulo 2^64.
         private(set) var hash: UInt64 = 0
+        /// The chunk of the last insertion, which a search tries first because names often arrive in ascending order.
+        private var recentChunk: Int = 0
 
         init(_ key: KeyedHash.Key = .open) {
             self.key = key
@@ -73,6 +75,7 @@ extension Reconciliation {
             }
             chunks[position.chunk].slots.insert(slot, at: position.slot)
             chunks[position.chunk].hash = chunks[position.chunk].hash &+ slot.hash
+            recentChunk = position.chunk
             if chunks[position.chunk].slots.count > Store.chunkLimit { splitChunk(position.chunk) }
             return (slot.hash, nil)
         }
@@ -105,6 +108,14 @@ extension Reconciliation {
         /// The position of a name, or the one at which it would be inserted.
         func find(_ name: Bytes) -> (position: Position, isPresent: Bool) {
             guard !chunks.isEmpty else { return (Position(chunk: 0, slot: 0), false) }
+            if recentChunk < chunks.count {
+                let end = chunks[recentChunk].slots.count
+                if chunks[recentChunk].slots[end - 1].item.name < name,
+                    recentChunk + 1 == chunks.count || name < chunks[recentChunk + 1].slots[0].item.name
+                {
+                    return (Position(chunk: recentChunk, slot: end), false)
+                }
+            }
             // The last chunk that begins at or before the name; smaller names belong to the first chunk.
             var low = 0
             var high = chunks.count
@@ -119,12 +130,14 @@ extension Reconciliation {
 
         private mutating func splitChunk(_ index: Int) {
             let half = chunks[index].slots.count / 2
-            let upper = Array(chunks[index].slots[half...])
-            var upperHash: UInt64 = 0
-            for slot in upper { upperHash = upperHash &+ slot.hash }
-            chunks[index].slots.removeLast(upper.count)
-            chunks[index].hash = chunks[index].hash &- upperHash
-            chunks.insert(Chunk(slots: upper, hash: upperHash), at: index + 1)
+            // The upper half keeps the spare capacity, which names in ascending order will use.
+            let lower = Array(chunks[index].slots[..<half])
+            var lowerHash: UInt64 = 0
+            for slot in lower.indices { lowerHash = lowerHash &+ lower[slot].hash }
+            chunks[index].slots.removeFirst(half)
+            chunks[index].hash = chunks[index].hash &- lowerHash
+            chunks.insert(Chunk(slots: lower, hash: lowerHash), at: index)
+            recentChunk = index + 1
         }
     }
 }

@@ -65,7 +65,7 @@ extension KeyValueStore {
         }
 
         /// The prefix of all piece keys and all manifests.
-        static var magicPrefix: Bytes { "\0mesh piece\0" }
+        static let magicPrefix: Bytes = "\0mesh piece\0"
         /// An upper bound for all keys with that prefix.
         fileprivate static var end: Bytes { "\0mesh piece\u{1}" }
         fileprivate static var keyPrefixByteCount: Int { 28 }

@@ -44,12 +44,6 @@ extension WireWriter: FieldSink {
     /// Writes the delta.
     public mutating func number(_ value: UInt64, from base: UInt64) { number(value &- base) }
 
-    /// Writes 64 bits, little-endian.
-    public mutating func fixed64(_ value: UInt64) {
-        fixed32(UInt32(truncatingIfNeeded: value))
-        fixed32(UInt32(truncatingIfNeeded: value >> 32))
-    }
-
     /// Writes nothing.
     @inlinable
     public mutating func implied<Value: FieldListable>(_ value: Value) {}

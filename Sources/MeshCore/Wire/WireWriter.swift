@@ -10,6 +10,9 @@ public struct WireWriter: Sendable {
 
     public init() {}
 
+    /// Creates a writer with room for this many bytes.
+    init(capacity: Int) { bytes.reserveCapacity(capacity) }
+
     /// Creates a writer that appends to these bytes, reusing their storage; ``take()`` returns them.
     public init(appendingTo bytes: consuming [UInt8]) {
         self.count = bytes.count
@@ -87,5 +90,11 @@ public struct WireWriter: Sendable {
             byte(UInt8(truncatingIfNeeded: rest))
             rest >>= 8
         }
+    }
+
+    /// Writes 64 bits, little-endian.
+    public mutating func fixed64(_ value: UInt64) {
+        fixed32(UInt32(truncatingIfNeeded: value))
+        fixed32(UInt32(truncatingIfNeeded: value >> 32))
     }
 }

@@ -37,4 +37,12 @@ struct SHA256Tests {
         let digits = SHA256.hash(Array(text.utf8)).flatMap { [hexadecimalDigit($0 >> 4), hexadecimalDigit($0 & 15)] }
         #expect(String(decoding: digits, as: UTF8.self) == hash)
     }
+
+    @Test("Every length of padding gives the same hash as Python's hashlib")
+    func padding() {
+        let hashes = (0..<200 as Range<UInt8>).flatMap { SHA256.hash(Array(0..<$0)) }
+        let digits = SHA256.hash(hashes).flatMap { [hexadecimalDigit($0 >> 4), hexadecimalDigit($0 & 15)] }
+        let expected = "ba7b0fcea7d10c06b855b43d2b4dce1e3e842fff6be0acefb0faf4f2dd05bb47"
+        #expect(String(decoding: digits, as: UTF8.self) == expected)
+    }
 }

@@ -8,7 +8,7 @@ extension Channel.Node {
 
     /// Creates a node of a closed channel, without data.
     ///
-    /// Name the keys of the peers with ``Channel/Command/identify(_:)``, and start each signature with the signer's key.
+    /// Name the keys of the peers with ``Channel/Command/identify(_:)``, and start each signature with its key.
     ///
     /// - Parameters:
     ///   - identity: This node.
@@ -29,6 +29,7 @@ extension Channel.Node {
     public var roster: Channel.Roster? { access.roster }
 
     /// What this node may do, as far as it knows.
+    @inline(__always)
     public var role: Channel.Role {
         isClosed ? role(ofPeer: id) : members.position(of: id).isPresent ? .writer : .outsider
     }

@@ -2,7 +2,7 @@ extension Channel {
     /// A CRDT operation, which identifies the earlier operations that it affects.
     ///
     /// `Name` is the type of those identifiers: ``OperationReference`` in a batch, and a node-local dot in memory.
-    public indirect enum Change<Name: Hashable & Sendable>: Hashable, Sendable {
+    public enum Change<Name: Hashable & Sendable>: Hashable, Sendable {
         /// Changes nothing; a batch with this operation only merges concurrent heads.
         case pass
         /// Writes a register, replacing the values that the author had seen; `nil` clears it.
@@ -26,7 +26,7 @@ extension Channel {
         /// Deletes elements from a list.
         case drop([Span<Name>])
         /// Changes the CRDT under a key of a map.
-        case at(Bytes, Change)
+        indirect case at(Bytes, Change)
 
         /// How many operation numbers the change uses: one for each element that later operations can refer to.
         var count: Int {

@@ -55,10 +55,8 @@ extension Channel {
             case .insert(let value): return [.insert(value, over: set.additions[value] ?? [])]
             case .remove(let value): return [.remove(value, over: set.additions[value] ?? [])]
             case .append(let entry): return [.append(entry)]
-            case .type(let added, let index):
-                guard !added.isEmpty, let (parent, isLeft) = text.anchor(at: index) else { return nil }
-                return [.type(added, under: parent, isLeft: isLeft)]
-            case .erase(let index, let count): return text.spans(at: index, count: count).map { [.erase($0)] }
+            case .type(let added, let index): return text.changes(typing: added, at: index)
+            case .erase(let index, let count): return text.changes(erasing: count, at: index)
             case .place(let added, let index):
                 guard !added.isEmpty, let (parent, isLeft) = list.anchor(at: index) else { return nil }
                 return [.place(added, under: parent, isLeft: isLeft)]
@@ -84,5 +82,16 @@ extension Channel {
             }
             return changes
         }
+    }
+}
+
+extension Channel.Text {
+    func changes(typing added: Bytes, at index: Int) -> [Channel.Change<Channel.Dot>]? {
+        guard !added.isEmpty, let (parent, isLeft) = anchor(at: index) else { return nil }
+        return [.type(added, under: parent, isLeft: isLeft)]
+    }
+
+    func changes(erasing count: Int, at index: Int) -> [Channel.Change<Channel.Dot>]? {
+        spans(at: index, count: count).map { [.erase($0)] }
     }
 }

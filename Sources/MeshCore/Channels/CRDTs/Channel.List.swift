@@ -34,6 +34,12 @@ extension Channel {
             func contains(_ dot: Dot) -> Bool {
                 first.branch == dot.branch && first.number <= dot.number && dot.number < end
             }
+
+            /// Whether this run and the one before it could be stored as one.
+            func continues(_ left: Run) -> Bool {
+                !isLeft && first.branch == left.first.branch && first.number == left.end
+                    && parent == left.first.advanced(by: Int(left.count) - 1)
+            }
         }
 
         /// The position of a run: the index of its chunk in ``order``, and its index within that chunk.
@@ -201,7 +207,11 @@ extension Channel.List {
     private func find(_ dot: Channel.Dot) -> (RunIndexPath, offset: Int)? {
         guard dot.branch >= 0, Int(dot.branch) < branchIndices.count else { return nil }
         let branch = Int(dot.branch)
-        let slot = branchIndices[branch].firsts.lowerBound { $0 <= dot.number }
+        var slot = branchIndices[branch].firsts.count
+        // Typing continues the latest run, which needs no search.
+        if slot > 0, dot.number < branchIndices[branch].firsts[slot - 1] {
+            slot = branchIndices[branch].firsts.lowerBound { $0 <= dot.number }
+        }
         guard slot > 0 else { return nil }
         let (first, id) = (branchIndices[branch].firsts[slot - 1], Int(branchIndices[branch].chunks[slot - 1]))
         let runs = chunks[id]
@@ -293,6 +303,11 @@ extension Channel.List {
                 dot = Channel.Dot(branch: dot.branch, number: firsts[slot])
                 continue
             }
+            let rest = min(Int(self[found].count) - offset, Int(end - dot.number))
+            if extendTombstone(into: found, from: offset, count: rest) {
+                dot = dot.advanced(by: rest)
+                continue
+            }
             let position = offset > 0 && !self[found].isErased ? split(found, at: offset) : found
             let run = self[position]
             if !run.isErased {
@@ -318,14 +333,37 @@ extension Channel.List {
         return true
     }
 
+    /// Deletes one end of a run if a tombstone continues there, which is the fast path for repeated deletions.
+    ///
+    /// Splitting the run and merging the tombstones has the same result, but moves the branch's index twice.
+    private mutating func extendTombstone(into position: RunIndexPath, from offset: Int, count: Int) -> Bool {
+        let (id, isAtStart) = (Int(order[position.chunk]), offset == 0)
+        let slot = isAtStart ? position.run - 1 : position.run
+        guard slot >= 0, slot + 1 < chunks[id].count, isAtStart != (offset + count == Int(self[position].count)) else {
+            return false
+        }
+        var (left, right) = (chunks[id][slot], chunks[id][slot + 1])
+        guard left.isErased == isAtStart, right.isErased != isAtStart, right.continues(left) else { return false }
+        let branch = Int(right.first.branch)
+        let entry = branchIndices[branch].firsts.lowerBound { $0 < right.first.number }
+        let shift = Int32(isAtStart ? count : -count)
+        left.count += shift
+        right.count -= shift
+        right.content = isAtStart ? right.content + shift : left.content + left.count
+        right.first = left.first.advanced(by: Int(left.count))
+        right.parent = left.first.advanced(by: Int(left.count) - 1)
+        (chunks[id][slot], chunks[id][slot + 1]) = (left, right)
+        branchIndices[branch].firsts[entry] = right.first.number
+        adjustCount(position.chunk, by: -Int32(count))
+        return true
+    }
+
     /// Merges a deleted run with adjacent deleted runs, so that repeated backspaces leave a single tombstone.
     private mutating func mergeErased(_ position: RunIndexPath) {
         let id = Int(order[position.chunk])
         for slot in [position.run, position.run - 1] where slot >= 0 && slot + 1 < chunks[id].count {
             let (left, right) = (chunks[id][slot], chunks[id][slot + 1])
-            guard left.isErased, right.isErased, !right.isLeft, right.first.branch == left.first.branch,
-                right.first.number == left.end, right.parent == left.first.advanced(by: Int(left.count) - 1)
-            else { continue }
+            guard left.isErased, right.isErased, right.continues(left) else { continue }
             chunks[id][slot].count += right.count
             chunks[id][slot].hasRight = right.hasRight
             chunks[id].remove(at: slot + 1)

@@ -11,6 +11,7 @@ extension Channel.Node {
     private var isCheckpointInProgress: Bool { checkpoints.next.map { $0.stage != .conflicting } ?? false }
 
     /// Returns the time for a local batch, which tells a checkpoint whether the previous one is from before a restart.
+    @inline(__always)
     func batchTime(at now: Instant) -> Channel.Stamp {
         let stamp = Channel.Stamp(wall: now)
         guard settings.checkpointAuthor != nil, let previous = replica.graph.latest(of: id) else { return stamp }

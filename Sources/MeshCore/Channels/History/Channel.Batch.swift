@@ -59,7 +59,7 @@ extension Channel {
             var count = 0
             for operation in operations { count += operation.change.count }
             self.count = count
-            var writer = WireWriter()
+            var writer = WireWriter(capacity: 128)
             writer.field(author)
             if hashesValues { writer.byte(0) }
             writer.number(UInt64(first))

@@ -49,7 +49,7 @@ extension Channel {
         private var parents: [Int32] = []
         private(set) var branches: [Branch] = []
         private var authors = SortedMap<NodeID, [Int32]>()
-        private var table = VertexHashTable()
+        private var table: IndexTable = IndexTable()
         /// The indices of the batches that no other batch depends on.
         private(set) var heads: [Int32] = []
         /// The sum of all batch hashes, which is equal for equal graphs.
@@ -62,18 +62,23 @@ extension Channel {
         /// Returns the index of a batch, or `nil` if it is unknown.
         ///
         /// - Complexity: O(1) on average.
-        func index(of hash: BatchHash) -> Int? { table.index(of: hash, vertices) }
+        func index(of hash: BatchHash) -> Int? {
+            guard hash != .none else { return nil }
+            // A new batch usually depends on the latest one.
+            if vertices.last?.hash == hash { return vertices.count - 1 }
+            return table.index(of: hash.low) { vertices[$0].hash == hash }
+        }
 
         /// Returns the first dependency of a batch that is not in the graph, or `nil` if none is missing.
         func missing(for batch: Batch) -> BatchHash? {
-            if batch.previous != .none, table.index(of: batch.previous, vertices) == nil { return batch.previous }
-            return batch.dependencies.first { table.index(of: $0, vertices) == nil }
+            if batch.previous != .none, index(of: batch.previous) == nil { return batch.previous }
+            return batch.dependencies.first { index(of: $0) == nil }
         }
 
         /// Whether a batch continues its author's operation numbers; all of its dependencies must be in the graph.
         func isValid(_ batch: Batch) -> Bool {
             guard batch.previous != .none else { return batch.first == 1 }
-            guard let index = table.index(of: batch.previous, vertices) else { return false }
+            guard let index = index(of: batch.previous) else { return false }
             return vertices[index].author == batch.author && vertices[index].last + 1 == batch.first
         }
 
@@ -82,17 +87,17 @@ extension Channel {
         /// - Complexity: O(branches and dependencies).
         /// - Returns: The index of the batch, and whether it is an equivocation.
         mutating func add(_ batch: Batch) -> (index: Int, isEquivocation: Bool) {
-            let previous = table.index(of: batch.previous, vertices)
-            var dependencies: [Int32] = []
-            if let previous { dependencies.append(Int32(previous)) }
+            let previous = index(of: batch.previous)
+            let parentsOffset = parents.count
+            if let previous { parents.append(Int32(previous)) }
             for hash in batch.dependencies {
-                if let parent = table.index(of: hash, vertices) { dependencies.append(Int32(parent)) }
+                if let parent = index(of: hash) { parents.append(Int32(parent)) }
             }
             return add(
                 BatchHeader(
                     hash: batch.hash, author: batch.author, first: batch.first, last: batch.last, stamp: batch.time,
                     time: batch.time),
-                after: previous, dependencies: dependencies)
+                after: previous, parentsOffset: parentsOffset)
         }
 
         /// - Parameters:
@@ -101,14 +106,25 @@ extension Channel {
         mutating func add(_ name: BatchHeader, after previous: Int?, dependencies: [Int32]) -> (
             index: Int, isEquivocation: Bool
         ) {
+            parents += dependencies
+            return add(name, after: previous, parentsOffset: parents.count - dependencies.count)
+        }
+
+        /// Adds a batch whose dependencies are at the end of `parents`.
+        private mutating func add(_ name: BatchHeader, after previous: Int?, parentsOffset: Int) -> (
+            index: Int, isEquivocation: Bool
+        ) {
             let index = vertices.count
             let (branch, isEquivocation) = branch(after: previous, for: name)
             let start = clocks.count
             let width = branches.count
             for _ in 0..<width { clocks.append(0) }
             var stamp = name.stamp
-            let parentsOffset = parents.count
-            for parent in dependencies { join(Int(parent), start, &stamp) }
+            for offset in parentsOffset..<parents.count {
+                let parent = parents[offset]
+                join(Int(parent), start, &stamp)
+                heads.removeAll { $0 == parent }
+            }
             clocks[start + branch] = name.last
             branches[branch].vertices.append(Int32(index))
             branches[branch].last = name.last
@@ -118,8 +134,7 @@ extension Channel {
                     time: name.time,
                     branch: Int32(branch), clock: Int32(start), width: Int32(width), parentsOffset: Int32(parentsOffset)
                 ))
-            table.insert(at: index, vertices)
-            heads = heads.filter { !dependencies.contains($0) }
+            table.insert(index, hash: name.hash.low)
             heads.append(Int32(index))
             sum = sum &+ name.hash.low
             return (index, isEquivocation)
@@ -133,7 +148,6 @@ extension Channel {
                 clocks[start + branchIndex] = clocks[Int(other.clock) + branchIndex]
             }
             if other.stamp >= stamp { stamp = other.stamp.next }
-            parents.append(Int32(parent))
         }
 
         /// Returns the branch that an author's next batch extends, creating it if necessary.
@@ -244,13 +258,13 @@ extension Channel.CausalGraph {
     mutating func restore(_ name: BatchHeader, on branch: Int, clock: [UInt32]) {
         branches[branch].vertices.append(Int32(vertices.count))
         branches[branch].last = name.last
+        table.insert(vertices.count, hash: name.hash.low)
         vertices.append(
             Vertex(
                 hash: name.hash, author: name.author, first: name.first, last: name.last, stamp: name.stamp,
                 time: name.time, branch: Int32(branch), clock: Int32(clocks.count), width: Int32(clock.count),
                 parentsOffset: 0))
         clocks += clock
-        table.insert(at: vertices.count - 1, vertices)
     }
 
     mutating func restore(heads: [Int], sum: UInt64) { (self.heads, self.sum) = (heads.map { Int32($0) }, sum) }
@@ -259,6 +273,11 @@ extension Channel.CausalGraph {
 // MARK: - References
 
 extension Channel.CausalGraph {
+    /// Resolves the references in a change of a batch, or returns `nil` if the batch had not seen one of them.
+    func resolve(_ change: Channel.Change<Channel.OperationReference>, in index: Int) -> Channel.Change<Channel.Dot>? {
+        change.translated({ resolve($0, in: index) }) { resolve($0, in: index) }
+    }
+
     /// Resolves a reference that appears in a batch, or returns `nil` if the batch had not seen that operation.
     func resolve(_ reference: Channel.OperationReference, in index: Int) -> Channel.Dot? {
         guard let list = authors[reference.author] else { return nil }
@@ -370,39 +389,5 @@ extension Channel.CausalGraph {
         if one != other { return one < other }
         if left.number != right.number { return left.number < right.number }
         return vertices[index(of: left)].hash < vertices[index(of: right)].hash
-    }
-}
-
-extension Channel.CausalGraph {
-    /// A hash table from batch hashes to vertex indices.
-    ///
-    /// It uses open addressing and is never iterated.
-    struct VertexHashTable: Sendable {
-        /// The vertex index in each cell, or -1 if the cell is empty.
-        private var indices: [Int32] = []
-
-        func index(of hash: Channel.BatchHash, _ vertices: [Vertex]) -> Int? {
-            guard !indices.isEmpty, hash != .none else { return nil }
-            let index = indices[cell(of: hash, vertices)]
-            return index < 0 ? nil : Int(index)
-        }
-
-        /// Inserts the most recently added vertex.
-        ///
-        /// - Complexity: O(1), amortised.
-        mutating func insert(at index: Int, _ vertices: [Vertex]) {
-            if 4 * (index + 1) > 3 * indices.count {
-                indices = [Int32](repeating: -1, count: indices.isEmpty ? 8 : 2 * indices.count)
-                for earlier in 0..<index { indices[cell(of: vertices[earlier].hash, vertices)] = Int32(earlier) }
-            }
-            indices[cell(of: vertices[index].hash, vertices)] = Int32(index)
-        }
-
-        private func cell(of hash: Channel.BatchHash, _ vertices: [Vertex]) -> Int {
-            let mask = indices.count - 1
-            var cell = Int(truncatingIfNeeded: hash.low) & mask
-            while indices[cell] >= 0, vertices[Int(indices[cell])].hash != hash { cell = (cell + 1) & mask }
-            return cell
-        }
     }
 }

@@ -63,16 +63,30 @@ extension Channel {
             }
             if operations.isEmpty { operations.append(Operation(Bytes(), .pass)) }
             let previousHash = previous.map { graph.vertices[$0].hash } ?? .none
-            let dependencies = graph.heads.map { graph.vertices[Int($0)].hash }.filter { $0 != previousHash }.sorted()
+            var dependencies: [BatchHash] = []
+            for head in graph.heads where Int(head) != previous { dependencies.append(graph.vertices[Int(head)].hash) }
+            if dependencies.count > 1 { dependencies = Array(dependencies.sorted().prefix(Batch.dependencyLimit)) }
             return Batch(
-                author: author, first: first, time: time, previous: previousHash,
-                dependencies: Array(dependencies.prefix(Batch.dependencyLimit)),
+                author: author, first: first, time: time, previous: previousHash, dependencies: dependencies,
                 operations: operations)
         }
 
         private func changes(for request: EditRequest) -> [Change<Dot>]? {
             let (index, isPresent) = contents.position(of: request.stream)
-            return isPresent ? contents[at: index].changes(for: request.edit) : Content().changes(for: request.edit)
+            guard isPresent else { return Content().changes(for: request.edit) }
+            // Reading only the text avoids retaining the arrays of all other CRDTs for each keystroke.
+            switch request.edit {
+            case .type(let added, at: let offset): return contents.values[index].text.changes(typing: added, at: offset)
+            case .erase(let offset, let count): return contents.values[index].text.changes(erasing: count, at: offset)
+            case .write, .add, .reset, .insert, .remove, .append, .place, .drop, .at, .clear:
+                return contents[at: index].changes(for: request.edit)
+            }
+        }
+
+        /// Applies the result of ``batch(_:by:time:)``, which is new and valid and has all of its dependencies.
+        mutating func addLocal(_ batch: Batch) {
+            // After a loss of stored data, pending batches may be waiting for the same batch.
+            if pending.count > 0 { _ = add(batch) } else { _ = apply(batch) }
         }
 
         /// Applies a batch, or buffers it until all of its dependencies have been applied.
@@ -92,8 +106,8 @@ extension Channel {
                 return .pending
             }
             guard graph.isValid(batch) else { return .invalid }
-            var applied: [AppliedBatch] = []
-            var ready = [batch]
+            var applied = [applyReady(batch)]
+            var ready = pending.release(after: batch.hash)
             while let next = ready.popLast() {
                 if let missing = graph.missing(for: next) {
                     pending.add(next, waitingFor: missing)
@@ -108,14 +122,16 @@ extension Channel {
 
         /// Applies a batch without checking its dependencies.
         mutating func applyReady(_ batch: Batch) -> AppliedBatch {
+            let (index, isEquivocation) = apply(batch)
+            return AppliedBatch(batch: batch, index: index, isEquivocation: isEquivocation)
+        }
+
+        private mutating func apply(_ batch: Batch) -> (index: Int, isEquivocation: Bool) {
             let (index, isEquivocation) = graph.add(batch)
             let vertex = graph.vertices[index]
             var number = batch.first
             for operation in batch.operations {
-                let change = operation.change.translated({ graph.resolve($0, in: index) }) {
-                    graph.resolve($0, in: index)
-                }
-                if let change {
+                if let change = graph.resolve(operation.change, in: index) {
                     let version = TotalOrderKey(
                         stamp: vertex.stamp, author: batch.author, number: number, hash: batch.hash)
                     let context = OperationContext(
@@ -124,7 +140,7 @@ extension Channel {
                 }
                 number += UInt32(operation.change.count)
             }
-            return AppliedBatch(batch: batch, index: index, isEquivocation: isEquivocation)
+            return (index, isEquivocation)
         }
     }
 }

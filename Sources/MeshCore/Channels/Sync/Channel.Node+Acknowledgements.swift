@@ -4,35 +4,35 @@ extension Channel.Node {
     ///
     /// Call it after the step's `persist` effects, so that a report leaves the node only once those are durable.
     mutating func reportAcknowledged(into outbox: inout Effects) {
-        guard !acknowledgementTracker.pendingAppend.isEmpty else { return }
-        var remaining: [Channel.AcknowledgementTracker.PendingAppend] = []
-        for pendingAppend in acknowledgementTracker.pendingAppend {
+        var keptCount = 0
+        for index in acknowledgementTracker.pendingAppend.indices {
+            let append = acknowledgementTracker.pendingAppend[index]
+            // If a checkpoint has dropped the batch's hash, this node's latest batch stands for it.
+            var vertex = replica.graph.index(of: append.hash)
+            if vertex == nil { vertex = replica.graph.latest(of: id) }
             // A batch is not stored until it is signed.
-            // If a checkpoint has dropped its hash, this node's latest batch stands for it.
-            guard let index = replica.graph.index(of: pendingAppend.hash) ?? replica.graph.latest(of: id),
-                !isUnsigned(pendingAppend.hash)
-            else {
-                remaining.append(pendingAppend)
-                continue
-            }
-            #if MUTANTS
-            let isEager = Mutant.sentCountedAsHeld.isEnabled
-            let count =
-                isEager ? members.count - 1 : acknowledgementTracker.count(holding: index, except: id, replica.graph)
-            #else
-            let count = acknowledgementTracker.count(holding: index, except: id, replica.graph)
-            #endif
-            if count >= pendingAppend.others {
-                outbox.output(.held(id: pendingAppend.id, pendingAppend.hash, by: count))
+            if let vertex, !isUnsigned(append.hash), case let count = holderCount(of: vertex), count >= append.others {
+                outbox.output(.held(id: append.id, append.hash, by: count))
             } else {
-                remaining.append(pendingAppend)
+                acknowledgementTracker.pendingAppend[keptCount] = append
+                keptCount += 1
             }
         }
-        acknowledgementTracker.pendingAppend = remaining
+        acknowledgementTracker.pendingAppend.removeLast(acknowledgementTracker.pendingAppend.count - keptCount)
     }
 
+    /// Returns how many other members have stored the batch at an index of the graph.
+    private func holderCount(of index: Int) -> Int {
+        #if MUTANTS
+        if Mutant.sentCountedAsHeld.isEnabled { return members.count - 1 }
+        #endif
+        return acknowledgementTracker.count(holding: index, except: id, replica.graph)
+    }
+
+    @inline(__always)
     func isUnsigned(_ hash: Channel.BatchHash) -> Bool {
-        (0..<unsigned.count).contains { unsigned[$0].hash == hash }
+        for index in 0..<unsigned.count where unsigned[index].hash == hash { return true }
+        return false
     }
 
     /// Whether there are so few members that acknowledging once per round is cheap.

@@ -4,19 +4,19 @@
 extension Channel.Node {
     /// Pushes a local batch, and asks for the confirmations that its appends are waiting for.
     mutating func publish(
-        _ batch: Channel.Batch, as item: Channel.SyncItem, at now: Instant, into outbox: inout Effects
+        _ hash: Channel.BatchHash, as item: Channel.SyncItem, at now: Instant, into outbox: inout Effects
     ) {
         var others = 0
-        for append in acknowledgementTracker.pendingAppend where append.hash == batch.hash {
+        for append in acknowledgementTracker.pendingAppend where append.hash == hash {
             others = max(others, append.others)
         }
         // Twice the required number of peers, so that a few slow ones do not delay the append.
         let targets = spread([item], except: nil, toAtLeast: 2 * min(others, 1 << 20), at: now, into: &outbox)
         guard others > 0, !usesReleasedProtocol else { return }
-        for peer in targets { outbox.send(.confirm(batch.hash), to: peer) }
+        for peer in targets { outbox.send(.confirm(hash), to: peer) }
         guard others > peers.count else { return }
         for index in acknowledgementTracker.pendingAppend.indices
-        where acknowledgementTracker.pendingAppend[index].hash == batch.hash {
+        where acknowledgementTracker.pendingAppend[index].hash == hash {
             acknowledgementTracker.pendingAppend[index].stage = .requested
         }
         setAcknowledgementTimer(at: now, into: &outbox)

@@ -19,8 +19,9 @@ extension Channel.Node {
 
     /// How often a batch is pushed: enough for ln N + 4 copies per member, so that 2 % of batches miss some member.
     private var pushRounds: Int {
+        guard (reachable ?? members).count > settings.fanout + 1, !usesReleasedProtocol else { return 1 }
         let count = preferredPeers.count
-        guard count > settings.fanout + 1, !usesReleasedProtocol else { return 1 }
+        guard count > settings.fanout + 1 else { return 1 }
         let logarithm = 64 - UInt64(UInt(count)).leadingZeroBitCount
         return ((logarithm * 7 + 9) / 10 + 4 + settings.fanout - 1) / settings.fanout
     }
@@ -57,7 +58,7 @@ extension Channel.Node {
 
     /// Chooses distinct random peers.
     func targets(_ count: Int, except sender: NodeID?, salt: UInt64, at now: Instant) -> [NodeID] {
-        var targets = preferredPeers.filter { $0 != sender }
+        var targets = preferredPeers.removing(sender)
         guard targets.count > count else { return targets }
         let moment = UInt64(bitPattern: now.nanoseconds)
         for turn in 0..<count {

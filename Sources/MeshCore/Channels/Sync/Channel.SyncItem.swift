@@ -26,13 +26,13 @@ extension Channel {
             self.name = Bytes(writer.take())
         }
 
-        private init(compacted name: Bytes) {
-            self.kind = .forgotten
+        private init(_ kind: Kind, name: Bytes) {
+            self.kind = kind
             self.name = name
         }
 
         static func name(_ batch: BatchID) -> Bytes {
-            var writer = WireWriter()
+            var writer = WireWriter(capacity: WireWriter.nameLength)
             writer.name(batch)
             return Bytes(writer.take())
         }
@@ -47,12 +47,12 @@ extension Channel {
             let names = writer.take()
             let length = WireWriter.nameLength
             return batches.indices.map { index in
-                SyncItem(compacted: Bytes(names, in: index * length..<(index + 1) * length))
+                SyncItem(.forgotten, name: Bytes(names, in: index * length..<(index + 1) * length))
             }
         }
 
         /// The placeholder that replaces this batch when it is compacted.
-        var compacted: SyncItem { SyncItem(compacted: name) }
+        var compacted: SyncItem { SyncItem(.forgotten, name: name) }
 
         var author: NodeID {
             switch kind {
@@ -83,7 +83,7 @@ extension Channel {
             switch kind {
             case .batch(var batch):
                 batch.signature = signature
-                return SyncItem(batch)
+                return SyncItem(.batch(batch), name: name)
             case .receipt(var acknowledgement):
                 acknowledgement.signature = signature
                 return SyncItem(acknowledgement)
@@ -109,7 +109,7 @@ extension Channel {
             switch try reader.byte() {
             case 0: self.init(try Batch(from: &reader))
             case 1: self.init(try Acknowledgement(from: &reader))
-            case 2: self.init(compacted: Self.name(try BatchID(from: &reader)))
+            case 2: self.init(.forgotten, name: Self.name(try BatchID(from: &reader)))
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -155,7 +155,5 @@ extension WireWriter {
     }
 
     /// Writes 64 bits in big-endian order, so that the bytes sort like the numbers.
-    fileprivate mutating func bigEndian(_ value: UInt64) {
-        for shift in 0..<8 { byte(UInt8(truncatingIfNeeded: value >> UInt64(56 - 8 * shift))) }
-    }
+    fileprivate mutating func bigEndian(_ value: UInt64) { fixed64(value.byteSwapped) }
 }
