@@ -19,16 +19,19 @@ extension ChannelHost {
         case stored(Bytes?, Reply<[StoredChannel]>)
 
         var isAppend: Bool { if case .append = self { true } else { false } }
+        /// Refuses further edits, and replies with the channels that no other member has confirmed to have in full.
+        case depart(Reply<[Bytes]>)
+        case cancelDeparture
 
         func fail(_ error: MeshError) {
             switch self {
             case .append(_, let appendRequest): appendRequest.finish(.failure(error))
             case .inspect(_, let body): body(.failure(error))
-            case .command: break
+            case .command, .cancelDeparture: break
             case .perform(_, _, let reply): reply(.failure(error))
             case .health(_, let reply): reply(.failure(error))
             case .sync(_, with: _, let reply): reply(.failure(error))
-            case .list(let reply): reply(.failure(error))
+            case .list(let reply), .depart(let reply): reply(.failure(error))
             case .healthOfAll(let reply): reply(.failure(error))
             case .syncAll(with: _, let reply): reply(.failure(error))
             case .stored(_, let reply): reply(.failure(error))

@@ -57,8 +57,13 @@ final class ChannelHost: Sendable {
     let watchers = ChannelWatchers()
     /// Shares the frames of channel envelopes.
     let backups: BackupExchange = BackupExchange()
+    /// Shares those frames too.
+    let memberships: MembershipExchange
 
-    init(_ configuration: Mesh.Configuration) { self.configuration = configuration }
+    init(_ configuration: Mesh.Configuration) {
+        self.configuration = configuration
+        memberships = MembershipExchange(configuration)
+    }
 
     func sign(as identity: Identity) { state.withLock { $0.identity = identity } }
 
@@ -115,14 +120,19 @@ final class ChannelHost: Sendable {
         watchers.reopen()
         // The thread also reports a folder that cannot be listed.
         let hasChannels = configuration.folder.map { (try? ChannelStorage.names(in: $0)) != [] } ?? false
+        let hadChannels = memberships.load()
         state.withLock { state in
             state.linked.time = SystemClock.now.elapsed
             state.send = send
-            if hasChannels || configuration.isCheckpointAuthor { startThread(&state) }
+            if hasChannels || hadChannels || configuration.isCheckpointAuthor { startThread(&state) }
         }
     }
 
+    /// Exchanges the records of memberships over a link that has just opened.
+    func greet(_ peer: NodeID) { send(memberships.greet(peer)) }
+
     func update(linked: [NodeID]) {
+        memberships.update(linked: linked)
         state.withLock { state in
             if linked.count > state.linked.peers.count { state.linked.time = SystemClock.now.elapsed }
             state.linked.peers = linked
@@ -145,6 +155,7 @@ final class ChannelHost: Sendable {
 
     /// Records nodes whose keys were revoked.
     func update(revoked: [NodeID]) {
+        memberships.forget(revoked)
         state.withLock { state in
             state.revoked += revoked
             state.input.revoked = state.revoked
@@ -154,7 +165,12 @@ final class ChannelHost: Sendable {
 
     /// Queues envelopes from peers, or drops them if the node has no channels and need not answer.
     func receive(_ arrived: [(content: [UInt8], from: NodeID)]) {
-        let arrived = arrived.filter { !backups.receive($0.content, from: $0.from) }
+        var arrived = arrived.filter { !backups.receive($0.content, from: $0.from) }
+        for (content, peer) in arrived where MembershipExchange.isMessage(content) {
+            send(memberships.receive(content, from: peer, signer: signer))
+            state.withLock { if $0.send != nil { startThread(&$0) } }
+        }
+        arrived.removeAll { MembershipExchange.isMessage($0.content) }
         let isWanted = state.withLock { state in
             if state.send != nil, !state.hasThread,
                 arrived.contains(where: {

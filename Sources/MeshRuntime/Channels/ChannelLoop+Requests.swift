@@ -20,6 +20,8 @@ extension ChannelLoop {
                 try channel(name, rejoins: false, at: now).sync(with: peer, at: now) { result in
                     reply(result.flatMap { $0.unmatched.isEmpty ? .success($0.matched) : .failure(.outcomeUnknown) })
                 }
+            case .depart(let reply): try depart(at: now, reply)
+            case .cancelDeparture: peers.departureCount = max(0, peers.departureCount - 1)
             case .list(let reply): reply(.success(try listed().map(\.name)))
             case .healthOfAll(let reply):
                 reply(.success(try checked(at: now).map { SharedChannel.Health($0) }))
@@ -39,6 +41,7 @@ extension ChannelLoop {
     mutating func channel(_ name: Bytes, rejoins: Bool, at now: ClockReading) throws(MeshError) -> HostedChannel {
         if let channel = channels[name] {
             channel.lastUseTime = now.elapsed
+            if rejoins { channel.isWanted = true }
             if let failure = channel.failure, failure.earliestRetryTime <= now.elapsed { channel.retry(at: now) }
             markDue(channel)
             dropIfRemoved(channel)
@@ -47,6 +50,7 @@ extension ChannelLoop {
         try checkName(name)
         let channel = HostedChannel(name, host, peers, at: now)
         if left[name] != nil, !rejoins { throw .left(channel: name) }
+        channel.isWanted = rejoins
         do throws(FileError) {
             if var membership = left[name] {
                 membership.phase = .rejoining
@@ -107,7 +111,8 @@ extension ChannelLoop {
     ) throws(MeshError) {
         try checkLink(to: peer)
         var report = Mesh.ChannelSyncReport()
-        if let listingFailure { report.problems = [listingFailure.text] }
+        followReminders(at: now)
+        report.problems = [listingFailure?.text, host.memberships.loss].compactMap { $0 }
         let all =
             listingFailure == nil ? try checked(at: now).filter { $0.standing == .member || $0.problem != nil } : []
         report.channelCount = all.count

@@ -35,6 +35,8 @@ struct ChannelLoop: ~Copyable {
     private var opened: [ChannelStorage] = []
     private var deadlines: MinHeap<Deadline> = MinHeap()
     private var usageTime: Instant?
+    /// The earliest time at which the records of memberships are saved again.
+    var membershipSaveTime: Instant = .zero
 
     init(_ host: ChannelHost) { self.host = host }
 
@@ -46,6 +48,7 @@ struct ChannelLoop: ~Copyable {
             let start = now.elapsed
             if let listingFailure, listingFailure.retryTime <= now.elapsed { openStoredChannels() }
             updatePeers(input, at: now)
+            followReminders(at: now)
             for (index, envelope) in input.envelopes.enumerated() {
                 // Settling verifies the pending signatures; otherwise a channel would drop further new items.
                 if index > 0, index.isMultiple(of: Channel.Node.maxPendingVerifications) {
@@ -63,10 +66,11 @@ struct ChannelLoop: ~Copyable {
             }
             advance(at: now)
             updateUsage(at: now)
-            let deadline = [deadlines.first?.time, listingFailure?.retryTime].compactMap { $0 }.min()
+            let deadline = [deadlines.first?.time, listingFailure?.retryTime, saveMemberships()].compactMap { $0 }.min()
             host.wait(until: deadline, afterIterationFrom: start)
         }
         for channel in channels.values { channel.close() }
+        host.memberships.save()
     }
 
     private mutating func openStoredChannels() {
@@ -121,6 +125,7 @@ struct ChannelLoop: ~Copyable {
         guard channel.isRemoved, channels[channel.name] === channel else { return }
         channels[channel.name] = nil
         left[channel.name] = channel.storage.membership
+        declareIfLeft(channel.name)
         usageTime = nil
     }
 
@@ -136,6 +141,7 @@ struct ChannelLoop: ~Copyable {
                 channels[channel.name] = nil
                 if channel.closed == nil { dormant = dormant.suffix(Self.dormantLimit - 1) + [channel.name] }
             } else {
+                declare(channel)
                 schedule(channel, at: now.elapsed)
                 limitDescriptors(after: channel.storage)
             }

@@ -12,6 +12,8 @@ final class ChannelPeers {
     var identities: [Channel.Identity] = []
     /// Whether the node has paused all channels.
     var isPaused: Bool = false
+    /// The number of attempts to leave the cluster that are in progress.
+    var departureCount: Int = 0
     /// Whether a linked peer answers probes, which earlier releases do not; no entry until that is known.
     var answersProbes: [NodeID: Bool] = [:]
     var outgoing: [ChannelEnvelope] = []

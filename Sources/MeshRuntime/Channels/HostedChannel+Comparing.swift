@@ -36,7 +36,7 @@ extension HostedChannel {
             let isInformed = mayInform(peer)
             var answer = ChannelProbe(channel: name, ticket: question.ticket, kind: isInformed ? .unavailable : .absent)
             // Two members that leave at the same time must not rely on each other.
-            if isInformed, isSyncing, !isLeaving {
+            if isInformed, isSyncing, !isLeaving, peers.departureCount == 0 {
                 let machine = machine
                 let hasAll = question.heads.allSatisfy(machine.contains(reference:))
                 let kind: ChannelProbe.Kind =

@@ -155,7 +155,9 @@ extension HostedChannel {
                         || answers[$0]?.isFetched == true
                 }
         }
-        guard let latestOwn = membership.latestOwn else { return hasCaughtUp && machine.waitingCount == 0 }
+        guard let latestOwn = membership.latestOwn else {
+            return hasCaughtUp && machine.waitingCount == 0 || machine.hasRemoved(machine.id)
+        }
         let isAlone =
             latestOwn != Channel.BatchReference.none && machine.members.count == 1 && machine.waitingCount == 0
         return membership.isOwnHistory(in: machine) && (hasCaughtUp || isAlone)

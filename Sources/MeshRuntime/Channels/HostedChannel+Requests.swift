@@ -12,9 +12,14 @@ extension HostedChannel {
         if let failure { return request.fail(.storage(failure.error)) }
         var mustWait = !isReady(for: request)
         if case .append = request {
-            guard !isLeaving else { return request.fail(.configuration("this node is leaving channel \(name)")) }
+            guard !isLeaving, peers.departureCount == 0 else {
+                return request.fail(.configuration("this node is leaving channel \(name)"))
+            }
             // The whole log folder may have been lost or set back, in which case peers have later edits of this node.
-            if needsToCatchUp { catchUp(awaitsLinks: machine.members.count > 1, at: now) { _ in } }
+            if needsToCatchUp {
+                let awaitsFirstLink = peers.linked.isEmpty && host.configuration.node.peers.count > 1
+                catchUp(awaitsLinks: machine.members.count > 1 || awaitsFirstLink, at: now) { _ in }
+            }
             mustWait = mustWait || !heldRequests.isEmpty
         }
         if mustWait { heldRequests.append((request, now.elapsed + holdTime)) } else { execute(request, at: now) }

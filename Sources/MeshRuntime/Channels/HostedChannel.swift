@@ -50,6 +50,9 @@ final class HostedChannel {
     var unadmittedRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
     /// The hash of a closed channel's roster at the last commit.
     var rosterHash: Channel.BatchHash?
+    /// Whether an application has edited or joined the channel since the node started.
+    var isWanted: Bool = false
+    var lastDeclaration: Declaration?
     var isLeaving: Bool = false
     /// Whether the node is out of the channel, so that the loop must drop this object.
     var isRemoved: Bool = false
@@ -78,12 +81,12 @@ final class HostedChannel {
     /// Whether the node is a member, or acts as one for as long as an application uses the channel.
     var isListed: Bool {
         phase != nil || failure != nil
-            || closed == nil && (isPaused || presence != nil || host.watchers.isWatched(name))
+            || closed == nil && (presence != nil || host.watchers.isWatched(name))
     }
 
     /// Whether the channel was only read, and has not been used for a while.
     func isExpired(at now: Instant) -> Bool {
-        phase == nil && now - lastUseTime > Self.checkInterval * 2 && comparisons.isEmpty && !isListed
+        phase == nil && now - lastUseTime > Self.checkInterval * 2 && comparisons.isEmpty && !isListed && !isPaused
             && unadmittedRequests.isEmpty
     }
 

@@ -36,12 +36,10 @@ extension ControlHandler {
             ["checkpoint": .number(try await channel.checkpoint().number)]
         },
         route("POST /channels/CHANNEL?pause") { channel, _ in
-            try await channel.pause()
-            return ["paused": .flag(true)]
+            ["paused": .flag(true), "member": .flag(try await channel.perform(.pause))]
         },
         route("POST /channels/CHANNEL?resume") { channel, _ in
-            try await channel.resume()
-            return ["paused": .flag(false)]
+            ["paused": .flag(false), "member": .flag(try await channel.perform(.resume))]
         },
     ]
 

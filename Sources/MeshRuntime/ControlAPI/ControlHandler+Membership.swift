@@ -6,12 +6,17 @@ extension ControlHandler {
         Route("PUT /trust/KEY") { $0.trust($1) },
         Route("DELETE /trust/KEY", options: ["force"]) { $0.trust($1) },
         Route("DELETE /members/NODE") { $0.remove(try $1.node(at: 1)) },
-        Route("POST /leave") { handler, _ in handler.leave() },
+        Route("POST /leave", options: ["force"]) { handler, request in
+            handler.respond {
+                try await handler.mesh.beginLeaving(force: request.has("force"))
+                return ["leaving": .flag(true)]
+            }
+        },
     ]
 
     private func remove(_ node: NodeID) {
         guard node != mesh.id else { return reply(HTTPResponse(400, "a node cannot remove itself; use POST /leave")) }
-        mesh.post(.remove(node) { [reply] in reply(makeResponse(to: $0) { HTTPResponse(["removed": .flag($0)]) }) })
+        mesh.post(.remove(node, replyToExclusion(of: node, flag: "removed")))
     }
 
     private func trust(_ request: HTTPRequest) {
@@ -20,14 +25,21 @@ extension ControlHandler {
             let contact = try Contact(text)
             let done: Reply<Bool> = { [reply] in reply(makeResponse(to: $0) { HTTPResponse(["changed": .flag($0)]) }) }
             guard request.method == "DELETE" else { return mesh.post(.trust(.trust(contact), done)) }
-            mesh.post(
-                request.has("force") ? .trust(.revoke(contact.key), done) : .revokeUnlessNeeded(contact.key, done))
+            let (key, revoked) = (contact.key, replyToExclusion(of: contact.key.id, flag: "changed"))
+            mesh.post(request.has("force") ? .trust(.revoke(key), revoked) : .revokeUnlessNeeded(key, revoked))
         } catch {
             reply(HTTPResponse(400, "\(error)"))
         }
     }
 
-    private func leave() {
-        mesh.post(.leave { [reply] in reply(makeResponse(to: $0) { _ in HTTPResponse(["leaving": .flag(true)]) }) })
+    /// Returns a reply that also names the channels that only the excluded node has.
+    private func replyToExclusion(of node: NodeID, flag: String) -> Reply<Bool> {
+        let lost = node == mesh.id ? [] : mesh.channels.memberships.channels(onlyOn: node)
+        return { [reply] result in
+            reply(
+                makeResponse(to: result) {
+                    HTTPResponse(.object([(flag, .flag($0)), ("lostChannels", .list(lost.map { .bytes($0) }))]))
+                })
+        }
     }
 }

@@ -65,6 +65,7 @@ where Log.Stable == MeshNode.Stable {
         var now = SystemClock.now
         if handler.pause.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
         takeArrived(at: now)
+        for peer in transport.takeRelinked() where peers.linked.contains(peer) { channels.greet(peer) }
         var envelopes = transport.takeOwnMessages()
         envelopes.removeAll { peers.suspension.contains($0.from) }
         if !envelopes.isEmpty { channels.receive(envelopes) }
@@ -328,6 +329,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         hasNewTopology = true
         channels.identify(peer) { transport.overview.connections.mapValues(\.contact.key) }
         channels.update(linked: peers.linked)
+        channels.greet(peer)
         // Two meshes merge when their nodes trust each other, and a member that was given up returns.
         if let swim = driver.machine.swim, !swim.hasLeft, swim.status(of: peer) ?? .dead == .dead {
             step(.swim(.join([peer])), at: now)

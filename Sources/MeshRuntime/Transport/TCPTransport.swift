@@ -79,6 +79,8 @@ public struct TCPTransport: ~Copyable, Transport {
     var useCount: UInt64 = 0
     /// The received messages of a custom protocol; `nil` if the application has none, in which case they are dropped.
     var customMessages: [(content: [UInt8], from: NodeID)]?
+    /// The peers whose links were replaced since the last call of ``takeRelinked()``.
+    var relinked: Set<NodeID> = []
     /// Links with something to write.
     var dirty: [Link] = []
     /// The time of the next check of all timers.
@@ -240,6 +242,9 @@ public struct TCPTransport: ~Copyable, Transport {
         defer { customMessages = [] }
         return customMessages ?? []
     }
+
+    /// Removes and returns the peers whose links were replaced since the last call.
+    public mutating func takeRelinked() -> [NodeID] { relinked.isEmpty ? [] : exchange(&relinked, with: []).sorted() }
 
     /// Appends a frame to a link's output, unless the queue is full or the frame is too large.
     private mutating func queue(on link: Link, _ append: (inout [UInt8]) -> Void) {

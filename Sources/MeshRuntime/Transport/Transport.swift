@@ -39,6 +39,9 @@ public protocol Transport: ~Copyable, SendableMetatype {
     /// Removes and returns the nodes whose keys were revoked since the last call; the first call returns all of them.
     mutating func takeRevoked() -> [NodeID]
 
+    /// Removes and returns the peers that stayed connected over a new link, and may have restarted or missed messages.
+    mutating func takeRelinked() -> [NodeID]
+
     /// The state of the connections; a transport outside this module keeps the default.
     var overview: TransportOverview { get }
 
@@ -85,6 +88,9 @@ extension Transport where Self: ~Copyable {
 
     /// Returns nothing, for transports without trusted keys.
     public mutating func takeRevoked() -> [NodeID] { [] }
+
+    /// Returns nothing, for transports that never replace a link.
+    public mutating func takeRelinked() -> [NodeID] { [] }
 }
 
 /// A change of a node's trusted keys.

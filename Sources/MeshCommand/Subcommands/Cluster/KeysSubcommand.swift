@@ -19,6 +19,7 @@ enum KeysSubcommand {
             and --revoke need a running node. A revoked node also loses its vote in the replicated log, so --revoke
             refuses unless a majority of the remaining voters is up. The setting "admins" limits both options to
             certain nodes. Trust does not merge two clusters: each keeps its own replicated log.
+            --revoke warns of channels that had no other member, but does not wait for the revoked node's edits.
             """,
         exitStatuses: [
             .success: "the key was printed, trusted or revoked",
@@ -63,6 +64,7 @@ enum KeysSubcommand {
                         "mesh: \(folder.path): no change: the key is already revoked, or belongs to this node")
                     isDone = false
                 } else if method == "DELETE" {
+                    try RemoveSubcommand.warnOfLostChannels(in: answer, of: node)
                     try warnIfStillVoter(of: node, &client)
                 } else {
                     try await warnIfSeparateLog(of: node, &client)

@@ -7,12 +7,13 @@ enum LeaveSubcommand {
         group: .cluster,
         summary: "make a running node leave its mesh permanently",
         operands: "FOLDER",
-        options: [],
+        options: [Option(name: "--force", value: nil, summary: "even if no other node has all of its channels")],
         details: """
             The node gives up its vote in the replicated log, notifies its peers and exits. No member trusts its key
             again. To stop a node temporarily, terminate its process instead.
             The node refuses to leave, and keeps running, unless a majority of the remaining voters is up. Otherwise
             they could not commit anything, not even the admission of another node.
+            It also refuses until, for each of its channels, another member has confirmed that it has every edit.
             """,
         exitStatuses: [
             .success: "the node is leaving",
@@ -23,7 +24,7 @@ enum LeaveSubcommand {
         run: { arguments in
             guard arguments.operands.count == 1 else { throw UsageError("\"mesh leave\" needs one folder") }
             var client = try await NodeFolder(arguments.operands[0]).connect()
-            _ = try client.expect("POST", "/leave")
+            _ = try client.expect("POST", arguments.has("--force") ? "/leave?force" : "/leave")
             return .success
         })
 }

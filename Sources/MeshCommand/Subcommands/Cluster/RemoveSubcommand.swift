@@ -32,10 +32,21 @@ enum RemoveSubcommand {
             }
             var client = try await NodeFolder(arguments.operands[0]).connect()
             let answer = try client.expect("DELETE", ControlClient.path("members", Bytes("\(node)")))
-            guard String(decoding: answer, as: UTF8.self).contains("true") else {
+            try warnOfLostChannels(in: answer, of: node)
+            guard try JSON(parsing: answer)["removed"]?.bool == true else {
                 Terminal.error("mesh: \(node) is not a member of the group")
                 return .failure
             }
             return .success
         })
+
+    /// Warns of the channels that, according to the answer to a removal or a revocation, only that node had.
+    static func warnOfLostChannels(in answer: [UInt8], of node: NodeID) throws {
+        guard let names = try JSON(parsing: answer)["lostChannels"]?.array, !names.isEmpty else { return }
+        Terminal.error(
+            """
+            mesh: warning: only \(node) had these channels: \(names.map(ChannelSubcommand.line).joined(separator: ", "))
+            if its folder still exists, save them with "mesh backup --offline"
+            """)
+    }
 }

@@ -27,7 +27,8 @@ extension ChannelSubcommand {
             var isEmpty = true
             try client.streamLines(request.stream) { text in
                 isEmpty = false
-                write(request.isJSON ? text : format((try? JSON(parsing: text)) ?? .null, of: .log, request))
+                let entry = request.isJSON ? text : format((try? JSON(parsing: text)) ?? .null, of: .log, request)
+                write([entry], of: .log, request)
                 return true
             }
             guard isEmpty else { return .success }
@@ -37,7 +38,7 @@ extension ChannelSubcommand {
                 problem = absence(of: path, page)
                 guard problem == nil else { return }
                 guard path.kind == .text, !request.isJSON else {
-                    return write(items.map { format($0, of: path.kind, request) })
+                    return write(items.map { format($0, of: path.kind, request) }, of: path.kind, request)
                 }
                 writeWhole(bytes(page["text"]), isLast: page["more"]?.bool != true, request)
             }
@@ -68,7 +69,7 @@ extension ChannelSubcommand {
                 let start = withdrawn["after"]?.string.map { " after \($0)" } ?? ""
                 Terminal.error("mesh: the entries of \(line(withdrawn["author"]))\(start) were withdrawn")
             } else {
-                write(request.isJSON ? text : format(change: change, of: path.kind, request))
+                write([request.isJSON ? text : format(change: change, of: path.kind, request)], of: path.kind, request)
             }
             return true
         }
@@ -215,6 +216,11 @@ extension ChannelSubcommand {
     private static func write(_ line: [UInt8]) { Terminal.writeExactly(line + [10]) }
 
     private static func write(_ lines: [[UInt8]]) { Terminal.writeExactly(lines.flatMap { $0 + [10] }) }
+
+    /// Writes formatted items; raw values get no separator, because they may contain any.
+    private static func write(_ items: [[UInt8]], of kind: CRDTPath.Kind, _ request: ChannelRequest) {
+        if request.isRaw, kind != .map { Terminal.writeExactly(items.flatMap { $0 }) } else { write(items) }
+    }
 
     /// Writes a register or a text: exactly to a file or pipe, and as printable text to a terminal.
     private static func writeWhole(_ bytes: [UInt8], isLast: Bool, _ request: ChannelRequest) {

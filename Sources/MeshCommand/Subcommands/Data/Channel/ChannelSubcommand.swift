@@ -104,7 +104,8 @@ enum ChannelSubcommand {
               map        remove KEY
 
             If TEXT or VALUE is omitted or is -, it is read from standard input. Each entry or element is printed on
-            one line, with line ends and other control characters as \\xNN; --json and --raw are exact.
+            one line, with line ends and other control characters as \\xNN; --json and --raw are exact. --raw
+            puts nothing between or after values; only names and the rows of a map still end with a newline.
             """,
         exitStatuses: [
             .success: "the operation succeeded",
@@ -145,6 +146,7 @@ enum ChannelSubcommand {
         }
         var request = try ChannelRequest(arguments)
         var client = try await NodeFolder(operands[1]).connect()
+        if request.needsCheckedParameters { try client.requireCheckedParameters() }
         try request.resolveChannel(isChange: !harmlessActions.contains(action.word), &client)
         do { return try action.run(request, &client) } catch let error as CRDTPath.ParseError {
             throw UsageError("\(error)", hint: "\"mesh channel --help\" lists the types and their operations.")
@@ -203,6 +205,8 @@ enum ChannelSubcommand {
         }
         if (json["left"] ?? json["deleted"])?.bool == false {
             Terminal.error("mesh: this node was not a member of the channel \"\(request.names[0])\"")
+        } else if json["member"]?.bool == false {
+            Terminal.error("mesh: warning: this node is not a member of the channel \"\(request.names[0])\"")
         }
         return .success
     }

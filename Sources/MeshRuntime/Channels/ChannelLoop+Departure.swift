@@ -1,0 +1,36 @@
+import MeshCore
+
+/// Making sure that no edit is lost when the node leaves its cluster.
+extension ChannelLoop {
+    /// Refuses edits until the departure is cancelled, and replies with the channels that no other member has in full.
+    mutating func depart(at now: ClockReading, _ reply: @escaping Reply<[Bytes]>) throws(MeshError) {
+        peers.departureCount += 1
+        if let listingFailure { throw .storage(.explained(listingFailure.text)) }
+        // Earlier edits of this iteration must be stored first.
+        advance(at: now)
+        let all = channels.values.filter(\.hasEditsToHandOver)
+        var (unconfirmed, remaining) = ([Bytes](), all.count)
+        func finish(_ name: Bytes, isConfirmed: Bool) {
+            if !isConfirmed { unconfirmed.append(name) }
+            remaining -= 1
+            if remaining == 0 { reply(.success(unconfirmed.sorted())) }
+        }
+        if all.isEmpty { reply(.success([])) }
+        for channel in all {
+            guard channel.isSyncing, channel.heldRequests.isEmpty else {
+                finish(channel.name, isConfirmed: false)
+                continue
+            }
+            channel.compare(.handOver, within: host.configuration.operationTimeout, at: now) { [name = channel.name] in
+                finish(name, isConfirmed: $1 == .success(true))
+            }
+            markDue(channel)
+        }
+    }
+}
+
+extension HostedChannel {
+    fileprivate var hasEditsToHandOver: Bool {
+        failure != nil || !heldRequests.isEmpty || standing != .removed && !machine.heads.isEmpty
+    }
+}

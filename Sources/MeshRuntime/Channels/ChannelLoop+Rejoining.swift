@@ -1,0 +1,108 @@
+import MeshCore
+
+extension HostedChannel {
+    /// What a channel's ``MembershipRecord`` and its receivers depend on.
+    struct Declaration: Equatable {
+        let state: MembershipRecord.State
+        let roster: Channel.BatchHash?
+        let knownKeyCount: Int
+    }
+
+    /// `nil` if the node is not a member, or cannot read the channel's files.
+    fileprivate var declaration: Declaration? {
+        guard let phase, phase != .left, let driver else { return nil }
+        let hasData = phase == .recovering || standing == .member && !driver.machine.heads.isEmpty
+        return Declaration(state: hasData ? .stored : .empty, roster: rosterHash, knownKeyCount: peers.identities.count)
+    }
+}
+
+/// Declaring this node's channels to its peers, and returning to those that it has lost; see ``MembershipExchange``.
+extension ChannelLoop {
+    func declare(_ channel: HostedChannel) {
+        guard let new = channel.declaration, exchange(&channel.lastDeclaration, with: new) != new else { return }
+        host.send(host.memberships.declare(new.state, in: channel.name, readers: channel.readers, signer: host.signer))
+    }
+
+    func declareIfLeft(_ name: Bytes) {
+        if left[name]?.phase == .left { host.send(host.memberships.declare(.left, in: name, signer: host.signer)) }
+    }
+
+    /// Saves the records unless that is too soon after the last time, and returns when they next need attention.
+    mutating func saveMemberships() -> Instant? {
+        let start = SystemClock.now.elapsed
+        if membershipSaveTime <= start, !host.memberships.isSaved {
+            let isSaved = host.memberships.save()
+            // The file is written as a whole, so it gets at most a tenth of the thread's time.
+            let end = SystemClock.now.elapsed
+            membershipSaveTime = end + (isSaved ? min((end - start) * 9, .seconds(1)) : .seconds(1))
+        }
+        if !host.memberships.isSaved { return membershipSaveTime }
+        return host.memberships.reminders.isEmpty ? nil : start + .seconds(1)
+    }
+
+    /// Brings the channels into line with the records that this node has made before it lost files.
+    mutating func followReminders(at now: ClockReading) {
+        guard listingFailure == nil else { return }
+        for reminder in host.memberships.reminders {
+            let name = reminder.record.channel
+            let hasFiles = left[name] != nil || channels[name].map { $0.phase != nil || $0.failure != nil } == true
+            // A channel's files are written before the node's own record.
+            if !host.memberships.isOutdated(reminder), reminder.peer != nil || !hasFiles {
+                do {
+                    guard try follow(reminder, at: now) else { continue }
+                } catch {
+                    host.configuration.problems.report(
+                        .channelFailed, subject: "\(name)",
+                        "the membership of channel \(name) is not restored: \(error)")
+                    continue
+                }
+            }
+            host.memberships.resolve(reminder)
+            declareIfLeft(name)
+            guard let channel = channels[name] else { continue }
+            channel.lastDeclaration = nil
+            markDue(channel)
+        }
+    }
+
+    /// Returns `false` if it is too early to follow the reminder.
+    private mutating func follow(_ reminder: MembershipExchange.Reminder, at now: ClockReading) throws -> Bool {
+        let (name, state) = (reminder.record.channel, reminder.record.state)
+        if channels[name]?.failure != nil { return false }
+        guard state != .left else { return try stayOut(of: name, asRememberedBy: reminder.peer, at: now) }
+        // The members of a closed channel invite the node if it still has a role.
+        if state == .empty, let creator = ClosedChannelName(qualified: name)?.creator,
+            creator != host.signer.identity?.publicKey
+        {
+            return true
+        }
+        let isWanted = channels[name]?.isWanted == true
+        let channel = try channel(name, rejoins: true, at: now)
+        channel.isWanted = isWanted
+        if state == .stored, channel.phase != .stored, channel.phase != .recovering {
+            try channel.storage.save(ChannelMembership(phase: .recovering, latestOwn: nil))
+            channel.damageReason = "its files are lost or older than its data"
+            channel.publishCondition()
+        } else if channel.phase == nil {
+            try channel.storage.save(ChannelMembership(phase: .empty))
+        }
+        return true
+    }
+
+    private mutating func stayOut(of name: Bytes, asRememberedBy peer: NodeID?, at now: ClockReading) throws -> Bool {
+        guard left[name] == nil, channels[name]?.isWanted != true else { return true }
+        let channel = try channel(name, rejoins: false, at: now)
+        if channel.machine.heads.isEmpty, channel.machine.waitingCount == 0 {
+            // Any peer may have the node's former edits, but only a reader may be asked about a closed channel.
+            let members = channel.closed == nil ? peers.linked : peer.map { [$0] } ?? []
+            try channel.storage.save(ChannelMembership(phase: .left, latestOwn: nil, members: members))
+            channel.perform(.delete, at: now) { _ in }
+        } else {
+            guard channel.condition == .healthy else { return false }
+            // The node remains a member if its copy is the only one.
+            channel.perform(.leave, at: now) { _ in }
+        }
+        dropIfRemoved(channel)
+        return true
+    }
+}

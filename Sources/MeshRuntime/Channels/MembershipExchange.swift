@@ -1,0 +1,212 @@
+import MeshCore
+import Synchronization
+
+/// Tells the peers which channels this node has joined or left, and keeps what they tell it in turn.
+///
+/// Whenever a link opens, each side also returns the other's records. A node that gets a later record than its own has
+/// lost files. Messages are handled on the node's thread, so the loss is a problem before the node can find a leader.
+/// They share their frames with channel envelopes, and nodes that do not know them ignore them.
+final class MembershipExchange: Sendable {
+    /// The first bytes of a message: a tag that is no version of ``ChannelEnvelope``, and the version of this format.
+    private static let prefix: [UInt8] = [UInt8(ascii: "M"), 1]
+    private static let recordsPerMessage: Int = 1_024
+    /// The maximum number of records that are kept for one peer.
+    private static let recordLimit: Int = 65_536
+
+    /// A record of this node that its channels may not reflect.
+    struct Reminder: Sendable {
+        let record: MembershipRecord
+        /// The peer that has returned it; `nil` if it is from the node's own file.
+        let peer: NodeID?
+    }
+
+    private struct State {
+        var table: MembershipFile.Table = [:]
+        var reminders: [Bytes: Reminder] = [:]
+        /// The nodes that may learn of each closed channel.
+        var readers: [Bytes: Set<NodeID>] = [:]
+        /// The channels whose records came from a peer, so that other peers may lack them.
+        var adopted: Set<Bytes> = []
+        var linked: Set<NodeID> = []
+        var isSaved: Bool = true
+        /// `nil` if the node stores nothing, or must not overwrite the file.
+        var file: MembershipFile?
+    }
+
+    private let id: NodeID
+    private let folder: String?
+    private let problems: ProblemRegistry
+    private let state: Mutex<State> = Mutex(State())
+
+    init(_ configuration: Mesh.Configuration) {
+        (id, folder, problems) = (configuration.node.id, configuration.folder, configuration.problems)
+    }
+
+    // MARK: - The file
+
+    /// Reads the file when the node starts, and returns whether it has records of this node.
+    func load() -> Bool {
+        var new = State(file: folder.map { MembershipFile(in: $0) })
+        do { new.table = try new.file?.read() ?? [:] } catch {
+            if let file = new.file, error == .newer(file.path) { new.file = nil }
+            problems.report(.channelFailed, "the channel members are fetched from the peers again: \(error)")
+        }
+        new.reminders = (new.table[id] ?? [:]).mapValues { Reminder(record: $0, peer: nil) }
+        state.withLock { $0 = new }
+        return !new.reminders.isEmpty
+    }
+
+    var isSaved: Bool { state.withLock { $0.isSaved } }
+
+    /// Writes the file if it is out of date, and returns whether that succeeded.
+    @discardableResult
+    func save() -> Bool {
+        let (file, table) = state.withLock { (exchange(&$0.isSaved, with: true) ? nil : $0.file, $0.table) }
+        do { try file?.write(table) } catch {
+            state.withLock { $0.isSaved = false }
+            problems.report(.channelFailed, "the channel members cannot be saved, which is retried: \(error)")
+            return false
+        }
+        return true
+    }
+
+    // MARK: - Peers
+
+    static func isMessage(_ content: [UInt8]) -> Bool { content.starts(with: prefix) }
+
+    /// Returns the first messages for a new link.
+    func greet(_ peer: NodeID) -> [ChannelEnvelope] {
+        state.withLock { state in
+            state.linked.insert(peer)
+            let own = (state.table[id] ?? [:]).values.filter {
+                !$0.isOfClosedChannel || state.readers[$0.channel]?.contains(peer) == true
+            }
+            return Self.envelopes(Array((state.table[peer] ?? [:]).values), of: peer, to: peer)
+                + Self.envelopes(own, of: id, to: peer)
+        }
+    }
+
+    func update(linked: [NodeID]) { state.withLock { $0.linked.formIntersection(linked) } }
+
+    /// Discards the records of nodes that cannot return.
+    func forget(_ nodes: [NodeID]) {
+        state.withLock { state in
+            for node in nodes where node != id && state.table.removeValue(forKey: node) != nil { state.isSaved = false }
+        }
+    }
+
+    /// Handles a message, and returns the answers.
+    func receive(_ content: [UInt8], from peer: NodeID, signer: ChannelSigner) -> [ChannelEnvelope] {
+        var reader = WireReader(Array(content.dropFirst(Self.prefix.count)))
+        guard let (node, records) = try? MembershipRecord.decode(from: &reader) else { return [] }
+        return state.withLock { state in
+            if node == id { return takeReminders(records, from: peer, signer, &state) }
+            guard node == peer else { return [] }
+            for record in records where record.supersedes(state.table[peer]?[record.channel]) {
+                let isKnown = state.table[peer]?[record.channel] != nil
+                guard isKnown || state.table[peer]?.count ?? 0 < Self.recordLimit else { continue }
+                state.table[peer, default: [:]][record.channel] = record
+                state.isSaved = false
+            }
+            return []
+        }
+    }
+
+    private func takeReminders(
+        _ records: [MembershipRecord], from peer: NodeID, _ signer: ChannelSigner, _ state: inout State
+    ) -> [ChannelEnvelope] {
+        var corrections: [MembershipRecord] = []
+        for record in records {
+            let own = state.table[id]?[record.channel]
+            if record.supersedes(own), record.supersedes(state.reminders[record.channel]?.record) {
+                guard record.isSigned(by: signer) else { break }
+                state.reminders[record.channel] = Reminder(record: record, peer: peer)
+            } else if let own, own.isOfClosedChannel, own.state == .left, own.supersedes(record) {
+                // The node has no roster any more, but its signature proves that the peer knows the channel.
+                guard record.isSigned(by: signer) else { break }
+                corrections.append(own)
+            }
+        }
+        if hasLoss(state) { problems.raise(.channelDamaged, Self.lossText) }
+        return Self.envelopes(corrections, of: id, to: peer)
+    }
+
+    private static func envelopes(_ records: [MembershipRecord], of node: NodeID, to peer: NodeID) -> [ChannelEnvelope]
+    {
+        stride(from: 0, to: records.count, by: recordsPerMessage).map { start in
+            var writer = WireWriter(appendingTo: prefix)
+            MembershipRecord.encode(records[start...].prefix(recordsPerMessage), of: node, into: &writer)
+            return ChannelEnvelope(writer.take(), peer)
+        }
+    }
+
+    /// The channels that have data on a node and, as far as this one knows, on no other; in ascending order.
+    func channels(onlyOn node: NodeID) -> [Bytes] {
+        let table = state.withLock { $0.table }
+        return (table[node] ?? [:]).keys.filter { name in
+            table.allSatisfy { ($0.value[name]?.state == .stored) == ($0.key == node) }
+        }.sorted()
+    }
+
+    // MARK: - This node's channels
+
+    /// Records the state of a channel, and returns the messages for the peers that do not know it.
+    ///
+    /// - Parameter readers: The nodes that may learn of a closed channel; `nil` keeps the previous ones.
+    func declare(
+        _ new: MembershipRecord.State, in name: Bytes, readers: Set<NodeID>? = nil, signer: ChannelSigner
+    ) -> [ChannelEnvelope] {
+        guard folder != nil else { return [] }
+        return state.withLock { state in
+            let old = state.table[id]?[name]
+            let record =
+                old.flatMap { $0.state == new ? $0 : nil }
+                ?? MembershipRecord(new, in: name, after: old, signer: signer)
+            if record.supersedes(old) {
+                state.table[id, default: [:]][name] = record
+                state.isSaved = false
+            }
+            let isNew = state.adopted.remove(name) != nil || record.supersedes(old)
+            var receivers = isNew ? state.linked : []
+            if record.isOfClosedChannel {
+                let before = state.readers[name] ?? []
+                state.readers[name] = readers ?? before
+                receivers = state.linked.intersection(readers ?? before).subtracting(isNew ? [] : before)
+            }
+            return receivers.flatMap { Self.envelopes([record], of: id, to: $0) }
+        }
+    }
+
+    /// The reminders that are not resolved yet.
+    var reminders: [Reminder] { state.withLock { Array($0.reminders.values) } }
+
+    /// Whether this node has since made a later record than a reminder's.
+    func isOutdated(_ reminder: Reminder) -> Bool {
+        state.withLock { $0.table[id]?[reminder.record.channel]?.supersedes(reminder.record) == true }
+    }
+
+    /// Removes a reminder, and continues from its record.
+    func resolve(_ reminder: Reminder) {
+        let (record, name) = (reminder.record, reminder.record.channel)
+        state.withLock { state in
+            if record.supersedes(state.table[id]?[name]) {
+                state.table[id, default: [:]][name] = record
+                state.adopted.insert(name)
+                state.isSaved = false
+            }
+            if state.reminders[name]?.record.version == record.version { state.reminders[name] = nil }
+            if !hasLoss(state) { problems.clear(.channelDamaged) }
+        }
+    }
+
+    /// Describes the loss of channels that the node has not rejoined yet; `nil` if there is none.
+    var loss: String? { state.withLock { hasLoss($0) } ? Self.lossText : nil }
+
+    private static let lossText: String = "this node has lost the files of channels, and is rejoining them"
+
+    private func hasLoss(_ state: State) -> Bool {
+        state.reminders.values.contains {
+            $0.peer != nil && $0.record.state == .stored && state.table[id]?[$0.record.channel]?.state != .stored
+        }
+    }
+}
