@@ -52,8 +52,8 @@ extension AmnesiaGuard {
         problems.raise(
             .firstStartUnconfirmed,
             "this node's log is empty and not marked as new, so it waits for a leader instead of founding its cluster "
-                + "again; start the other nodes, and if it refuses them, trust one with \"mesh keys --trust\". If there "
-                + "are none, use \"mesh restore\", or continue with an empty store: \"mesh recover --accept-loss\"")
+                + "again; start the other nodes, and if it refuses them, trust one with \"mesh keys --trust\". If "
+                + "there are none, use \"mesh restore\", or continue without data: \"mesh recover --accept-loss\"")
     }
 
     func raiseUnconfirmedStart(waitingFor peers: [NodeID]) {

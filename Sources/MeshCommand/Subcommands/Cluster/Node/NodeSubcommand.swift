@@ -63,7 +63,7 @@ enum NodeSubcommand {
         let watch = Task {
             var last = ""
             for await case .refused(let peer, let reason) in refusals {
-                if peer == settings.token?.issuer.id, reason.endsJoining, (try? await mesh.peers)?.isEmpty == true {
+                if peer == settings.token?.issuer.id, reason.endsJoining, await hasNotJoined(mesh) {
                     fatalReason.withLock {
                         $0 =
                             "\(peer) does not admit this node: \(reason); "
@@ -99,6 +99,12 @@ enum NodeSubcommand {
         let reason = fatalReason.withLock { $0 } ?? error?.description
         NodeLog.end(reason)
         return reason == nil ? .success : .failure
+    }
+
+    /// Whether a node still depends on its token; a member does not, even if the issuer has lost its trusted keys.
+    private static func hasNotJoined(_ mesh: Mesh) async -> Bool {
+        guard (try? await mesh.peers)?.isEmpty == true else { return false }
+        return (try? await mesh.inspect { ($0.node.raft?.log.lastIndex ?? .zero) == .zero }) == true
     }
 
     /// Starts the HTTP API, and prints the line that names its addresses.
