@@ -5,6 +5,8 @@ import MeshCore
 struct EditingTrace {
     private(set) var edits: [Channel.Edit] = []
     private(set) var end: [UInt8] = []
+    /// An ID as long as a real one.
+    private static let authorID: UInt64 = 0x9e37_79b9_7f4a_7c15
 
     /// Loads a trace, or returns `nil` if the file is not a valid trace.
     init?(_ path: String) {
@@ -48,8 +50,7 @@ struct EditingTrace {
             let calls = calls(of: size)
             var settings = Channel.Settings()
             settings.compactionThreshold = 1
-            // Use an ID as long as a real one.
-            var author = Member(0x9e37_79b9_7f4a_7c15, settings)
+            var author = Member(Self.authorID, settings)
             var reader = Member(2)
             var now = Instant.zero
             _ = author.step(.command(.reach([NodeID(2)])), at: now)
@@ -73,6 +74,24 @@ struct EditingTrace {
             author.compact(at: now)
             snapshotSize = author.node.snapshotBytes
         }
-        printRow(["\(size)", formatInteger(typing), formatInteger(following), "\(snapshotSize)"])
+        let sizes = ["\(snapshotSize)", "\(checkpointSize(editsPerCall: size))"]
+        printRow(["\(size)", formatInteger(typing), formatInteger(following)] + sizes)
+    }
+
+    /// Replays the edits on a sole member, and returns the size of its checkpoint.
+    private func checkpointSize(editsPerCall size: Int) -> Int {
+        var settings = Channel.Settings()
+        settings.checkpointAuthor = NodeID(Self.authorID)
+        var author = Member(Self.authorID, settings)
+        var now = Instant.zero
+        for (number, call) in calls(of: size).enumerated() {
+            now = now + .milliseconds(1)
+            _ = author.step(.command(.append(id: UInt64(number), call, others: 0)), at: now)
+        }
+        _ = author.step(.command(.checkpoint(id: .max)), at: now)
+        guard author.node.uncompactedBytes == 0, author.node.content(of: "text")?.text.elements == end else {
+            fatalError("the checkpoint does not contain the final text")
+        }
+        return author.node.snapshotBytes
     }
 }

@@ -13,6 +13,7 @@ let usage = """
       type ms    CPU time of the author, who makes each edit by index
       follow ms  CPU time of the second member to apply the same edits
       state B    the size of the snapshot that new members receive: all edits, compressed, with one signature
+      chkpt B    the size of a checkpoint: the final text and the positions of deleted text, without the history
 
     newcomer: two members share a log of 100-byte entries (100,000 by default), and a third member joins.
       join ms    CPU time of all three until the new member has caught up
@@ -44,7 +45,7 @@ arguments.finish()
 if isTrace {
     guard let trace = EditingTrace(path) else { arguments.fail("\(path) is not a valid trace") }
     print("\(trace.edits.count) edits, \(trace.end.count) bytes at the end")
-    printRow(["per call", "type ms", "follow ms", "state B"])
+    printRow(["per call", "type ms", "follow ms", "state B", "chkpt B"])
     for size in requestedSize == .max ? [1, 100, 1_000] : [requestedSize] {
         trace.replay(editsPerCall: size, rounds: rounds)
     }
