@@ -178,22 +178,19 @@ public final class Mesh: Sendable {
 
     /// Leaves the Raft group permanently and stops the node.
     ///
-    /// If the group needs its vote, the node only stops and can be started again; ``leaveGroup()`` reports that case as
-    /// an error.
+    /// If the group needs its vote, or no other node has all edits of one of its channels, the node only stops and can
+    /// be started again; ``leaveGroup()`` reports those cases as errors.
     public func leave() async {
-        post(.stop(leavesGroup: true))
+        post(.stop(leavesGroup: await canHandOverChannels()))
         _ = await waitUntilStopped()
     }
 
     /// Leaves the Raft group permanently and stops the node, provided that a majority of the remaining voters is
-    /// running.
+    /// running, and that for each of its channels another member has every edit.
     ///
-    /// - Throws: ``MeshError/configuration(_:)`` naming the voters to start or remove first; the node then keeps
-    ///   running.
-    public func leaveGroup() async throws(MeshError) {
-        _ = try await submit { .leave($0) }
-        _ = await waitUntilStopped()
-    }
+    /// - Throws: ``MeshError/configuration(_:)`` naming the voters to start or remove first, or the channels to join on
+    ///   another node; the node then keeps running.
+    public func leaveGroup() async throws(MeshError) { try await leaveGroup(force: false) }
 
     /// Waits until the node has stopped.
     ///
