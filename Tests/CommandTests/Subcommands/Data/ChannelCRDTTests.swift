@@ -163,7 +163,7 @@ struct ChannelCRDTTests {
         #expect(try output("read") == "a\\x0ab\n")
         #expect(try output("read", "a\nb") == "s\\x0dt\n")
         #expect(try output("read", "a\nb", "s\rt") == "x\\x0ay\tz\n")
-        #expect(try output("read", "a\nb", "s\rt", "--raw") == "x\ny\tz\n")
+        #expect(try output("read", "a\nb", "s\rt", "--raw") == "x\ny\tz")
         let status = try output("status")
         #expect(status.hasPrefix("a\\x0ab  1 entries") && status.count { $0 == "\n" } == 1)
     }

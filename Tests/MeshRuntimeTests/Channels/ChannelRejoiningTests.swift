@@ -1,0 +1,140 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+import Testing
+
+@Suite("A node that has lost files returns to its channels")
+struct ChannelRejoiningTests {
+    /// Stops a node and removes some of its files, or with `""` all of them.
+    private func wipe(_ nodes: StoringNodes, _ index: Int, _ paths: [String] = [""]) async throws {
+        // The channel thread has sent its records once it has answered a later request.
+        _ = try await nodes[index].channelNames
+        await nodes.stop(index)
+        for path in paths { try FileManager.default.removeItem(atPath: nodes.path(index, path)) }
+    }
+
+    /// Waits for a node's channels without reading one, because a read would join it.
+    private func waitForChannels(_ names: [Bytes], _ nodes: StoringNodes, _ index: Int) async throws {
+        try await nodes.wait { try await nodes[index].channelNames == names && nodes[index].problems.current.isEmpty }
+    }
+
+    /// Restarts a node, and keeps a copy of its folder that the returned function puts back.
+    private func snapshot(_ nodes: StoringNodes, _ index: Int) async throws -> () async throws -> Void {
+        let (path, copy) = (String(nodes.path(index, "").dropLast()), nodes.path(index, "").dropLast() + ".copy")
+        await nodes.stop(index)
+        try FileManager.default.copyItem(atPath: path, toPath: String(copy))
+        try await nodes.start(index)
+        return {
+            try await wipe(nodes, index)
+            try FileManager.default.moveItem(atPath: String(copy), toPath: path)
+            try await nodes.start(index)
+        }
+    }
+
+    @Test("Replacing the disks one at a time loses nothing", arguments: [[""], ["channels", "channel-states"]])
+    func rolling(paths: [String]) async throws {
+        let nodes = try await StoringNodes(3)
+        for index in 0..<3 {
+            for name in ["c", "empty"] as [Bytes] { try await nodes[index].channel(name).join() }
+        }
+        try await nodes.stream(0).append("first", until: .heldBy(2))
+        for index in 0..<3 {
+            try await wipe(nodes, index, paths)
+            // The peers must remember across a restart.
+            await nodes.stop()
+            for index in 0..<3 { try await nodes.start(index) }
+            try await waitForChannels(["c", "empty"], nodes, index)
+            #expect(try await nodes[index].channelHealth.map(\.entryCount) == [1, 0])
+        }
+        try await nodes.stream(0).append("second", until: .heldBy(2))
+        #expect(try await nodes.entries(2) == ["first", "second"])
+        #expect(try await nodes.health(2).equivocators.isEmpty)
+        await nodes.stop()
+    }
+
+    @Test("A disk from before a join rejoins, and one from before a leave leaves again")
+    func rolledBack() async throws {
+        let nodes = try await StoringNodes(2)
+        let beforeJoin = try await snapshot(nodes, 1)
+        try await nodes[1].channel("c").join()
+        try await nodes.stream(0).append("first", until: .heldBy(1))
+        try await beforeJoin()
+        try await waitForChannels(["c"], nodes, 1)
+        #expect(try await nodes.health(1).entryCount == 1)
+
+        let beforeLeave = try await snapshot(nodes, 1)
+        #expect(try await nodes[1].channel("c").leave())
+        try await beforeLeave()
+        try await waitForChannels([], nodes, 1)
+        await nodes.stop()
+    }
+
+    @Test("A node that has left stays out, even if it first meets a peer that missed that")
+    func staysOut() async throws {
+        let nodes = try await StoringNodes(3)
+        for index in 1...2 { try await nodes[index].channel("c").join() }
+        try await nodes.stream(0).append("first", until: .heldBy(2))
+        #expect(try await nodes[0].syncChannels().problems.isEmpty)
+        await nodes.stop(2)
+        #expect(try await nodes[0].channel("c").delete())
+        try await wipe(nodes, 0)
+        try await nodes.start(0)
+        try await nodes.wait { !nodes.files(0, "channel-states").isEmpty }
+        let error = await #expect(throws: MeshError.self) { try await nodes.entries(0) }
+        #expect(error?.isChannelLeft == true)
+
+        try await wipe(nodes, 0)
+        await nodes.stop(1)
+        for index in [0, 2] { try await nodes.start(index) }
+        try await waitForChannels(["c"], nodes, 0)
+        try await nodes.start(1)
+        try await waitForChannels([], nodes, 0)
+        try await nodes.stream(0).append("second", until: .heldBy(2))
+        #expect(try await nodes.entries(1) == ["first", "second"])
+        #expect(try await nodes.health(1).equivocators.isEmpty)
+        await nodes.stop()
+    }
+
+    @Test("The loss of the only copy is a problem until it is accepted")
+    func onlyCopy() async throws {
+        let nodes = try await StoringNodes(2)
+        try await nodes.stream(0).append("first")
+        try await nodes.wait { nodes.files(1, "").contains("channel-members") }
+        try await wipe(nodes, 0)
+        try await nodes.start(0)
+        try await nodes.wait { try await nodes[0].channelHealth.map(\.condition) == [.recovering] }
+        #expect(try await nodes[0].syncChannels().problems.map { $0.contains("accept-loss") } == [true])
+        try await nodes[0].channel("c").acceptLoss()
+        try await waitForChannels(["c"], nodes, 0)
+        #expect(try await nodes[1].channelNames.isEmpty)
+        await nodes.stop()
+    }
+
+    @Test("A node with the only copy of a channel does not leave its group, and still accepts edits")
+    func leavingTheGroup() async throws {
+        let (network, ids) = (InProcessNetwork(), [NodeID(1), NodeID(2), NodeID(3)])
+        let nodes = ids.map { id in
+            Mesh(Mesh.Configuration(id: id, peers: ids)) { () throws(MeshError) in try InProcessTransport(network, id) }
+        }
+        for node in nodes { try await node.start() }
+        let stream = nodes[0].channel("c").stream("s")
+        try await stream.append("first")
+        let error = await #expect(throws: MeshError.self) { try await nodes[0].leaveGroup() }
+        #expect(error?.description.contains("all of channel c") == true)
+        try await stream.append("second")
+        let errors = nodes[0].errors
+        await nodes[0].leave()
+        #expect(await errors.contains { $0.kind.name == "leave-refused" })
+        for node in nodes { await node.stop() }
+    }
+
+    @Test("Pausing a channel does not join it")
+    func pausing() async throws {
+        let nodes = try await StoringNodes(1)
+        try await nodes[0].channel("c").pause()
+        #expect(try await nodes[0].channelNames.isEmpty)
+        try await nodes.stream(0).append("first")
+        #expect(try await nodes[0].channelHealth.map(\.isPaused) == [true])
+        await nodes.stop()
+    }
+}
