@@ -19,7 +19,7 @@ struct ChannelErrorTests {
         await nodes.stop()
     }
 
-    @Test("A member that writes again after losing its disk is reported as forked")
+    @Test("A member that writes again after accepting the loss of its disk is reported as forked")
     func forked() async throws {
         let nodes = try await StoringNodes(2)
         try await nodes[0].channel("c").join()
@@ -30,6 +30,8 @@ struct ChannelErrorTests {
         let errors = nodes[0].errors
         try await nodes[0].channel("c").pause()
         try await nodes.start(1)
+        try await nodes.wait { try await nodes.health(1).condition == .recovering }
+        try await nodes[1].channel("c").acceptLoss()
         try await nodes.stream(1).append("after")
         try await nodes[0].channel("c").resume()
         let error = try #require(await errors.first { $0.kind.name == "channel-forked" })
