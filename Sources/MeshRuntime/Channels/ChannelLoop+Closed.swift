@@ -22,6 +22,10 @@ extension ChannelLoop {
         }
         guard name.count > Channel.Address.nameLimit else {
             if !isJoin { try checkNamesake(of: name, isEdit: isEdit) }
+            // Without the list, a new open channel may have the name of a closed one.
+            if isEdit, let listingFailure, try !channel(name, rejoins: true, at: now).hasFiles {
+                throw .storage(.explained(listingFailure.text))
+            }
             return true
         }
         let channel = try channel(name, rejoins: isEdit || isJoin, at: now)
@@ -32,7 +36,7 @@ extension ChannelLoop {
     /// Keeps a request that has merely omitted the creator from publishing its data in an open channel.
     private func checkNamesake(of name: Bytes, isEdit: Bool) throws(MeshError) {
         guard let closed = closedNames[name] else { return }
-        guard let open = channels[name], open.phase != nil || open.failure != nil else {
+        guard channels[name]?.hasFiles == true else {
             throw .configuration(
                 "\"\(name)\" alone names an open channel, but this node knows the \(closed); "
                     + "name the creator \(closed.creator), or join the open channel first")
@@ -45,7 +49,7 @@ extension ChannelLoop {
 
     /// Records the name of a closed channel that this node has or has left; its own channel takes precedence.
     mutating func noteName(of channel: HostedChannel) {
-        guard let closed = channel.closed, channel.phase != nil || channel.failure != nil,
+        guard let closed = channel.closed, channel.hasFiles,
             closedNames[closed.shortName] == nil || channel.isCreator
         else { return }
         closedNames[closed.shortName] = closed

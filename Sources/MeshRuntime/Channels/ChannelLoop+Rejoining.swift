@@ -45,7 +45,7 @@ extension ChannelLoop {
         guard listingFailure == nil else { return }
         for reminder in host.memberships.reminders {
             let name = reminder.record.channel
-            let hasFiles = left[name] != nil || channels[name].map { $0.phase != nil || $0.failure != nil } == true
+            let hasFiles = left[name] != nil || channels[name]?.hasFiles == true
             // A channel's files are written before the node's own record.
             if !host.memberships.isOutdated(reminder), reminder.peer != nil || !hasFiles {
                 do {

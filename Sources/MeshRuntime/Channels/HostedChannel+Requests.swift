@@ -139,7 +139,7 @@ extension HostedChannel {
 
     /// Removes the replica, after which the loop drops this object.
     private func remove() throws(MeshError) {
-        if phase != nil || failure != nil {
+        if hasFiles {
             let machine = machine
             var left = storage.membership ?? ChannelMembership(phase: .left, latestOwn: nil)
             // A member that has not acknowledged anything yet may still have received this node's batches.

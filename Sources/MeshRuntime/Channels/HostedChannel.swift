@@ -78,11 +78,11 @@ final class HostedChannel {
 
     var isSyncing: Bool { !isPaused && !peers.isPaused && failure == nil }
 
+    /// Whether the node has recorded a membership, or has files that it cannot read.
+    var hasFiles: Bool { phase != nil || failure != nil }
+
     /// Whether the node is a member, or acts as one for as long as an application uses the channel.
-    var isListed: Bool {
-        phase != nil || failure != nil
-            || closed == nil && (presence != nil || host.watchers.isWatched(name))
-    }
+    var isListed: Bool { hasFiles || closed == nil && (presence != nil || host.watchers.isWatched(name)) }
 
     /// Whether the channel was only read, and has not been used for a while.
     func isExpired(at now: Instant) -> Bool {

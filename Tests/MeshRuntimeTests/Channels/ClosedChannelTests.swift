@@ -1,3 +1,4 @@
+import Foundation
 import MeshCore
 import MeshRuntime
 import Testing
@@ -140,6 +141,23 @@ struct ClosedChannelTests {
             #expect(try await group[index].health.equivocators.isEmpty)
         }
         await group.nodes.stop()
+    }
+
+    @Test("A node that cannot list its closed channels starts no open one, which might have the same name")
+    func unlisted() async throws {
+        let nodes = try await StoringNodes(1)
+        try await nodes.stream(0).append("first")
+        await nodes.stop()
+        let path = nodes.path(0, "channels-closed")
+        try FileManager.default.createSymbolicLink(atPath: path, withDestinationPath: path)
+        try await nodes.start(0)
+        let new = nodes[0].channel("plans").stream("s")
+        await expectRefusal("cannot be listed") { try await new.append("secret") }
+        try await nodes.stream(0).append("second")
+        try FileManager.default.removeItem(atPath: path)
+        try await nodes.wait { (try? await nodes[0].channelNames) == ["c"] }
+        try await new.append("public")
+        await nodes.stop()
     }
 
     @Test("Nodes without keys refuse closed channels")

@@ -79,6 +79,17 @@ struct ClosedChannelCommandTests {
         #expect(try run(nodes, "channel append a plans s x", status: 2).contains("several channels"))
     }
 
+    @Test("A join by name alone does not replace a closed channel that the node has left by an open one")
+    func returning() throws {
+        let nodes = try makeNodes()
+        try run(nodes, "channel leave a plans")
+        #expect(try run(nodes, "channel join a plans", status: 2).contains("--creator"))
+        try run(nodes, "channel append a plans s top-secret-2", status: 2)
+        try run(nodes, "channel join a plans --creator self")
+        try wait(nodes, "channel read a plans s", for: "top-secret-1")
+        for action in ["join", "leave", "join"] { try run(nodes, "channel \(action) a other") }
+    }
+
     @Test("Roles survive restarts, and a writer that is removed while it is away loses only its unseen edits")
     func removal() throws {
         let nodes = try makeNodes()

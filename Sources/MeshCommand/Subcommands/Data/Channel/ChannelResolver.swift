@@ -34,7 +34,22 @@ struct ChannelResolver {
         }
         let closed = names.compactMap { ClosedChannelName(qualified: $0) }.filter { $0.shortName == name }
         if let creator { return ClosedChannelName(name, creator: try key(of: creator, closed, &client)).qualified }
-        return closed.isEmpty ? name : try choose(among: closed, hasOpen: names.contains(name), isChange: isChange)
+        guard closed.isEmpty else {
+            return try choose(among: closed, hasOpen: names.contains(name), isChange: isChange)
+        }
+        if arguments.operands[0] == "join", !names.contains(name) { try checkFormerNamesake(listing, &client) }
+        return name
+    }
+
+    /// Refuses to join the open channel in place of a closed one that the node has left, and therefore does not list.
+    ///
+    /// The node refuses every other request for that name, but takes a join for the decision to use the open channel.
+    private func checkFormerNamesake(_ listing: ControlClient.Response, _ client: inout ControlClient) throws {
+        let hint = "add --creator for a closed channel, or --open for the one that every node can read"
+        guard listing.status < 500 else { throw UsageError(listing.reason, hint: hint) }
+        guard Channel.Address(name: name) != nil else { return }
+        let answer = try client.request("GET", ControlClient.path("channels", name) + "?health")
+        if answer.status == 409 { throw UsageError(answer.reason, hint: hint) }
     }
 
     private var ownKey: PublicKey { get throws { try NodeFolder(arguments.operands[1]).identity().publicKey } }
