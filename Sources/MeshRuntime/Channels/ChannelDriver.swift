@@ -11,6 +11,8 @@ final class ChannelDriver {
     private var pendingAppends: [UInt64: ChannelHost.AppendRequest] = [:]
     /// The appends that the machine has not seen yet, so that they can share a batch and its signature.
     private var queuedAppends: [Channel.Append] = []
+    /// The requests that change nothing, perhaps only because of an edit that is not durable yet.
+    private var redundantAppends: [ChannelHost.AppendRequest] = []
     /// Where ignored messages and equivocations are reported.
     var problems: ProblemRegistry?
     private var lastAppendID: UInt64 = 0
@@ -52,7 +54,7 @@ final class ChannelDriver {
             submitAppends(at: now)
             editRequests = compute(driver.machine)
         }
-        guard !editRequests.isEmpty else { return appendRequest.finish(.success(0)) }
+        guard !editRequests.isEmpty else { return redundantAppends.append(appendRequest) }
         lastAppendID += 1
         pendingAppends[lastAppendID] = appendRequest
         queuedAppends.append(Channel.Append(id: lastAppendID, editRequests, others: appendRequest.others))
@@ -104,6 +106,7 @@ final class ChannelDriver {
             drainEffects(at: now, into: &envelopes)
             // A signature request that was waiting for the disk produces another record.
         } while driver.isWaitingForDisk
+        for request in exchange(&redundantAppends, with: []) { request.finish(.success(0)) }
         for (id, appendRequest) in pendingAppends where appendRequest.deadline <= now.elapsed {
             finish(id, .failure(.outcomeUnknown))
         }
@@ -116,6 +119,7 @@ final class ChannelDriver {
     func failAppends(_ error: MeshError) {
         for append in queuedAppends { finish(append.id, .failure(error)) }
         queuedAppends = []
+        for request in exchange(&redundantAppends, with: []) { request.finish(.failure(error)) }
         for id in Array(pendingAppends.keys) { finish(id, .failure(error.isDefinite ? .outcomeUnknown : error)) }
     }
 

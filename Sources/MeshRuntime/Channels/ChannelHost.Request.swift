@@ -17,11 +17,11 @@ extension ChannelHost {
         case syncAll(with: NodeID?, Reply<Mesh.ChannelSyncReport>)
         /// Replies with the durable state of a channel, or with `nil` of all, without joining any.
         case stored(Bytes?, Reply<[StoredChannel]>)
-
-        var isAppend: Bool { if case .append = self { true } else { false } }
         /// Refuses further edits, and replies with the channels that no other member has confirmed to have in full.
         case depart(Reply<[Bytes]>)
         case cancelDeparture
+
+        var isAppend: Bool { if case .append = self { true } else { false } }
 
         func fail(_ error: MeshError) {
             switch self {
