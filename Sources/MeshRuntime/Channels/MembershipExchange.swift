@@ -115,20 +115,22 @@ final class MembershipExchange: Sendable {
     private func takeReminders(
         _ records: [MembershipRecord], from peer: NodeID, _ signer: ChannelSigner, _ state: inout State
     ) -> [ChannelEnvelope] {
-        var corrections: [MembershipRecord] = []
+        var corrections: [Bytes: MembershipRecord] = [:]
         for record in records {
             let own = state.table[id]?[record.channel]
             if record.supersedes(own), record.supersedes(state.reminders[record.channel]?.record) {
                 guard record.isSigned(by: signer) else { break }
                 state.reminders[record.channel] = Reminder(record: record, peer: peer)
-            } else if let own, own.isOfClosedChannel, own.state == .left, own.supersedes(record) {
+            } else if let own, own.isOfClosedChannel, own.state == .left, own.supersedes(record),
+                corrections[own.channel] == nil
+            {
                 // The node has no roster any more, but its signature proves that the peer knows the channel.
                 guard record.isSigned(by: signer) else { break }
-                corrections.append(own)
+                corrections[own.channel] = own
             }
         }
         if hasLoss(state) { problems.raise(.channelDamaged, Self.lossText) }
-        return Self.envelopes(corrections, of: id, to: peer)
+        return Self.envelopes(Array(corrections.values), of: id, to: peer)
     }
 
     private static func envelopes(_ records: [MembershipRecord], of node: NodeID, to peer: NodeID) -> [ChannelEnvelope]
@@ -195,7 +197,8 @@ final class MembershipExchange: Sendable {
                 state.isSaved = false
             }
             if state.reminders[name]?.record.version == record.version { state.reminders[name] = nil }
-            if !hasLoss(state) { problems.clear(.channelDamaged) }
+            // Every channel has a reminder from the file at the start, so checking all for each would be quadratic.
+            if reminder.peer != nil, !hasLoss(state) { problems.clear(.channelDamaged) }
         }
     }
 
