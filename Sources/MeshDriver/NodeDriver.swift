@@ -56,6 +56,9 @@ where Log.Stable == Machine.Stable {
 
     @inlinable public var machine: Machine { _read { yield node } }
 
+    /// Tells the machine something that is not one of its inputs.
+    package mutating func configure(_ change: (inout Machine) -> Void) { change(&node) }
+
     @inlinable public var recordStore: Log { _read { yield store } }
 
     /// The earliest deadline of a timer, on the clock of `ClockReading.elapsed`; `nil` without one.

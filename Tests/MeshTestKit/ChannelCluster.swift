@@ -118,6 +118,11 @@ public struct ChannelCluster {
     /// Writes a record to the disk of a stopped node.
     public mutating func store(_ record: Channel.Stable.Record, at index: Int) { disks[index].apply(record) }
 
+    /// Tells a node whether its driver is still fetching batches that it has lost.
+    package mutating func setRecovering(_ isRecovering: Bool, at index: Int) {
+        nodes[index].isRecovering = isRecovering
+    }
+
     public mutating func run(for interval: Interval) {
         let end = now + interval
         while let index = events.indices.min(by: { isEarlier(events[$0], events[$1]) }), events[index].time <= end {

@@ -1,10 +1,5 @@
 /// What a driver needs to know to compare replicas, and to notice that its storage has lost batches.
 extension Channel.Node {
-    /// The hash of this node's latest applied batch.
-    package var latestOwnHash: Channel.BatchHash? {
-        replica.graph.latest(of: id).map { replica.graph.vertices[$0].hash }
-    }
-
     /// The last applied operation of each author, sorted by author.
     package var latestOperations: [Channel.OperationReference] { replica.graph.versionVector }
 
@@ -25,9 +20,6 @@ extension Channel.Node {
         }
         return 0
     }
-
-    /// The hash that a peer with the same items sends in ``Channel/Message/digest(hash:ask:)``.
-    package var itemHash: UInt64 { reconciler.replica.hash }
 
     /// A message that makes a peer reconcile with this node at once, in both directions, without a session.
     package var reconciliationRequest: Channel.Message {

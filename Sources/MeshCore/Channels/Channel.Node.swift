@@ -43,6 +43,8 @@ extension Channel {
         var access: AccessState = AccessState()
         /// Whether to acknowledge, push and catch up as the released protocol does, for simulating mixed groups.
         package var usesReleasedProtocol: Bool = false
+        /// Whether the driver knows that stored batches were lost, so that the node must write none of its own accord.
+        package var isRecovering: Bool = false
         private var lastTicket: UInt64 = 0
 
         /// Creates a node without data.

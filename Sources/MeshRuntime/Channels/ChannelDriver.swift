@@ -8,6 +8,7 @@ final class ChannelDriver {
     private var driver: NodeDriver<Channel.Node, ChannelStorage>
     private let name: Bytes
     private let signer: ChannelSigner
+    private let storage: ChannelStorage
     private var pendingAppends: [UInt64: ChannelHost.AppendRequest] = [:]
     /// The appends that the machine has not seen yet, so that they can share a batch and its signature.
     private var queuedAppends: [Channel.Append] = []
@@ -26,6 +27,7 @@ final class ChannelDriver {
     init(_ name: Bytes, _ machine: Channel.Node, _ log: ChannelStorage, _ signer: ChannelSigner, at now: ClockReading) {
         self.name = name
         self.signer = signer
+        storage = log
         driver = NodeDriver(machine, recordStore: log)
         driver.take(.restarted, at: now)
     }
@@ -39,8 +41,15 @@ final class ChannelDriver {
     }
 
     func take(_ input: Input<Channel.Node>, at now: ClockReading) {
+        noteRecovery()
         submitAppends(at: now)
         driver.take(input, at: now)
+    }
+
+    /// Keeps the machine's timers from reusing the numbers of batches that it has yet to fetch.
+    private func noteRecovery() {
+        let phase = storage.membership?.phase
+        driver.configure { $0.isRecovering = phase == .recovering || phase == .rejoining }
     }
 
     /// Queues an atomic edit of streams until ``submitAppends(at:)``.
@@ -100,6 +109,7 @@ final class ChannelDriver {
     ///
     /// - Returns: The streams that have changed.
     func settle(at now: ClockReading, into envelopes: inout [ChannelEnvelope]) throws(FileError) -> Set<Bytes> {
+        noteRecovery()
         repeat {
             drainEffects(at: now, into: &envelopes)
             try driver.settle(at: now)

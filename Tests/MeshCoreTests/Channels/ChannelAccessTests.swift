@@ -27,6 +27,19 @@ struct ChannelAccessTests {
         #expect(cluster.addressed[3] == 0)
     }
 
+    @Test("A recovering creator writes no batch, which could reuse the number of a lost one")
+    func recoveringCreator() {
+        var cluster = Self.cluster([.writer])
+        cluster.setRecovering(true, at: 0)
+        let count = cluster.nodes[0].batchCount
+        cluster.write("unsealed", at: 1)
+        cluster.run(for: .seconds(10))
+        #expect(cluster.nodes[0].batchCount == count + 1)
+        cluster.setRecovering(false, at: 0)
+        cluster.run(for: .seconds(10))
+        #expect(cluster.nodes[0].batchCount == count + 2)
+    }
+
     @Test("A removed node learns of its removal, keeps its copy, and gets nothing else until it is admitted again")
     func removal() {
         var cluster = Self.cluster([.writer, .writer])

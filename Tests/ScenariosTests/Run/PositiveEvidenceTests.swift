@@ -17,6 +17,7 @@ private enum System: CaseIterable {
 private func outcome<Tested: Subject>(
     of name: Bytes, on protocolName: Scenario.ProtocolName, _ system: System, _: Tested.Type
 ) throws -> Outcome {
+    let closed = name == "journal-authorization" || name == "journal-confidentiality" ? "  closed on  outsiders 1" : ""
     let (run, workload, timeline, seconds): (String, String, String, Int) =
         switch protocolName {
         case .raft: ("raft", "kv keys 2 sessions on", "at 2s remove n3", 7)
@@ -25,7 +26,7 @@ private func outcome<Tested: Subject>(
         case .gossip: ("gossip", "gossip mix set 70% delete 30%", "", 25)
         case .broadcast: ("broadcast", "broadcast mix broadcast 50% send 50%", "", 8)
         case .hyparview, .plumtree: ("plumtree", "broadcast", "", 70)
-        case .own: ("journal\n  journal forget 256B  compaction-delay 2s", "journal values 24B", "", 15)
+        case .own: ("journal\n  journal forget 256B  compaction-delay 2s\(closed)", "journal values 24B", "", 15)
         }
     var text = "scenario \"t\"\nformat 2\nduration \(seconds)s\ncluster\n  nodes 3\n  run \(run)\n"
     if system == .refusing { text += "network\n  loss 100%\n" }

@@ -37,7 +37,7 @@ extension Channel.Node {
 
     /// Appends an empty batch on the creator if other writers have edited since its last batch.
     mutating func sealIfDue(at now: Instant, into outbox: inout Effects) {
-        guard isCreator, unsigned.count < settings.maxWaiting else { return }
+        guard isCreator, !isRecovering, unsigned.count < settings.maxWaiting else { return }
         // A creator that has lost stored data must first fetch its own batches, or it would reuse their numbers.
         let hasOwnHistory = replica.graph.latest(of: id) != nil && replica.pending.count(of: id) == 0
         let all = Channel.BranchVersionVector(everythingIn: replica.graph)

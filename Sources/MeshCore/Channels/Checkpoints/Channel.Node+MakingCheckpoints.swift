@@ -33,7 +33,7 @@ extension Channel.Node {
 
     /// Makes a checkpoint if one was requested, or if the history has become larger than the last one or too old.
     mutating func makeCheckpointIfDue(at now: Instant, into outbox: inout Effects) {
-        guard isCheckpointAuthor, !isCheckpointInProgress else { return }
+        guard isCheckpointAuthor, !isCheckpointInProgress, !isRecovering else { return }
         guard checkpoints.requests.isEmpty else { return makeCheckpoint(at: now, into: &outbox) }
         if batchCount > checkpoints.baseCount || canForgetMore(at: now) {
             checkpoints.age = checkpoints.age + settings.interval
