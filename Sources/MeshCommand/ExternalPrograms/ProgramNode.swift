@@ -155,6 +155,10 @@ struct ProgramNode: StateMachine {
             let texts = [earlier, result].map { $0.map { "\($0)" } ?? "refused" }
             return "gave two answers to the request \(id): \(texts[0]), and then \(texts[1])"
         }
+        if case .mismatch? = result {
+            if case .compareAndSwap = request.operation { return nil }
+            return "answered the request \(id) with \"mismatch\", although it is no \"cas\""
+        }
         guard result == .done else { return nil }
         return switch request.operation {
         case .get: "answered the \"get\" \(id) without \"value\", which is null for an absent key"

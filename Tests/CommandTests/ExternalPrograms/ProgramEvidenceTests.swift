@@ -7,8 +7,7 @@ private let hasPython = ["/usr/bin", "/usr/local/bin", "/bin"].contains {
 
 @Suite("A program passes only with positive evidence", .enabled(if: hasPython, "Python is missing: install python3"))
 struct ProgramEvidenceTests {
-    /// A stepped program that is `silent`, is `refusing`, only `reads`, `floods` the elements of a set, only adds
-    /// `zero`, `publishes` a value, stores messages `twice`, or `regrets` and refuses an element that it has added.
+    /// A stepped program whose first argument says what it does wrong; one that `floods` a set is correct.
     private static let program = """
         import json, sys
         def tell(**effect): print(json.dumps(effect))
@@ -35,6 +34,8 @@ struct ProgramEvidenceTests {
             elif mode == "regrets" and line["body"].get("element", 0) % 2:
                 values.append(line["body"]["element"])
                 tell(answer=line["id"], body={"type": "error", "code": 11})
+            elif mode == "mismatches":
+                tell(answer=line["id"], mismatch="q")
             elif mode == "silent":
                 pass
             elif line["input"] == "message":
@@ -109,6 +110,13 @@ struct ProgramEvidenceTests {
             mode, "workload program mix \(workload) 100% rate 40/s on n1 until 1s\nexpect always program-workload"
         ) {
             #expect($0.status == 1 && $0.output.contains(text), "\($0.output)\($0.error)")
+        }
+    }
+
+    @Test("Only a compare-and-swap can find a mismatch")
+    func mismatch() throws {
+        try replay("mismatches", "workload kv mix put 100% until 1s\nexpect always linearizable") {
+            #expect($0.status == 5 && $0.output.contains("although it is no"), "\($0.output)\($0.error)")
         }
     }
 

@@ -57,6 +57,27 @@ struct EventTargetTests {
         #expect(try verdict(faults, expectation).hasPrefix(expected))
     }
 
+    @Test(
+        "Only a write of the named key and value gives a node something to know",
+        arguments: [
+            ("crash n2", #"never n2 knows "b""#, "unknown"), ("crash n2", #"never n2 knows "a" = "2""#, "unknown"),
+            ("isolate n2", #"never n2 knows "b" until 2500ms"#, "unknown"),
+            ("isolate n2", #"never n2 knows "b""#, "held"),
+        ])
+    func otherWrites(fault: String, expectation: String, expected: String) throws {
+        let body = """
+            duration 6s
+            cluster nodes 2 run gossip
+            timeline
+              at 1s set "a" = "1" on n1
+              at 2s \(fault)
+              at 3s set "b" = "1" on n1
+              at 3s set "a" = "2" on n1
+            expect \(expectation)
+            """
+        #expect(try verdictAndReasons(body).hasPrefix(expected))
+    }
+
     @Test("A single node has no rival")
     func singleNode() throws {
         #expect(try verdict("at 2s restart n1", "never leader changes", nodes: 1).contains("only one node"))

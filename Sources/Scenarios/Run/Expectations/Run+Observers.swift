@@ -14,9 +14,9 @@ extension BasicRun {
         case .reported(.node(let member, _), by: let observers): hasObserver(of: member, among: observers)
         case .reported(_, by: let observers): !runningNodes(of: observers).isEmpty
         case .node(let member, _): hasObserver(of: member, among: .all)
-        // Before the first write there is nothing to know.
-        case .becameTrue(.knows(let target, _, _)):
-            recorder.metrics.writes > 0 && holds(forRunning: target) { _ in true }
+        // Before its first write there is nothing to know of a key.
+        case .becameTrue(.knows(let target, let key, let value)):
+            recorder.metrics.writes > 0 && wasWritten(key, value) && holds(forRunning: target) { _ in true }
         case .becameTrue(.fact(let target, let name, _, let bound)):
             hasFact(name, comparableWith: bound, at: target == .any ? .random(.fixed(1), of: .all) : target)
         case .becameTrue(let condition): isAnyNodeRunning && hasObserver(for: condition)
@@ -45,6 +45,14 @@ extension BasicRun {
     func lacksNodes(for condition: Scenario.Condition) -> Bool {
         guard requiresRecovery, condition.concernsRunningNodes else { return false }
         return !isAnyNodeRunning || !hasObserver(for: condition)
+    }
+
+    /// Returns whether the timeline has set a key, to this value if one is given, or clients that use it have begun.
+    private func wasWritten(_ key: Bytes, _ value: Bytes?) -> Bool {
+        for case (let index, .event(let line)) in scenario.timeline.enumerated() where lines.effective.contains(index) {
+            if case .set(key, let written, _, _) = line.action, written == value ?? written { return true }
+        }
+        return workloads.contains { $0.workload.kind == .gossip && $0.begunCount > 0 && $0.uses(key) }
     }
 
     private var isAnyNodeRunning: Bool { simulation.nodes.contains { simulation.status(of: $0) == .running } }
