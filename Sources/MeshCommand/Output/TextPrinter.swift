@@ -143,7 +143,7 @@ enum TextPrinter {
 
     /// Prints the expectations over all seeds that no seed met.
     static func missed(_ sweep: Sweep, isComplete: Bool) {
-        guard isComplete else {
+        guard isComplete, !sweep.hasAbortedRun else {
             for missed in sweep.missedLines { explain(missed.line, "did not occur") }
             return
         }

@@ -78,6 +78,22 @@ struct EventTargetTests {
         #expect(try verdictAndReasons(body).hasPrefix(expected))
     }
 
+    @Test(
+        "A run that was cut short might still have met its expectation",
+        arguments: ["sometimes leader changes", "failure raft-safety"])
+    func cutShort(expectation: String) throws {
+        let body = "duration 6s\nbudget events 50\ncluster nodes 3 run raft\ntimeline at 2s crash leader\n"
+        #expect(try verdictAndReasons(body + "expect \(expectation)").hasPrefix("unknown"))
+    }
+
+    @Test(
+        "Waiting clients count against progress only if the group is not ready",
+        arguments: [("isolate n3 for 2s", "unknown"), ("isolate n3 for 2s\n  at 2s crash n1, n2", "broken")])
+    func waitingClients(fault: String, expected: String) throws {
+        let body = "duration 6s\ncluster nodes 3 run raft\nworkload kv clients 3 rate 30/s\ntimeline at 1s \(fault)\n"
+        #expect(try verdictAndReasons(body + "expect within 2s after heal: progress").hasPrefix(expected))
+    }
+
     @Test("A single node has no rival")
     func singleNode() throws {
         #expect(try verdict("at 2s restart n1", "never leader changes", nodes: 1).contains("only one node"))

@@ -36,7 +36,7 @@ extension BasicRun {
             runningNodes(of: observers).count > 1
         case .among(_, let observers): !runningNodes(of: observers).isEmpty
         case .answered(let clients): unanswered(clients, since: since) != nil
-        case .progress: recorder.proposals.offeredWork(since: since ?? progressStart) || isTrue(.progress, since: since)
+        case .progress: isTrue(.progress, since: since) || hadWork(since: since ?? progressStart)
         case _: true
         }
     }
@@ -53,6 +53,15 @@ extension BasicRun {
             if case .set(key, let written, _, _) = line.action, written == value ?? written { return true }
         }
         return workloads.contains { $0.workload.kind == .gossip && $0.begunCount > 0 && $0.uses(key) }
+    }
+
+    /// Returns whether a group that has committed no proposal since a time had the chance to.
+    ///
+    /// Clients that wait for earlier requests propose nothing. That is the group's fault unless it is idle and ready.
+    private func hadWork(since start: Instant) -> Bool {
+        guard recorder.proposals.offeredWork(since: start) else { return false }
+        if let lastMade = recorder.proposals.lastMade, lastMade >= start { return true }
+        return !isTrue(.oneLeader) || Tested.Dialect.value(of: "raft uncommitted entries", .p50, in: self) != 0
     }
 
     private var isAnyNodeRunning: Bool { simulation.nodes.contains { simulation.status(of: $0) == .running } }

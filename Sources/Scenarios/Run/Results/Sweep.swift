@@ -25,6 +25,8 @@ public struct Sweep: Sendable {
 
     /// The timeline lines that had no effect in any run.
     public private(set) var ineffectiveLines: [UntestedLine] = []
+    /// Whether a run was cut short, so that it might still have met a `sometimes` or a `failure`.
+    package private(set) var hasAbortedRun: Bool = false
 
     /// The throughput of each workload over all runs.
     public private(set) var throughputs: [WorkloadThroughput] = []
@@ -82,6 +84,7 @@ public struct Sweep: Sendable {
         simulated = simulated + (report.end - Instant.zero)
         digest.mix(report.digest.value)
         if report.verdict == .unknown { hasUndecidedRun = true }
+        if report.abortReason != nil { hasAbortedRun = true }
         switch report.checkedVerdict {
         case .held: heldCount += 1
         case .broken: brokenCount += 1
@@ -179,7 +182,7 @@ public struct Sweep: Sendable {
 
     private func basis(isComplete: Bool) -> VerdictBasis {
         VerdictBasis(
-            hasFailure: brokenCount > 0 || (isComplete && !missed.isEmpty), hasPass: heldCount > 0,
+            hasFailure: brokenCount > 0 || (isComplete && !hasAbortedRun && !missed.isEmpty), hasPass: heldCount > 0,
             lacksResult: hasUndecidedRun)
     }
 
