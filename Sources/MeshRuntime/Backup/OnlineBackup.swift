@@ -181,7 +181,12 @@ extension OnlineBackup {
                 source = try await copy(name, including: heads, from: localFirst, &silent, to: sink)
             }
             guard source == nil else { continue }
-            if let source = try await copy(name, including: [], from: nodes, &silent, to: sink) {
+            // The edits of this node come first, so that a backup through each side of a split saves that side.
+            if let own = readable.first(where: { $0.node == mesh.id })?.heads {
+                source = try await copy(name, including: own, from: nodes, &silent, to: sink)
+            }
+            if source == nil { source = try await copy(name, including: [], from: nodes, &silent, to: sink) }
+            if let source {
                 try await sink(
                     .gap(
                         "channel \(name) is paused or has not converged: edits that \(source) lacks are missing"

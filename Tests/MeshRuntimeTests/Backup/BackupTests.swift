@@ -110,6 +110,11 @@ struct BackupTests {
         let paused = try await nodes[0].backUp(to: path, timeout: .seconds(1))
         // On a busy machine, the paused node may not even answer in time.
         #expect(paused.gaps.contains { $0.hasPrefix("channel chat is paused") || $0.hasPrefix("n2 did not answer") })
+        // Of two copies that cannot be reconciled, a backup has that of its own node, even if it is the smaller.
+        for _ in 0..<3 { try await nodes[0].channel("chat").stream("lines").append("more") }
+        let ownCount = try await nodes[1].channel("chat").health.entryCount
+        let side = try await nodes[1].backUp(to: folder.path + "/side", timeout: .seconds(1))
+        #expect(side.channels["chat"] == ownCount && !side.isComplete)
         await stop(nodes[1...])
         let alone = try await nodes[0].backUp(to: path, timeout: .milliseconds(200))
         await stop(nodes)
