@@ -155,7 +155,7 @@ final class ChannelComparison {
             case .absent: return false
             case .lacksBatches, .hasBatches: return !known.isMatched
             case .unavailable: return isNamed || (needsAnyPeer && online.contains(peer))
-            case nil, .question:
+            case nil, .question, .conflict:
                 // A peer that ignores probes confirms a match only by chance, so one such match is enough.
                 if peers.answersProbes[peer] == false { return online.contains(peer) && (isNamed || needsAnyPeer) }
                 return isNamed || online.contains(peer) || now - known.firstQuestionTime < ChannelPeers.gracePeriod

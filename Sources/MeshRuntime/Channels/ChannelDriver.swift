@@ -20,6 +20,8 @@ final class ChannelDriver {
     private var changed: Set<Bytes> = []
     /// Set when a snapshot, a checkpoint or a withdrawal has replaced the contents, after which a stream may be gone.
     var isReplaced: Bool = false
+    /// The peers that have offered a conflicting checkpoint since this was last emptied.
+    var rejectedPeers: [NodeID] = []
     /// A cache of verified signatures, because a node that is catching up may receive the same batch several times.
     private var verified: Set<Channel.SignatureClaim> = []
 
@@ -33,6 +35,9 @@ final class ChannelDriver {
     }
 
     var machine: Channel.Node { driver.machine }
+
+    /// Whether no append is in progress.
+    var isIdle: Bool { pendingAppends.isEmpty && redundantAppends.isEmpty }
 
     /// The next time at which ``settle(at:into:)`` must be called, or `nil` if there is none.
     var nextDeadline: Instant? {
@@ -161,6 +166,7 @@ final class ChannelDriver {
         // A full buffer and a roster that is not up to date are routine.
         case .ignored(.crowded, _), .ignored(.stranger, _): break
         case .ignored(let reason, from: let peer):
+            if case .conflictingCheckpoint = reason { rejectedPeers.append(peer) }
             let text = "channel \(name) ignored data from \(peer): \(reason)"
             problems?.report(.messageIgnored, subject: "\(name)", text)
         case .forked(let author, _):

@@ -17,6 +17,8 @@ struct ChannelProbe {
         case lacksBatches
         /// The sender has durably stored all batches of the question.
         case hasBatches
+        /// No answer: the sender rejects the receiver's checkpoint, which lacks part of its own.
+        case conflict
     }
 
     let channel: Bytes

@@ -52,7 +52,7 @@ extension HostedChannel {
     func checkpointRejection(at now: Instant) -> String? {
         let machine = machine
         let author = machine.settings.checkpointAuthor.map(\.description) ?? "nobody"
-        if machine.hasConflictingCheckpoint { return MeshError.conflictingCheckpointText(of: name) }
+        if let conflictText { return conflictText }
         if machine.isExcludedFromCheckpoint {
             return "channel \(name) has edits that the latest checkpoint lacks, and does not sync until its author "
                 + "has fetched them; connect this node to \(author)"
@@ -72,9 +72,11 @@ extension Channel.Node {
 }
 
 extension MeshError {
+    static let conflictRemedy: String =
+        "on the side that has lost data, usually the checkpoint author, save any new edits with \"mesh backup\" and "
+        + "then run \"mesh channel delete\" and \"mesh channel join\""
+
     static func conflictingCheckpointText(of channel: Bytes) -> String {
-        "channel \(channel) does not sync, because a peer's checkpoint lacks part of this node's; on the side that "
-            + "has lost data, usually the checkpoint author, copy any new edits and then run \"mesh channel delete\" "
-            + "and \"mesh channel join\""
+        "channel \(channel) does not sync, because a peer's checkpoint lacks part of this node's; " + conflictRemedy
     }
 }

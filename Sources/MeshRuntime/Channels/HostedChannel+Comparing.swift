@@ -14,6 +14,7 @@ extension HostedChannel {
 
     func receive(_ probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
         compareRoster(of: probe, from: peer, at: now)
+        guard probe.kind != .conflict else { return noteRejection(by: peer, at: now) }
         guard probe.kind != .question else { return questions.append((probe, peer)) }
         comparisons.first { $0.ticket == probe.ticket }?.take(probe, from: peer, under: rosterHash, at: now.elapsed)
     }

@@ -31,6 +31,7 @@ final class HostedChannel {
     var unreportedDamage: String?
     var checkTime: Instant
     var erasure: ErasureState = ErasureState()
+    var conflicts: Conflicts = Conflicts()
 
     var comparisons: [ChannelComparison] = []
     /// The questions to answer once all received batches are durable.
@@ -117,6 +118,20 @@ final class HostedChannel {
         }
         try storage.shrink()
         isNew = !hasData
+        start(machine, at: now)
+    }
+
+    /// Replaces the machine by one that knows only what is stored; all its records must be durable.
+    ///
+    /// Does nothing on a node without a folder.
+    func restart(at now: ClockReading) {
+        guard let stable = storage.stable else { return }
+        start(makeMachine(stable), at: now)
+        driver?.isReplaced = true
+        settle(at: now)
+    }
+
+    private func start(_ machine: Channel.Node, at now: ClockReading) {
         rosterHash = machine.roster?.hash
         driver = ChannelDriver(name, machine, storage, host.signer, at: now)
         driver?.problems = host.configuration.problems
@@ -176,6 +191,7 @@ final class HostedChannel {
         guard isSyncing, let driver else { return }
         let content = content(of: message, from: peer)
         guard gate.admits(message, content: content, from: peer, at: now.elapsed) else { return }
+        reviewConflict(with: peer, after: content)
         switch content {
         case .checkpoint(let header)?: note(header, at: now)
         case let digest? where driver.machine.isEqualDigest(digest): noteEqualDigest(of: peer, at: now)
@@ -198,6 +214,7 @@ final class HostedChannel {
         driver?.submitAppends(at: now)
         settle(at: now)
         releaseUnadmittedRequests(at: now.elapsed)
+        advanceConflicts(at: now)
         advanceErasure(at: now)
         answerQuestions()
         advanceComparisons(at: now)

@@ -85,6 +85,35 @@ struct CheckpointCommandTests {
         #expect(try String(contentsOfFile: nodes.path("b.errors"), encoding: .utf8).contains("trusts nobody"))
     }
 
+    @Test("Both sides warn of conflicting checkpoints until the author has rejoined, whose next one is accepted")
+    func conflict() throws {
+        for name in ["a", "b"] { try start(name, checkpoints: try key("a")) }
+        try mesh("propose a put ready yes")
+        try mesh("channel append b notes s first --held 1")
+        try mesh("channel checkpoint a notes")
+        try wait(for: "channel status b notes", toPrint: "checkpoint 1")
+        for name in ["a", "b"] { #expect(nodes.stop(name) == 0) }
+        try FileManager.default.removeItem(atPath: nodes.path("a/log"))
+        try nodes.start("a")
+        #expect(nodes.eventually { nodes.json("/status", of: "a") != nil })
+        try mesh("channel join a notes")
+        try mesh("channel append a notes s apart")
+        for _ in 0..<3 { try mesh("channel checkpoint a notes") }
+        try nodes.start("b")
+        try wait(for: "channel status b", toPrint: "a peer's checkpoint lacks part of this node's")
+        try wait(for: "channel status a", toPrint: "this node's checkpoint lacks part of that of")
+
+        try mesh("channel delete a notes")
+        try mesh("channel join a notes")
+        try wait(for: "channel read a notes s", toPrint: "first")
+        for name in ["a", "b"] {
+            #expect(nodes.eventually { (try? nodes.mesh("channel", "status", name))?.status == 0 })
+        }
+        // Its number is below that of the rejected checkpoint.
+        #expect(try mesh("channel checkpoint a notes").contains("made checkpoint 2"))
+        try wait(for: "channel status b notes", toPrint: "checkpoint 2")
+    }
+
     @Test("An invalid rule is refused", arguments: ["on", "notes=", "=creator", "a*b=creator", "creator,"])
     func invalidRule(rule: String) throws {
         #expect(try mesh("node run a --channel-checkpoints \(rule)", status: 2).contains("PREFIX*=KEY"))
