@@ -120,7 +120,8 @@ final class ChannelHost: Sendable {
         watchers.reopen()
         // The thread also reports a folder that cannot be listed.
         let hasChannels = configuration.folder.map { (try? ChannelStorage.names(in: $0)) != [] } ?? false
-        let hadChannels = memberships.load()
+        let hadChannels = memberships.load(
+            signer: signer, mayHaveLostLog: configuration.amnesiaGuard?.mayHaveLostLog == true)
         state.withLock { state in
             state.linked.time = SystemClock.now.elapsed
             state.send = send

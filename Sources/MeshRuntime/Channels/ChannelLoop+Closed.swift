@@ -22,6 +22,11 @@ extension ChannelLoop {
         }
         guard name.count > Channel.Address.nameLimit else {
             if !isJoin { try checkNamesake(of: name, isEdit: isEdit) }
+            if isEdit, heldEdits.contains(where: { $0.name == name }) || mayBeClosed(name, at: now) {
+                // Leaves time for a link to open, and for the peer to answer.
+                heldEdits.append((request, name, now.elapsed + ChannelPeers.gracePeriod * 2))
+                return false
+            }
             // Without the list, a new open channel may have the name of a closed one.
             if isEdit, let listingFailure, try !channel(name, rejoins: true, at: now).hasFiles {
                 throw .storage(.explained(listingFailure.text))
@@ -31,6 +36,29 @@ extension ChannelLoop {
         let channel = try channel(name, rejoins: isEdit || isJoin, at: now)
         // The creator creates the channel by joining it.
         return isJoin && channel.isCreator || channel.admit(request, isEdit: isEdit, at: now)
+    }
+
+    /// Whether an edit would start an open channel with what may be the name of a lost closed one.
+    private func mayBeClosed(_ name: Bytes, at now: ClockReading) -> Bool {
+        channels[name]?.hasFiles != true && listingFailure == nil
+            && host.memberships.mayHaveLostClosedChannel(named: name, at: now.elapsed)
+    }
+
+    /// Handles the held edits again once the node knows its channels, and refuses those that have waited too long.
+    mutating func releaseHeldEdits(at now: ClockReading) {
+        for edit in exchange(&heldEdits, with: []) {
+            if !mayBeClosed(edit.name, at: now) {
+                handle(edit.request, at: now)
+            } else if edit.deadline > now.elapsed {
+                heldEdits.append(edit)
+            } else {
+                edit.request.fail(
+                    .configuration(
+                        "this node may have lost its log, and no peer has told it yet whether \"\(edit.name)\" is a "
+                            + "closed channel; start a peer, or first join the open channel, which every node can "
+                            + "read, with \"mesh channel join --open\""))
+            }
+        }
     }
 
     /// Keeps a request that has merely omitted the creator from publishing its data in an open channel.

@@ -68,8 +68,13 @@ extension ChannelLoop {
     /// Returns `false` if it is too early to follow the reminder.
     private mutating func follow(_ reminder: MembershipExchange.Reminder, at now: ClockReading) throws -> Bool {
         let (name, state) = (reminder.record.channel, reminder.record.state)
+        if let closed = ClosedChannelName(qualified: name), closedNames[closed.shortName] == nil {
+            closedNames[closed.shortName] = closed
+        }
         if channels[name]?.failure != nil { return false }
-        guard state != .left else { return try stayOut(of: name, asRememberedBy: reminder.peer, at: now) }
+        guard state != .left else {
+            return try stayOut(of: name, asRememberedBy: reminder.wasSealed ? nil : reminder.peer, at: now)
+        }
         // The members of a closed channel invite the node if it still has a role.
         if state == .empty, let creator = ClosedChannelName(qualified: name)?.creator,
             creator != host.signer.identity?.publicKey
@@ -90,6 +95,13 @@ extension ChannelLoop {
     }
 
     private mutating func stayOut(of name: Bytes, asRememberedBy peer: NodeID?, at now: ClockReading) throws -> Bool {
+        if var membership = left[name], let peer, name.count > Channel.Address.nameLimit,
+            membership.latestOwn == nil, !membership.members.contains(peer)
+        {
+            membership.members = (membership.members + [peer]).sorted()
+            try ChannelStorage(name, host.configuration).save(membership)
+            left[name] = membership
+        }
         guard left[name] == nil, channels[name]?.isWanted != true else { return true }
         let channel = try channel(name, rejoins: false, at: now)
         if channel.machine.heads.isEmpty, channel.machine.waitingCount == 0 {

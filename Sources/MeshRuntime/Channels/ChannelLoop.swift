@@ -37,6 +37,8 @@ struct ChannelLoop: ~Copyable {
     private var usageTime: Instant?
     /// The earliest time at which the records of memberships are saved again.
     var membershipSaveTime: Instant = .zero
+    /// The first edits of open channels that wait until the node knows its closed ones, oldest first.
+    var heldEdits: [(request: ChannelHost.Request, name: Bytes, deadline: Instant)] = []
 
     init(_ host: ChannelHost) { self.host = host }
 
@@ -57,6 +59,7 @@ struct ChannelLoop: ~Copyable {
                 }
                 receive(envelope, at: now)
             }
+            releaseHeldEdits(at: now)
             for request in input.requests { handle(request, at: now) }
             while let next = deadlines.first, next.time <= now.elapsed {
                 _ = deadlines.popFirst()
@@ -66,9 +69,11 @@ struct ChannelLoop: ~Copyable {
             }
             advance(at: now)
             updateUsage(at: now)
-            let deadline = [deadlines.first?.time, listingFailure?.retryTime, saveMemberships()].compactMap { $0 }.min()
-            host.wait(until: deadline, afterIterationFrom: start)
+            let pollTime = heldEdits.isEmpty ? nil : now.elapsed + ChannelComparison.pollInterval
+            let times = [deadlines.first?.time, listingFailure?.retryTime, saveMemberships(), pollTime]
+            host.wait(until: times.compactMap { $0 }.min(), afterIterationFrom: start)
         }
+        for edit in heldEdits { edit.request.fail(.notRunning) }
         for channel in channels.values { channel.close() }
         host.memberships.save()
     }

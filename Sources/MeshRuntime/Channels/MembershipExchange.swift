@@ -6,6 +6,7 @@ import Synchronization
 /// Whenever a link opens, each side also returns the other's records. A node that gets a later record than its own has
 /// lost files. Messages are handled on the node's thread, so the loss is a problem before the node can find a leader.
 /// They share their frames with channel envelopes, and nodes that do not know them ignore them.
+/// The record of a closed channel goes to its readers, and under a ``MembershipSeal`` to all peers.
 final class MembershipExchange: Sendable {
     /// The first bytes of a message: a tag that is no version of ``ChannelEnvelope``, and the version of this format.
     private static let prefix: [UInt8] = [UInt8(ascii: "M"), 1]
@@ -18,6 +19,8 @@ final class MembershipExchange: Sendable {
         let record: MembershipRecord
         /// The peer that has returned it; `nil` if it is from the node's own file.
         let peer: NodeID?
+        /// Whether the peer has returned it encrypted, and so may be an outsider.
+        var wasSealed: Bool = false
     }
 
     private struct State {
@@ -28,6 +31,10 @@ final class MembershipExchange: Sendable {
         /// The channels whose records came from a peer, so that other peers may lack them.
         var adopted: Set<Bytes> = []
         var linked: Set<NodeID> = []
+        /// `nil` for in-process nodes, which have no closed channels.
+        var seal: MembershipSeal?
+        /// Until when the node may have channels of which it knows nothing.
+        var uncertainUntil: Instant = .zero
         var isSaved: Bool = true
         /// `nil` if the node stores nothing, or must not overwrite the file.
         var file: MembershipFile?
@@ -45,8 +52,12 @@ final class MembershipExchange: Sendable {
     // MARK: - The file
 
     /// Reads the file when the node starts, and returns whether it has records of this node.
-    func load() -> Bool {
+    ///
+    /// - Parameter mayHaveLostLog: Whether the node must hear from a peer to know its channels.
+    func load(signer: ChannelSigner, mayHaveLostLog: Bool) -> Bool {
         var new = State(file: folder.map { MembershipFile(in: $0) })
+        new.seal = signer.identity.map { MembershipSeal($0) }
+        if mayHaveLostLog { new.uncertainUntil = .distantFuture }
         do { new.table = try new.file?.read() ?? [:] } catch {
             if let file = new.file, error == .newer(file.path) { new.file = nil }
             problems.report(.channelFailed, "the channel members are fetched from the peers again: \(error)")
@@ -78,9 +89,12 @@ final class MembershipExchange: Sendable {
     func greet(_ peer: NodeID) -> [ChannelEnvelope] {
         state.withLock { state in
             state.linked.insert(peer)
-            let own = (state.table[id] ?? [:]).values.filter {
-                !$0.isOfClosedChannel || state.readers[$0.channel]?.contains(peer) == true
-            }
+            // A peer without records of this node sends nothing.
+            state.uncertainUntil = min(state.uncertainUntil, SystemClock.now.elapsed + ChannelPeers.gracePeriod)
+            let all = (state.table[id] ?? [:]).values
+            let own =
+                all.filter { !$0.isOfClosedChannel || state.readers[$0.channel]?.contains(peer) == true }
+                + all.compactMap { state.seal?.seal($0) }
             return Self.envelopes(Array((state.table[peer] ?? [:]).values), of: peer, to: peer)
                 + Self.envelopes(own, of: id, to: peer)
         }
@@ -116,12 +130,18 @@ final class MembershipExchange: Sendable {
         _ records: [MembershipRecord], from peer: NodeID, _ signer: ChannelSigner, _ state: inout State
     ) -> [ChannelEnvelope] {
         var corrections: [Bytes: MembershipRecord] = [:]
-        for record in records {
-            let own = state.table[id]?[record.channel]
-            if record.supersedes(own), record.supersedes(state.reminders[record.channel]?.record) {
+        if records.count < Self.recordsPerMessage { state.uncertainUntil = .zero }
+        for returned in records {
+            guard let record = returned.isSealed ? state.seal?.open(returned) : returned else { continue }
+            let (own, pending) = (state.table[id]?[record.channel], state.reminders[record.channel])
+            // A node that has learned of its leave from an outsider still needs to know the former members.
+            let namesMember =
+                !returned.isSealed && record.isOfClosedChannel && record.state == .left && pending?.wasSealed != false
+                && record.version == (pending?.record ?? own)?.version
+            if namesMember || record.supersedes(own) && record.supersedes(pending?.record) {
                 guard record.isSigned(by: signer) else { break }
-                state.reminders[record.channel] = Reminder(record: record, peer: peer)
-            } else if let own, own.isOfClosedChannel, own.state == .left, own.supersedes(record),
+                state.reminders[record.channel] = Reminder(record: record, peer: peer, wasSealed: returned.isSealed)
+            } else if let own, !returned.isSealed, own.isOfClosedChannel, own.state == .left, own.supersedes(record),
                 corrections[own.channel] == nil
             {
                 // The node has no roster any more, but its signature proves that the peer knows the channel.
@@ -146,7 +166,8 @@ final class MembershipExchange: Sendable {
     func channels(onlyOn node: NodeID) -> [Bytes] {
         let table = state.withLock { $0.table }
         return (table[node] ?? [:]).keys.filter { name in
-            table.allSatisfy { ($0.value[name]?.state == .stored) == ($0.key == node) }
+            !MembershipSeal.isSealed(name)
+                && table.allSatisfy { ($0.value[name]?.state == .stored) == ($0.key == node) }
         }.sorted()
     }
 
@@ -175,7 +196,17 @@ final class MembershipExchange: Sendable {
                 state.readers[name] = readers ?? before
                 receivers = state.linked.intersection(readers ?? before).subtracting(isNew ? [] : before)
             }
+            let sealed = isNew ? state.seal?.seal(record).map { [$0] } ?? [] : []
             return receivers.flatMap { Self.envelopes([record], of: id, to: $0) }
+                + state.linked.flatMap { Self.envelopes(sealed, of: id, to: $0) }
+        }
+    }
+
+    /// Whether a name may be that of a closed channel which this node has lost and not rejoined yet.
+    func mayHaveLostClosedChannel(named name: Bytes, at now: Instant) -> Bool {
+        state.withLock { state in
+            now < state.uncertainUntil
+                || state.reminders.keys.contains { ClosedChannelName(qualified: $0)?.shortName == name }
         }
     }
 

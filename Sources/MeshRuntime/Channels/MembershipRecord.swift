@@ -14,15 +14,18 @@ struct MembershipRecord: Sendable {
         case left
     }
 
-    let channel: Bytes
+    /// The name, which a ``MembershipSeal`` may have encrypted together with the signature.
+    var channel: Bytes
     /// The remainder modulo 3 is the state, so that a node that has lost its records cannot reuse it for another.
     let version: UInt64
     /// Empty for in-process nodes, which trust each other.
-    private var signature: Bytes = Bytes()
+    var signature: Bytes = Bytes()
 
     var state: State { State(rawValue: version % 3) ?? .left }
 
     var isOfClosedChannel: Bool { channel.count > Channel.Address.nameLimit }
+
+    var isSealed: Bool { MembershipSeal.isSealed(channel) }
 
     /// Creates and signs the record that supersedes another.
     init(_ state: State, in channel: Bytes, after previous: MembershipRecord?, signer: ChannelSigner) {
@@ -69,7 +72,7 @@ struct MembershipRecord: Sendable {
         var records: [MembershipRecord] = []
         for _ in 0..<(try reader.count(each: 3, limit: Int(Int32.max))) {
             let record = try MembershipRecord(from: &reader)
-            if ClosedChannelName.isOpenOrQualified(record.channel) { records.append(record) }
+            if record.isSealed || ClosedChannelName.isOpenOrQualified(record.channel) { records.append(record) }
         }
         return (node, records)
     }

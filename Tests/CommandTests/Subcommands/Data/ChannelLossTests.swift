@@ -43,6 +43,35 @@ struct ChannelLossTests {
         #expect(known.range(of: Data("open".utf8)) != nil && known.range(of: Data("secret".utf8)) == nil)
     }
 
+    @Test("Outsiders reveal the loss of a closed channel, and until then its name starts no open channel")
+    func lostClosedChannel() throws {
+        let nodes = try cluster()
+        try nodes.mesh("channel", "create", "a", "secret")
+        #expect(try nodes.mesh("channel", "append", "a", "secret", "s", "first").status == 0)
+        // A peer has a record once it has answered a later probe.
+        try nodes.mesh("channel", "append", "a", "open", "s", "first")
+        for name in ["a", "c"] { #expect(try nodes.mesh("sync", name).status == 0) }
+        for name in nodes.names { #expect(nodes.stop(name) == 0) }
+        let known = try Data(contentsOf: URL(fileURLWithPath: nodes.path("c/log/channel-members")))
+        #expect(known.range(of: Data("secret".utf8)) == nil)
+
+        try FileManager.default.removeItem(atPath: nodes.path("a/log"))
+        try nodes.start("a")
+        #expect(nodes.eventually { nodes.json("/status", of: "a") != nil })
+        let refused = try nodes.mesh("channel", "append", "a", "secret", "s", "second")
+        #expect(refused.status == 2 && refused.error.contains("may have lost its log"), "\(refused.error)")
+        #expect(try nodes.mesh("channel", "join", "a", "other", "--open").status == 0)
+        #expect(try nodes.mesh("channel", "append", "a", "other", "s", "first").status == 0)
+
+        try nodes.start("c")
+        #expect(nodes.eventually { nodes.log(of: "a").contains("/secret is damaged") }, "\(nodes.log(of: "a"))")
+        #expect(nodes.json("/health", of: "a")?["ready"]?.bool != true)
+        #expect(try nodes.mesh("channel", "status", "a", "secret").status == 1)
+        #expect(try nodes.mesh("channel", "accept-loss", "a", "secret").status == 0)
+        #expect(try nodes.mesh("channel", "append", "a", "secret", "s", "third").status == 0)
+        #expect(try nodes.mesh("channel", "read", "c", "secret", "s").output.isEmpty)
+    }
+
     @Test("A node leaves only once others have its edits, unless it is forced", arguments: [false, true])
     func leaving(isForced: Bool) throws {
         let nodes = try cluster()
