@@ -53,7 +53,7 @@ struct MembershipRecord: Sendable {
     private init(from reader: inout WireReader) throws(WireError) {
         channel = try reader.bytes(limit: ClosedChannelName.qualifiedLimit)
         version = min(try reader.number(), Self.versionLimit)
-        signature = try reader.bytes(limit: 64)
+        signature = try reader.bytes(limit: 64 + MembershipSeal.tagCount)
     }
 
     /// Encodes a node and some of its records.

@@ -1,14 +1,16 @@
+import COpenSSL
 import MeshCore
 
 /// Encrypts a node's records of closed channels, so that outsiders can keep them without learning the names.
 ///
-/// The secret is derived from the private key, which outlasts the log. A name is encrypted with a synthetic IV, as in
-/// RFC 5297 but with a keyed hash: equal names stay equal, which lets a peer keep only the latest record of each.
+/// The cipher is AES-SIV (RFC 5297): equal names stay equal, which lets a peer keep only the latest record of each. Its
+/// key is derived from the private key, which outlasts the log.
 struct MembershipSeal: Sendable {
-    private static let tagCount: Int = 16
+    static let tagCount: Int = 16
     /// The creator's key, the length of the short name, and the short name with padding.
     private static let plainCount: Int = PublicKey.byteCount + 1 + Channel.Address.nameLimit
 
+    /// The 32 bytes of a key for AES-128-SIV.
     private let secret: [UInt8]
 
     /// Ed25519 signatures are deterministic, and this one never leaves the process.
@@ -18,48 +20,56 @@ struct MembershipSeal: Sendable {
     static func isSealed(_ name: Bytes) -> Bool { name.count == 1 + tagCount + plainCount && name.slice.first == 0 }
 
     /// Returns `nil` for the record of an open channel.
+    ///
+    /// The signature is encrypted too, because it would confirm a guessed name.
     func seal(_ record: MembershipRecord) -> MembershipRecord? {
         guard let name = ClosedChannelName(qualified: record.channel) else { return nil }
         var plain = name.creator.bytes + [UInt8(name.shortName.count)]
         plain += name.shortName.slice
         plain += [UInt8](repeating: 0, count: Self.plainCount - plain.count)
-        let tag = tag(of: plain)
-        return converting(record, to: Bytes([0] + tag + masking(plain, tag, version: nil)), tag)
-    }
-
-    /// Returns `nil` unless this node has sealed the record's name.
-    func open(_ record: MembershipRecord) -> MembershipRecord? {
-        let sealed = Array(record.channel.slice.dropFirst())
-        let tag = Array(sealed.prefix(Self.tagCount))
-        let plain = masking(Array(sealed.dropFirst(Self.tagCount)), tag, version: nil)
-        guard Self.isSealed(record.channel), self.tag(of: plain) == tag,
-            let creator = PublicKey(Array(plain.prefix(PublicKey.byteCount)))
-        else { return nil }
-        let shortName = plain.dropFirst(PublicKey.byteCount + 1).prefix(Int(plain[PublicKey.byteCount]))
-        return converting(record, to: ClosedChannelName(Bytes(Array(shortName)), creator: creator).qualified, tag)
-    }
-
-    /// The signature is encrypted too, because it would confirm a guessed name.
-    private func converting(_ record: MembershipRecord, to name: Bytes, _ tag: [UInt8]) -> MembershipRecord {
+        guard let sealed = transform(plain, encrypts: true),
+            let signature = transform(Array(record.signature.slice), encrypts: true)
+        else { preconditionFailure("OpenSSL cannot encrypt with AES-128-SIV") }
         var result = record
-        result.channel = name
-        result.signature = Bytes(masking(Array(record.signature.slice), tag, version: record.version))
+        (result.channel, result.signature) = (Bytes([0] + sealed), Bytes(signature))
         return result
     }
 
-    private func tag(of plain: [UInt8]) -> [UInt8] {
-        Array(SHA256.digest(of: secret + [0] + plain).prefix(Self.tagCount))
+    /// Returns `nil` unless this node has sealed the record's name and signature.
+    func open(_ record: MembershipRecord) -> MembershipRecord? {
+        guard record.isSealed, let plain = transform(Array(record.channel.slice.dropFirst()), encrypts: false),
+            let signature = transform(Array(record.signature.slice), encrypts: false),
+            let creator = PublicKey(Array(plain.prefix(PublicKey.byteCount)))
+        else { return nil }
+        let shortName = plain.dropFirst(PublicKey.byteCount + 1).prefix(Int(plain[PublicKey.byteCount]))
+        var result = record
+        result.channel = ClosedChannelName(Bytes(Array(shortName)), creator: creator).qualified
+        result.signature = Bytes(signature)
+        return result
     }
 
-    /// Encrypts or decrypts a name, or the signature of one version.
-    private func masking(_ bytes: [UInt8], _ tag: [UInt8], version: UInt64?) -> [UInt8] {
-        var stream: [UInt8] = []
-        while stream.count < bytes.count {
-            var writer = WireWriter(appendingTo: secret + [1] + tag)
-            writer.number(stream.count)
-            writer.number(version.map { $0 + 1 } ?? 0)
-            stream += SHA256.digest(of: writer.take())
+    /// Converts a plaintext to its tag and ciphertext, or back; `nil` if the tag is wrong.
+    private func transform(_ input: [UInt8], encrypts: Bool) -> [UInt8]? {
+        var tag = encrypts ? [UInt8](repeating: 0, count: Self.tagCount) : Array(input.prefix(Self.tagCount))
+        let text = encrypts ? input : Array(input.dropFirst(Self.tagCount))
+        guard !text.isEmpty else { return nil }
+        let cipher = unsafe EVP_CIPHER_fetch(nil, "AES-128-SIV", nil)
+        let context = unsafe EVP_CIPHER_CTX_new()
+        defer {
+            unsafe EVP_CIPHER_CTX_free(context)
+            unsafe EVP_CIPHER_free(cipher)
+            ERR_clear_error()
         }
-        return zip(bytes, stream).map { $0 ^ $1 }
+        var output = [UInt8](repeating: 0, count: text.count)
+        var count: Int32 = 0
+        let tagCount = Int32(Self.tagCount)
+        guard unsafe cipher != nil, unsafe context != nil,
+            unsafe EVP_CipherInit_ex(context, cipher, nil, secret, nil, encrypts ? 1 : 0) == 1,
+            unsafe encrypts || EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_SET_TAG, tagCount, &tag) == 1,
+            unsafe EVP_CipherUpdate(context, &output, &count, text, Int32(text.count)) == 1,
+            unsafe EVP_CipherFinal_ex(context, &output, &count) == 1
+        else { return nil }
+        guard encrypts else { return output }
+        return unsafe EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_GET_TAG, tagCount, &tag) == 1 ? tag + output : nil
     }
 }
