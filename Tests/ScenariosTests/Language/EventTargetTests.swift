@@ -94,6 +94,14 @@ struct EventTargetTests {
         #expect(try verdictAndReasons(body + "expect within 2s after heal: progress").hasPrefix(expected))
     }
 
+    @Test(
+        "A write that reaches no other node tests what the others know",
+        arguments: [#"timeline at 2s set "k0" = "v" on n1"#, "workload gossip keys 1 on n1"])
+    func isolatedWriter(writes: String) throws {
+        let body = "duration 6s\ncluster nodes 2 run gossip\nnetwork loss 100%\n\(writes)\n"
+        #expect(try verdictAndReasons(body + #"expect never n2 knows "k0""#).hasPrefix("held"))
+    }
+
     @Test("A single node has no rival")
     func singleNode() throws {
         #expect(try verdict("at 2s restart n1", "never leader changes", nodes: 1).contains("only one node"))

@@ -16,7 +16,7 @@ extension BasicRun {
         case .node(let member, _): hasObserver(of: member, among: .all)
         // Before its first write there is nothing to know of a key.
         case .becameTrue(.knows(let target, let key, let value)):
-            recorder.metrics.writes > 0 && wasWritten(key, value) && holds(forRunning: target) { _ in true }
+            wasWritten(key, value) && holds(forRunning: target) { _ in true }
         case .becameTrue(.fact(let target, let name, _, let bound)):
             hasFact(name, comparableWith: bound, at: target == .any ? .random(.fixed(1), of: .all) : target)
         case .becameTrue(let condition): isAnyNodeRunning && hasObserver(for: condition)
