@@ -23,7 +23,7 @@ struct FixedPoint: Comparable {
 }
 
 extension FixedPoint {
-    /// Creates a quotient, which has a fraction unless the division is exact. The divisor must be positive.
+    /// Divides by a positive number; the quotient has a fraction unless the division is exact.
     init(_ dividend: Int64, dividedBy divisor: Int64) {
         let (quotient, remainder) = dividend.quotientAndRemainder(dividingBy: divisor)
         let rest = remainder < 0 ? remainder + divisor : remainder

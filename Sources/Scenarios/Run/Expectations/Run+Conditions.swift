@@ -25,7 +25,7 @@ extension BasicRun {
         }
     }
 
-    /// Evaluates a condition that an expectation uses as an event. Agreement on nothing does not count.
+    /// Evaluates a condition that an expectation uses as an event, where agreement on nothing does not count.
     func hasOccurred(_ condition: Scenario.Condition, since: Instant? = nil) -> Bool {
         guard isTrue(condition.asEvent, since: since) else { return false }
         switch condition {
