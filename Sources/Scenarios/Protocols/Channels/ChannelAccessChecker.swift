@@ -100,7 +100,8 @@ struct ChannelAccessChecker: Sendable {
     private mutating func checkView(for batch: Channel.Batch, _ context: EventContext) {
         let view = views[context.node] ?? Roles()
         guard let authors = viewsOfBatches[batch.hash] else {
-            if batch.author == context.node { viewsOfBatches[batch.hash] = view }
+            // An equivocating author applies its second batch only when it comes back, and may know more by then.
+            viewsOfBatches[batch.hash] = batch.author == context.node ? view : Roles()
             return
         }
         for change in authors.values where view[change.member.id].map({ Self.isLater(change, than: $0) }) ?? true {
