@@ -1,86 +1,57 @@
 import MeshCore
 
 extension Mesh.Problem.Kind {
-    /// An open channel was edited on a node that has a closed channel with the same name, which is the subject.
-    public static let channelNameShared: Self = Self("channel-name-shared")
+    /// A presence was not announced, because its channel was named without the creator; the subject is the name.
+    static let presenceRefused: Self = Self("presence-refused")
 }
 
-/// Admitting requests and envelopes to closed channels, and keeping those apart from open ones with the same name.
+/// Admitting requests and envelopes to closed channels, and catching requests that omit the creator of one.
 extension ChannelLoop {
     /// Returns whether a request may be served now; otherwise its channel has taken it over.
     mutating func admit(_ request: ChannelHost.Request, at now: ClockReading) throws(MeshError) -> Bool {
         let name: Bytes
-        var (isEdit, isJoin) = (false, false)
+        var (isEdit, isJoin, needsRole) = (false, false, true)
         switch request {
         case .append(let target, _): (name, isEdit) = (target, true)
         case .perform(let target, .join, _): (name, isJoin) = (target, true)
-        case .perform(_, .leave, _), .perform(_, .delete, _), .perform(_, .acceptLoss, _): return true
+        case .perform(let target, .leave, _), .perform(let target, .delete, _), .perform(let target, .acceptLoss, _):
+            (name, needsRole) = (target, false)
         case .health(let target, _) where channels[target]?.phase != nil: return true
         case .inspect(let target, _), .perform(let target, _, _), .health(let target, _), .sync(let target, _, _):
             name = target
+        case .command(let target, _):
+            guard let error = omittedCreator(of: target) else { return true }
+            // The caller awaits no answer.
+            host.configuration.problems.report(
+                .presenceRefused, subject: "\(target)", "the presence is not announced: \(error)")
+            throw error
         case _: return true
         }
         guard name.count > Channel.Address.nameLimit else {
-            if !isJoin { try checkNamesake(of: name, isEdit: isEdit) }
-            if isEdit, heldEdits.contains(where: { $0.name == name }) || mayBeClosed(name, at: now) {
-                // Leaves time for a link to open, and for the peer to answer.
-                heldEdits.append((request, name, now.elapsed + ChannelPeers.gracePeriod * 2))
-                return false
-            }
+            if !isJoin, let error = omittedCreator(of: name) { throw error }
             // Without the list, a new open channel may have the name of a closed one.
             if isEdit, let listingFailure, try !channel(name, rejoins: true, at: now).hasFiles {
                 throw .storage(.explained(listingFailure.text))
             }
             return true
         }
+        guard needsRole else { return true }
         let channel = try channel(name, rejoins: isEdit || isJoin, at: now)
         // The creator creates the channel by joining it.
         return isJoin && channel.isCreator || channel.admit(request, isEdit: isEdit, at: now)
     }
 
-    /// Whether an edit would start an open channel with what may be the name of a lost closed one.
-    private func mayBeClosed(_ name: Bytes, at now: ClockReading) -> Bool {
-        channels[name]?.hasFiles != true && listingFailure == nil
-            && host.memberships.mayHaveLostClosedChannel(named: name, at: now.elapsed)
-    }
-
-    /// Handles the held edits again once the node knows its channels, and refuses those that have waited too long.
-    mutating func releaseHeldEdits(at now: ClockReading) {
-        for edit in exchange(&heldEdits, with: []) {
-            if !mayBeClosed(edit.name, at: now) {
-                handle(edit.request, at: now)
-            } else if edit.deadline > now.elapsed {
-                heldEdits.append(edit)
-            } else {
-                edit.request.fail(
-                    .configuration(
-                        "this node may have lost its log, and no peer has told it yet whether \"\(edit.name)\" is a "
-                            + "closed channel; start a peer, or first join the open channel, which every node can "
-                            + "read, with \"mesh channel join --open\""))
-            }
-        }
-    }
-
-    /// Keeps a request that has merely omitted the creator from publishing its data in an open channel.
-    private func checkNamesake(of name: Bytes, isEdit: Bool) throws(MeshError) {
-        guard let closed = closedNames[name] else { return }
-        guard channels[name]?.hasFiles == true else {
-            throw .configuration(
-                "\"\(name)\" alone names an open channel, but this node knows the \(closed); "
-                    + "name the creator \(closed.creator), or join the open channel first")
-        }
-        guard isEdit else { return }
-        host.configuration.problems.report(
-            .channelNameShared, subject: "\(name)",
-            "the open channel \(name) was edited, which every node can read; this node also knows the \(closed)")
-    }
-
-    /// Records the name of a closed channel that this node has or has left; its own channel takes precedence.
-    mutating func noteName(of channel: HostedChannel) {
-        guard let closed = channel.closed, channel.hasFiles,
-            closedNames[closed.shortName] == nil || channel.isCreator
-        else { return }
-        closedNames[closed.shortName] = closed
+    /// Returns an error if this node lacks the open channel of a name, but has or has left a closed one.
+    ///
+    /// This only catches a mistake. Which channel a name means never depends on what the node knows.
+    private func omittedCreator(of name: Bytes) -> MeshError? {
+        guard name.count <= Channel.Address.nameLimit, channels[name]?.hasFiles != true else { return nil }
+        let joined = channels.values.compactMap { $0.closed != nil && $0.hasFiles ? $0.closed : nil }
+        let meant = (joined + left.keys.compactMap { ClosedChannelName(qualified: $0) }).filter { $0.resembles(name) }
+        guard !meant.isEmpty else { return nil }
+        let own = host.signer.identity?.publicKey
+        let options = meant.map { $0.option(on: own) }.sorted(by: >)
+        return .omittedCreator(of: name, options: options.prefix(5).joined(separator: " or "))
     }
 
     /// Opens a closed channel of which a peer takes this node for a member.
@@ -97,5 +68,20 @@ extension ChannelLoop {
         }
         let channel = try? channel(name, rejoins: false, at: now)
         channel?.lastUseTime = now.elapsed - HostedChannel.checkInterval * 3
+    }
+}
+
+extension MeshError {
+    private static let omittedCreatorAdvice: String = "; for the open one, first run \"mesh channel join --open\""
+
+    fileprivate static func omittedCreator(of name: Bytes, options: String) -> MeshError {
+        .configuration(
+            "\"\(name)\" alone names an open channel, which every node can read; "
+                + "for the closed one, name its creator: \(options)\(omittedCreatorAdvice)")
+    }
+
+    /// Whether a request was refused because it was probably meant for a closed channel.
+    var isOmittedCreator: Bool {
+        if case .configuration(let text) = self { text.hasSuffix(Self.omittedCreatorAdvice) } else { false }
     }
 }

@@ -68,9 +68,6 @@ extension ChannelLoop {
     /// Returns `false` if it is too early to follow the reminder.
     private mutating func follow(_ reminder: MembershipExchange.Reminder, at now: ClockReading) throws -> Bool {
         let (name, state) = (reminder.record.channel, reminder.record.state)
-        if let closed = ClosedChannelName(qualified: name), closedNames[closed.shortName] == nil {
-            closedNames[closed.shortName] = closed
-        }
         if channels[name]?.failure != nil { return false }
         guard state != .left else {
             return try stayOut(of: name, asRememberedBy: reminder.wasSealed ? nil : reminder.peer, at: now)

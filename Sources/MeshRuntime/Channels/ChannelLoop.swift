@@ -26,8 +26,6 @@ struct ChannelLoop: ~Copyable {
     var left: [Bytes: ChannelMembership] = [:]
     /// The channels that were read and found empty, oldest first; the node joins one if a peer turns out to have data.
     var dormant: [Bytes] = []
-    /// A closed channel for each short name of those that this node has or has left.
-    var closedNames: [Bytes: ClosedChannelName] = [:]
     /// Why the stored channels cannot be listed, and when to try again.
     private(set) var listingFailure: (text: String, retryTime: Instant)?
     private var due: [HostedChannel] = []
@@ -37,8 +35,6 @@ struct ChannelLoop: ~Copyable {
     private var usageTime: Instant?
     /// The earliest time at which the records of memberships are saved again.
     var membershipSaveTime: Instant = .zero
-    /// The first edits of open channels that wait until the node knows its closed ones, oldest first.
-    var heldEdits: [(request: ChannelHost.Request, name: Bytes, deadline: Instant)] = []
 
     init(_ host: ChannelHost) { self.host = host }
 
@@ -59,7 +55,6 @@ struct ChannelLoop: ~Copyable {
                 }
                 receive(envelope, at: now)
             }
-            releaseHeldEdits(at: now)
             for request in input.requests { handle(request, at: now) }
             while let next = deadlines.first, next.time <= now.elapsed {
                 _ = deadlines.popFirst()
@@ -69,11 +64,9 @@ struct ChannelLoop: ~Copyable {
             }
             advance(at: now)
             updateUsage(at: now)
-            let pollTime = heldEdits.isEmpty ? nil : now.elapsed + ChannelComparison.pollInterval
-            let times = [deadlines.first?.time, listingFailure?.retryTime, saveMemberships(), pollTime]
+            let times = [deadlines.first?.time, listingFailure?.retryTime, saveMemberships()]
             host.wait(until: times.compactMap { $0 }.min(), afterIterationFrom: start)
         }
-        for edit in heldEdits { edit.request.fail(.notRunning) }
         for channel in channels.values { channel.close() }
         host.memberships.save()
     }
@@ -115,7 +108,6 @@ struct ChannelLoop: ~Copyable {
     mutating func add(_ channel: HostedChannel) {
         channels[channel.name] = channel
         dormant.removeAll { $0 == channel.name }
-        noteName(of: channel)
         markDue(channel)
         dropIfRemoved(channel)
     }
@@ -139,7 +131,6 @@ struct ChannelLoop: ~Copyable {
         for channel in due {
             channel.isDue = false
             if !channel.isRemoved { channel.advance(at: now) }
-            noteName(of: channel)
             if channel.isRemoved {
                 dropIfRemoved(channel)
             } else if channel.isExpired(at: now.elapsed) {
@@ -232,6 +223,6 @@ struct ChannelLoop: ~Copyable {
     }
 
     private mutating func revive(_ name: Bytes, at now: ClockReading) -> HostedChannel? {
-        joinsOnContact(name) && closedNames[name] == nil ? try? channel(name, rejoins: false, at: now) : nil
+        joinsOnContact(name) ? try? channel(name, rejoins: false, at: now) : nil
     }
 }

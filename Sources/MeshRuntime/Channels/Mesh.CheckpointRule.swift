@@ -6,6 +6,9 @@ extension Mesh {
     /// All members of a channel need the same rule for it; see ``SharedChannel/checkpoint()``.
     public struct CheckpointRule: Hashable, Sendable {
         /// The name of a channel, or a prefix of names followed by `*`.
+        ///
+        /// It names open channels if the rule has an ``author``, and closed ones if not. `*` alone, and a name that
+        /// starts with a creator's key in hexadecimal and a slash, apply to closed channels in both cases.
         public var channels: Bytes
         /// The key of the checkpoint author; `nil` stands for the creator of a closed channel.
         ///
@@ -21,12 +24,12 @@ extension Mesh {
         /// Returns the checkpoint author of a channel, or `nil` if the rule does not apply to it.
         fileprivate func author(of address: Channel.Address) -> PublicKey? {
             let isPrefix = channels.slice.last == UInt8(ascii: "*")
-            let matches = [address.name, address.qualifiedName].contains {
-                isPrefix ? $0.slice.starts(with: channels.slice.dropLast()) : $0 == channels
-            }
-            guard matches else { return nil }
+            let pattern = isPrefix ? channels.slice.dropLast() : channels.slice
+            let isQualified = pattern.count > Channel.Address.nameLimit
+            let name = (isQualified ? address.qualifiedName : address.name).slice
+            guard isPrefix ? name.starts(with: pattern) : name.elementsEqual(pattern) else { return nil }
             guard let creator = address.creatorKey.flatMap({ PublicKey($0.storage) }) else { return author }
-            return author == nil || author == creator ? creator : nil
+            return author == nil || author == creator && (isQualified || pattern.isEmpty) ? creator : nil
         }
     }
 }

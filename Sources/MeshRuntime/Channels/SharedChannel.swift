@@ -12,7 +12,7 @@ extension Mesh {
     /// Any node of the mesh may join a channel, and does so by editing it or by reading one that a peer has. The node
     /// stores the channel in its directory and rejoins it automatically after a restart.
     ///
-    /// A name of up to 64 bytes is that of an open channel; see ``createClosedChannel(_:)`` for the other kind. If this
+    /// A name of up to 64 bytes always means an open channel; see ``channel(_:createdBy:)`` for the other kind. If this
     /// node knows a closed channel with the same short name, call ``SharedChannel/join()`` before using the open one.
     public func channel(_ name: Bytes) -> SharedChannel { SharedChannel(name: name, host: channels) }
 

@@ -4,7 +4,7 @@ import Synchronization
 
 /// The routes under `/channels`.
 extension ControlHandler {
-    static let channelRoutes: [Route] = (wholeChannelRoutes + closedChannelRoutes + streamRoutes).map(acceptingCreator)
+    static let channelRoutes: [Route] = addingClosedPaths(to: wholeChannelRoutes + closedChannelRoutes + streamRoutes)
 
     private static let wholeChannelRoutes: [Route] = [
         Route("GET /channels") { handler, _ in handler.respond { try await handler.mesh.channelNames.json } },
@@ -22,7 +22,8 @@ extension ControlHandler {
             }
             return ["order": .text("\(order)")]
         },
-        route("PUT /channels/CHANNEL") { channel, _ in
+        route("PUT /channels/CHANNEL", options: ["open"]) { channel, request in
+            try await checkJoin(of: channel, isOpen: request.has("open"))
             try await channel.join()
             return ["joined": .flag(true)]
         },

@@ -1,10 +1,10 @@
 import MeshCore
 import MeshHTTP
 
-/// The routes for the members of closed channels, and the parameter that names a channel's creator.
+/// The routes for the members of closed channels, and the paths that name a channel with its creator.
 extension ControlHandler {
     static let closedChannelRoutes: [Route] = [
-        Route("GET /channels?closed") { handler, _ in
+        Route("GET /closed-channels") { handler, _ in
             handler.respond {
                 let all = try await handler.mesh.channelHealth
                 return .list(all.compactMap { health in health.closedJSON(on: handler.mesh) })
@@ -23,23 +23,47 @@ extension ControlHandler {
             guard let role = [Channel.Role.reader, .writer].first(where: { "\($0)" == request.text("role") }) else {
                 throw RequestError("\"role\" must be reader or writer")
             }
-            return ["changed": .flag(try await channel.add(request.publicKey("add"), as: role))]
+            let key = try publicKey(request.text("add"), of: "\"add\"")
+            return ["changed": .flag(try await channel.add(key, as: role))]
         },
         route("POST /channels/CHANNEL?remove=") { channel, request in
-            ["changed": .flag(try await channel.remove(request.publicKey("remove")))]
+            ["changed": .flag(try await channel.remove(publicKey(request.text("remove"), of: "\"remove\"")))]
         },
     ]
 
-    /// Lets a route for one channel take `creator=KEY` or `creator=self`, which selects a closed channel.
-    static func acceptingCreator(_ route: Route) -> Route {
-        guard route.path.hasPrefix("/channels/CHANNEL") else { return route }
-        return route.accepting("creator=") { handler, request in
-            let own = handler.mesh.channels.signer.identity?.publicKey
-            guard let creator = request.text("creator") == "self" ? own : try request.publicKey("creator") else {
-                throw MeshError.noKeyForClosedChannels
+    /// Adds for each route of `/channels/CHANNEL` the same one for `/closed-channels/CREATOR/CHANNEL`.
+    ///
+    /// The creator is not a parameter, because a released node would ignore that and use the open channel.
+    static func addingClosedPaths(to routes: [Route]) -> [Route] {
+        let aliases = routes.filter { $0.path.hasPrefix("/channels/CHANNEL") }.map { route in
+            route.aliased(as: "/closed-channels/CREATOR" + route.path.dropFirst("/channels".count)) {
+                let text = String(decoding: $1.path[1], as: UTF8.self)
+                let own = $0.mesh.channels.signer.identity?.publicKey
+                guard let creator = text == "self" ? own : try publicKey(text, of: "the creator") else {
+                    throw MeshError.noKeyForClosedChannels
+                }
+                let name = ClosedChannelName(Bytes($1.path[2]), creator: creator).qualified
+                $1.path = [Array("channels".utf8), name.storage] + $1.path.dropFirst(3)
             }
-            request.path[1] = ClosedChannelName(Bytes(request.path[1]), creator: creator).qualified.storage
         }
+        return routes + aliases
+    }
+
+    /// Refuses to join an open channel in place of a closed one, unless the request says that it means the open one.
+    static func checkJoin(of channel: SharedChannel, isOpen: Bool) async throws {
+        guard channel.creator == nil else {
+            if isOpen { throw RequestError("\"open\" does not apply to a closed channel") }
+            return
+        }
+        guard !isOpen else { return }
+        do { _ = try await channel.health } catch { if error.isOmittedCreator { throw error } }
+    }
+
+    private static func publicKey(_ text: String?, of subject: String) throws -> PublicKey {
+        guard let contact = try? Contact(text ?? "") else {
+            throw RequestError("\(subject) is not a whole public key, as \"mesh keys\" prints it")
+        }
+        return contact.key
     }
 }
 
@@ -51,14 +75,5 @@ extension SharedChannel.Health {
             "creatorNode": .node(closed.creator.id),
             "isCreator": .flag(closed.creator == mesh.channels.signer.identity?.publicKey), "role": .text("\(role)"),
         ]
-    }
-}
-
-extension HTTPRequest {
-    fileprivate func publicKey(_ name: String) throws -> PublicKey {
-        guard let contact = try? Contact(text(name) ?? "") else {
-            throw RequestError("\"\(name)\" is not a whole public key, as \"mesh keys\" prints it")
-        }
-        return contact.key
     }
 }

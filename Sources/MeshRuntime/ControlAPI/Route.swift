@@ -46,7 +46,7 @@ struct Route: Sendable {
     let body: Body
     let access: Access
     /// Starts to serve a request on the server's thread, which it must not block; it replies exactly once, or throws.
-    private(set) var serve: @Sendable (ControlHandler, HTTPRequest) throws -> Void
+    let serve: @Sendable (ControlHandler, HTTPRequest) throws -> Void
     /// The segments of the path; `nil` matches any.
     private let segments: [[UInt8]?]
     /// Whether the last segment also matches all that follow.
@@ -75,19 +75,16 @@ struct Route: Sendable {
         self.serve = serve
     }
 
-    /// Returns the route with another optional parameter, which rewrites each request that has it.
-    func accepting(
-        _ option: String, _ rewrite: @escaping @Sendable (ControlHandler, inout HTTPRequest) throws -> Void
+    /// Returns the route under another path, with a function that rewrites each request to the original path.
+    func aliased(
+        as path: String, _ rewrite: @escaping @Sendable (ControlHandler, inout HTTPRequest) throws -> Void
     ) -> Route {
-        let parameter = Parameter(option[...], isRequired: false)
-        var route = self
-        route.parameters.append(parameter)
-        route.serve = { [serve] handler, request in
-            guard request.has(parameter.name) else { return try serve(handler, request) }
+        var route = Route("\(method) \(path)", body: body, access: access) { [serve] handler, request in
             var request = request
             try rewrite(handler, &request)
             try serve(handler, request)
         }
+        route.parameters = parameters
         return route
     }
 

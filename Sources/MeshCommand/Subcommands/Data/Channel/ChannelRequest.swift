@@ -16,14 +16,14 @@ struct ChannelRequest {
     }
 
     /// Replaces the name of the channel by the qualified one, if it means a closed channel.
-    mutating func resolveChannel(isChange: Bool, _ client: inout ControlClient) throws {
+    mutating func resolveChannel(_ client: inout ControlClient) throws {
         guard let name = names.first else {
-            guard !arguments.has("--creator"), !arguments.has("--open") else {
-                throw UsageError("--creator and --open need a channel")
-            }
+            guard !arguments.has("--creator") else { throw UsageError("--creator needs a channel") }
             return
         }
-        names[0] = try ChannelResolver(name: name, arguments: arguments).resolve(isChange: isChange, &client)
+        let resolver = ChannelResolver(name: name, arguments: arguments)
+        names[0] = try resolver.resolve(&client)
+        if names[0] == name, action == "append" || action == "edit" { try resolver.warnOfNamesakes(&client) }
     }
 
     var action: String { arguments.operands[0] }

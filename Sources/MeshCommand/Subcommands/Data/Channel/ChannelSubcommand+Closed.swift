@@ -8,8 +8,6 @@ extension ChannelSubcommand {
         guard let closed = ClosedChannelName(qualified: request.names[0]), closed.shortName == name else {
             throw UsageError("a channel name must be 1 to \(Channel.Address.nameLimit) bytes long")
         }
-        let listing = try client.request("GET", "/channels?closed")
-        guard listing.status != 400 else { throw UsageError("this node is too old for closed channels; upgrade it") }
         let before = try JSON(parsing: client.expect("GET", "/channels")).array?.map { Bytes(bytes($0)) } ?? []
         _ = try client.expect("PUT", request.channel)
         let isNew = !before.contains(closed.qualified)
@@ -18,12 +16,12 @@ extension ChannelSubcommand {
         ]
         let text =
             (isNew ? "created the \(closed)" : "the \(closed) exists already")
-            + "\nits members name it with --creator \(closed.creator.id)"
+            + "\nname it with --creator self here, and with --creator \(closed.creator.id) on other nodes"
         Terminal.print(request.isJSON ? "\(json)" : text)
         if before.contains(name) {
             Terminal.error(
                 "mesh: warning: the open channel \"\(name)\" stays open and separate; "
-                    + "choose between the two with --creator self or --open")
+                    + "every command without --creator uses that one")
         }
         return .success
     }
@@ -77,9 +75,9 @@ extension ChannelSubcommand {
         let open = names.filter { ClosedChannelName(qualified: Bytes(bytes($0))) == nil }
         for name in open { Terminal.print(line(name)) }
         guard open.count < names.count else { return .success }
-        for channel in try JSON(parsing: client.expect("GET", "/channels?closed")).array ?? [] {
+        for channel in try JSON(parsing: client.expect("GET", "/closed-channels")).array ?? [] {
             let creator = channel["isCreator"]?.bool == true ? "self" : line(channel["creatorNode"])
-            Terminal.print("\(line(channel["shortName"]))\tclosed, creator \(creator), \(line(channel["role"]))")
+            Terminal.print("\(line(channel["shortName"])) --creator \(creator)\tclosed, \(line(channel["role"]))")
         }
         return .success
     }

@@ -36,15 +36,11 @@ enum ChannelSubcommand {
             Action(word: "create", operands: "CHANNEL", counts: 1...1, run: create),
             Action(word: "add", operands: "CHANNEL reader|writer KEY...", counts: 3...Int.max, run: assign),
             Action(word: "remove", operands: "CHANNEL KEY...", counts: 2...Int.max, run: assign),
+            Action(word: "join", operands: "CHANNEL", counts: 1...1, options: ["--open"], run: manage),
         ]
-        + ["join", "leave", "delete", "accept-loss", "checkpoint", "pause", "resume"].map {
+        + ["leave", "delete", "accept-loss", "checkpoint", "pause", "resume"].map {
             Action(word: $0, operands: "CHANNEL", counts: 1...1, run: manage)
         }
-
-    /// The actions that may take a name alone for the closed channel of another node, because they cannot harm it.
-    private static let harmlessActions: [String] = [
-        "read", "watch", "entry", "compare", "list", "status", "members", "add", "remove",
-    ]
 
     static let definition = Subcommand(
         name: "channel",
@@ -62,7 +58,7 @@ enum ChannelSubcommand {
             Option(name: "--hex", value: nil, summary: "each KEY, TEXT and VALUE operand is in hexadecimal"),
             Option(
                 name: "--creator", value: "NODE", summary: "the closed channel of self, a trusted node id, or a KEY"),
-            Option(name: "--open", value: nil, summary: "the open channel, although a closed one has the same name"),
+            Option(name: "--open", value: nil, summary: "join: the open channel, although a closed one has its name"),
         ],
         details: """
             A channel is a set of CRDTs that several nodes edit concurrently. A node can edit at any time, even
@@ -89,8 +85,9 @@ enum ChannelSubcommand {
               resume FOLDER CHANNEL                                sync again
 
             Every node can read and edit an open channel, which needs no "create". A closed channel goes only to its
-            members. KEY is what "mesh keys" prints, or the folder of a node. On the creator, the name is enough. Other
-            members add --creator, without which they can only read, and only if the name is unambiguous.
+            members. KEY is what "mesh keys" prints, or the folder of a node. A closed channel is named with --creator,
+            even on its creator; a name alone always means the open channel. Only create, add and remove imply
+            --creator self.
 
             Each stream has one CRDT of every type, and so has each key of its map. PATH is [map KEY]... TYPE, and
             "log" if omitted. The types and their operations are:
@@ -111,7 +108,7 @@ enum ChannelSubcommand {
             .success: "the operation succeeded",
             .failure: "too few nodes stored the edit in time, but it is applied; there is no such entry or value; "
                 + "status: a channel has a problem; leave: no other member has everything; "
-                + "remove: a key is not a member's",
+                + "leave, delete: the node is not a member; remove: a key is not a member's",
             .usage: "invalid arguments, the node is not running, its role forbids the request, or the request failed",
         ],
         examples: [
@@ -121,6 +118,7 @@ enum ChannelSubcommand {
             ("mesh channel read b project likes map --limit 100", "the first keys, and a cursor for --after"),
             ("mesh channel create a plans", "a closed channel, of which a is the only member"),
             ("mesh channel add a plans writer $(mesh keys b)", "b gets the channel, and may edit it"),
+            ("mesh channel append a plans notes \"in May\" --creator self", "on b, it is --creator a"),
         ],
         operandKind: .wordAndFiles(actions.map(\.word)),
         run: { try await run($0) })
@@ -138,7 +136,7 @@ enum ChannelSubcommand {
             throw UsageError("\"mesh channel \(action.word)\" needs FOLDER \(action.operands)")
         }
         let common =
-            ["--json"] + (["create", "add", "remove"].contains(action.word) ? [] : ["--held", "--open"])
+            ["--json"] + (ChannelResolver.creatorActions.contains(action.word) ? [] : ["--held"])
             + (action.word == "create" ? [] : ["--creator"])
         for option in definition.options.map(\.name)
         where arguments.has(option) && !(action.options + common).contains(option) {
@@ -147,7 +145,7 @@ enum ChannelSubcommand {
         var request = try ChannelRequest(arguments)
         var client = try await NodeFolder(operands[1]).connect()
         if request.needsCheckedParameters { try client.requireCheckedParameters() }
-        try request.resolveChannel(isChange: !harmlessActions.contains(action.word), &client)
+        try request.resolveChannel(&client)
         do { return try action.run(request, &client) } catch let error as CRDTPath.ParseError {
             throw UsageError("\(error)", hint: "\"mesh channel --help\" lists the types and their operations.")
         }
@@ -192,7 +190,7 @@ enum ChannelSubcommand {
     {
         let answer =
             switch request.action {
-            case "join": try client.request("PUT", request.channel)
+            case "join": try client.request("PUT", request.channel + (request.arguments.has("--open") ? "?open" : ""))
             case "delete": try client.request("DELETE", request.channel)
             case let word: try client.request("POST", request.channel + "?\(word)")
             }
@@ -204,8 +202,9 @@ enum ChannelSubcommand {
             Terminal.print("made checkpoint \(number); \"mesh sync\" waits until the connected members have it")
         }
         if (json["left"] ?? json["deleted"])?.bool == false {
-            Terminal.error("mesh: this node was not a member of the channel \"\(request.names[0])\"")
-        } else if json["member"]?.bool == false {
+            return failure("this node is not a member of the channel \"\(request.names[0])\", so nothing was removed")
+        }
+        if json["member"]?.bool == false {
             Terminal.error("mesh: warning: this node is not a member of the channel \"\(request.names[0])\"")
         }
         return .success
