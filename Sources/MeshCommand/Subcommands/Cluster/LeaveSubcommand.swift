@@ -1,3 +1,4 @@
+import MeshCore
 import MeshRuntime
 
 /// `mesh leave`: makes a running node leave its cluster permanently.
@@ -24,7 +25,13 @@ enum LeaveSubcommand {
         run: { arguments in
             guard arguments.operands.count == 1 else { throw UsageError("\"mesh leave\" needs one folder") }
             var client = try await NodeFolder(arguments.operands[0]).connect()
+            let unchecked = try client.checksParameters() ? [] : try ChannelResolver.channelNames(&client)
             _ = try client.expect("POST", arguments.has("--force") ? "/leave?force" : "/leave")
+            guard !unchecked.isEmpty else { return .success }
+            let names = unchecked.prefix(10).map(\.description) + (unchecked.count > 10 ? ["..."] : [])
+            Terminal.error(
+                "mesh: warning: this node is too old to hand over its channels (\(names.joined(separator: ", "))); "
+                    + "some edits may be only in its folder, so keep that or save it with \"mesh backup --offline\"")
             return .success
         })
 }

@@ -20,6 +20,10 @@ struct BackupCommandTests {
         #expect(try mesh("backup --verify saved").contains("channels: 1, with 1 entry"))
         #expect(try mesh("backup b copy --offline", status: 2).contains("is using this log"))
         #expect(try mesh("backup a a/key", status: 2).contains("exists and is not a backup"))
+        try FileManager.default.createSymbolicLink(atPath: nodes.path("link"), withDestinationPath: "a/log")
+        for path in ["a/log/saved", "b/log/channels/saved", "link/saved"] {
+            #expect(try mesh("backup a \(path)", status: 2).contains("is in the log folder"))
+        }
         #expect(try mesh("restore saved x a", status: 2).contains("never overwrites"))
         #expect(try mesh("restore saved x ./x", status: 2).contains("named twice"))
         let bytes = try Data(contentsOf: nodes.folder.appendingPathComponent("saved"))

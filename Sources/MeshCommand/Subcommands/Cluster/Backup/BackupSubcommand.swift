@@ -50,6 +50,7 @@ enum BackupSubcommand {
         guard path != "-" || !Platform.isTerminal(STDOUT_FILENO) else {
             throw UsageError("a backup is binary, and standard output is a terminal", hint: "name a file")
         }
+        if path != "-" { try checkIsOutsideLogs(path, of: folder) }
         // Exceeding the file size limit must be reported as an error, not kill the process.
         signal(SIGXFSZ, SIG_IGN)
         let backup = try await BackupReport.translatingErrors { try await save(folder, to: path, arguments) }
@@ -109,6 +110,24 @@ enum BackupSubcommand {
         var backup = try reader.finish()
         backup.path = path
         return try file?.commit(backup) ?? backup
+    }
+
+    /// Refuses a file below the log folder of any node, which manages the files there and loses them together.
+    private static func checkIsOutsideLogs(_ path: String, of folder: NodeFolder) throws {
+        let ownLog = URL(fileURLWithPath: folder.logPath).resolvingSymlinksInPath().path
+        // Links are resolved only in a path that exists.
+        var parent = URL(fileURLWithPath: path).resolvingSymlinksInPath().deletingLastPathComponent()
+            .resolvingSymlinksInPath()
+        while parent.pathComponents.count > 1 {
+            let owner = NodeFolder(parent.deletingLastPathComponent().path)
+            let isLog = parent.path == owner.logPath && Files.exists(owner.keyPath) && Files.exists(owner.settingsPath)
+            guard !isLog, parent.path != ownLog else {
+                throw UsageError(
+                    "\(path) is in the log folder of a node, and would be lost with it; no backup was saved",
+                    hint: "name a file elsewhere, preferably on another disk")
+            }
+            parent.deleteLastPathComponent()
+        }
     }
 
     private static func checkIsRunning(_ folder: NodeFolder) async throws {
