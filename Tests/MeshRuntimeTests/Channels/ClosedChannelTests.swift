@@ -85,7 +85,9 @@ struct ClosedChannelTests {
         try await group[1].stream("s").append("first's", until: .heldBy(1))
         let (open, own) = (group.nodes[1].channel("c"), try await group.nodes[1].createClosedChannel("c"))
         await expectRefusal("alone names an open channel") { try await open.stream("s").append("secret") }
+        open.setPresence(status: "secret")
         try await own.stream("s").append("second's")
+        #expect(try await !group.nodes[1].channelNames.contains("c"))
         try await open.join()
         try await open.stream("s").append("public")
         #expect(try await own.stream("s").content.log.entries.map(\.value) == ["second's"])

@@ -25,8 +25,9 @@ struct ChannelLossTests {
         try nodes.mesh("channel", "join", "b", "open")
         try nodes.mesh("channel", "create", "a", "secret")
         try nodes.mesh("channel", "add", "a", "secret", "reader", "b")
-        for name in ["open", "secret"] {
-            #expect(try nodes.mesh("channel", "append", "a", name, "s", "first", "--held", "1").status == 0)
+        for name in [["open"], ["secret", "--creator", "self"]] {
+            let arguments = ["channel", "append", "a"] + name + ["s", "first", "--held", "1"]
+            #expect(try MeshCommand.run(arguments, folder: nodes.folder).status == 0)
         }
         for name in ["a", "b"] {
             #expect(try nodes.mesh("sync", name).status == 0)
@@ -36,18 +37,20 @@ struct ChannelLossTests {
             try waitUntilReady(name, nodes)
             #expect(nodes.json("/channels?health", of: name)?.array?.map { $0["entries"]?.int } == [1, 1])
         }
-        #expect(try nodes.mesh("channel", "append", "a", "secret", "s", "second", "--held", "1").status == 0)
-        #expect(try nodes.mesh("channel", "read", "b", "secret", "s").output == "first\nsecond\n")
+        #expect(
+            try nodes.mesh("channel", "append", "a", "secret", "s", "second", "--creator", "a", "--held", "1").status
+                == 0)
+        #expect(try nodes.mesh("channel", "read", "b", "secret", "s", "--creator", "a").output == "first\nsecond\n")
         #expect(nodes.stop("c") == 0)
         let known = try Data(contentsOf: URL(fileURLWithPath: nodes.path("c/log/channel-members")))
         #expect(known.range(of: Data("open".utf8)) != nil && known.range(of: Data("secret".utf8)) == nil)
     }
 
-    @Test("Outsiders reveal the loss of a closed channel, and until then its name starts no open channel")
+    @Test("Outsiders reveal the loss of a closed channel, and until then its edits are refused")
     func lostClosedChannel() throws {
         let nodes = try cluster()
         try nodes.mesh("channel", "create", "a", "secret")
-        #expect(try nodes.mesh("channel", "append", "a", "secret", "s", "first").status == 0)
+        #expect(try nodes.mesh("channel", "append", "a", "secret", "s", "first", "--creator", "a").status == 0)
         // A peer has a record once it has answered a later probe.
         try nodes.mesh("channel", "append", "a", "open", "s", "first")
         for name in ["a", "c"] { #expect(try nodes.mesh("sync", name).status == 0) }
@@ -58,17 +61,17 @@ struct ChannelLossTests {
         try FileManager.default.removeItem(atPath: nodes.path("a/log"))
         try nodes.start("a")
         #expect(nodes.eventually { nodes.json("/status", of: "a") != nil })
-        let refused = try nodes.mesh("channel", "append", "a", "secret", "s", "second")
-        #expect(refused.status == 2 && refused.error.contains("may have lost its log"), "\(refused.error)")
-        #expect(try nodes.mesh("channel", "join", "a", "other", "--open").status == 0)
+        let refused = try nodes.mesh("channel", "append", "a", "secret", "s", "second", "--creator", "a")
+        #expect(refused.status == 2 && refused.error.contains("has no closed channel"), "\(refused.error)")
+        #expect(try nodes.mesh("channel", "list", "a").output.isEmpty)
         #expect(try nodes.mesh("channel", "append", "a", "other", "s", "first").status == 0)
 
         try nodes.start("c")
         #expect(nodes.eventually { nodes.log(of: "a").contains("/secret is damaged") }, "\(nodes.log(of: "a"))")
         #expect(nodes.json("/health", of: "a")?["ready"]?.bool != true)
-        #expect(try nodes.mesh("channel", "status", "a", "secret").status == 1)
-        #expect(try nodes.mesh("channel", "accept-loss", "a", "secret").status == 0)
-        #expect(try nodes.mesh("channel", "append", "a", "secret", "s", "third").status == 0)
+        #expect(try nodes.mesh("channel", "status", "a", "secret", "--creator", "a").status == 1)
+        #expect(try nodes.mesh("channel", "accept-loss", "a", "secret", "--creator", "a").status == 0)
+        #expect(try nodes.mesh("channel", "append", "a", "secret", "s", "third", "--creator", "a").status == 0)
         #expect(try nodes.mesh("channel", "read", "c", "secret", "s").output.isEmpty)
     }
 

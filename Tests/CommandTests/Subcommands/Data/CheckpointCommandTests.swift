@@ -45,14 +45,14 @@ struct CheckpointCommandTests {
 
     @Test("A checkpoint erases open and closed channels, is backed up, and is reported by a node that distrusts it")
     func erasing() throws {
-        let (rules, secret) = ("notes*=\(try key("a")),creator", "q7Zk2Xw9Lm4Rv8Tb")
+        let (rules, secret) = ("notes*=\(try key("a")),own=\(try key("b")),plans=creator", "q7Zk2Xw9Lm4Rv8Tb")
         try start("a", checkpoints: rules)
         try start("b", checkpoints: rules)
         try mesh("propose a put ready yes")
         try mesh("channel create b plans")
         try mesh("channel add b plans reader a")
         // The author has not joined the open channel, and does so by itself.
-        for channel in ["notes", "plans"] {
+        for channel in ["notes", "plans --creator self"] {
             try mesh("channel edit b \(channel) s set insert \(secret) --held 1")
             try mesh("channel edit b \(channel) s set remove \(secret) --held 1")
             try mesh("channel edit b \(channel) s text insert abcdef --held 1")
@@ -65,7 +65,10 @@ struct CheckpointCommandTests {
         #expect(try mesh("channel checkpoint b notes", status: 2).contains("ask that node"))
         #expect(try mesh("channel checkpoint b other", status: 2).contains("does not use checkpoints"))
         #expect(try mesh("channel checkpoint a notes").contains("made checkpoint 1"))
-        #expect(try mesh("channel checkpoint b plans").contains("made checkpoint 1"))
+        #expect(try mesh("channel checkpoint b plans --creator self").contains("made checkpoint 1"))
+        // A rule with a name and a key is about the open channel.
+        try mesh("channel create b own")
+        #expect(try mesh("channel checkpoint b own --creator self", status: 2).contains("does not use checkpoints"))
         try mesh("sync a")
         #expect(try mesh("channel status b notes").contains("checkpoint 1"))
         #expect(try mesh("channel read b notes s text --after \(cursor)").contains("cdefghi"))

@@ -11,7 +11,7 @@ struct ClosedChannelCommandTests {
         try run(nodes, "channel create a plans")
         let key = try run(nodes, "keys b").trimmingCharacters(in: .newlines)
         try run(nodes, "channel add a plans writer \(key)")
-        try run(nodes, "channel append a plans s top-secret-1 --held 1")
+        try run(nodes, "channel append a plans s top-secret-1 --creator self --held 1")
         return nodes
     }
 
@@ -46,13 +46,13 @@ struct ClosedChannelCommandTests {
         }
     }
 
-    @Test("An outsider is refused and stores nothing, and a name never selects the wrong channel silently")
+    @Test("An outsider is refused and stores nothing")
     func outsider() throws {
         let nodes = try makeNodes()
-        #expect(try run(nodes, "channel list b").hasPrefix("plans\tclosed, creator n"))
-        #expect(try run(nodes, "channel read b plans s").hasPrefix("top-secret-1\nmesh: using the closed channel"))
-        #expect(try run(nodes, "channel append b plans s x", status: 2).contains("--creator n"))
-        #expect(try run(nodes, "channel members a plans").split(separator: "\n").count == 2)
+        let row = try #require(
+            try run(nodes, "channel list b").wholeMatch(of: /(plans --creator n\d+)\tclosed, writer\n/))
+        #expect(try run(nodes, "channel read b \(row.1) s") == "top-secret-1\n")
+        #expect(try run(nodes, "channel members a plans --creator self").split(separator: "\n").count == 2)
         #expect(try run(nodes, "channel remove a plans c", status: 1).contains("not a member"))
         #expect(try run(nodes, "channel add a plans reader n5", status: 2).contains("whole public key"))
         #expect(try run(nodes, "channel read c plans s --creator a", status: 2).contains("not a member"))
@@ -61,10 +61,12 @@ struct ClosedChannelCommandTests {
         var member = try ControlClient(folder: nodes.path("b"))
         var outsider = try ControlClient(folder: nodes.path("c"))
         #expect(
-            try member.request("POST", "/channels/plans/s?creator=\(key)", Array("top-secret-2".utf8)).status == 200)
+            try member.request("POST", "/closed-channels/\(key)/plans/s", Array("top-secret-2".utf8)).status == 200)
         #expect(try member.request("POST", "/channels/plans/s", Array("top-secret-3".utf8)).status == 409)
-        #expect(try member.request("POST", "/channels/plans?creator=\(key)&add=\(key)&role=reader").status == 403)
-        #expect(try outsider.request("PUT", "/channels/plans?creator=\(key)").status == 403)
+        #expect(try member.request("POST", "/closed-channels/\(key)/plans?add=\(key)&role=reader").status == 403)
+        #expect(try outsider.request("PUT", "/closed-channels/\(key)/plans").status == 403)
+        #expect(try member.request("PUT", "/channels/plans").status == 409)
+        #expect(try member.request("PUT", "/closed-channels/n1/plans").status == 400)
 
         try run(nodes, "sync a")
         try run(nodes, "sync c")
@@ -74,20 +76,40 @@ struct ClosedChannelCommandTests {
         for path in ["c", "outside.backup"] {
             #expect(files(nodes, path, with: "top-secret") + files(nodes, path, with: "plans") == [])
         }
+    }
+
+    @Test("A name alone is refused until the node joins the open channel, and never means a closed one")
+    func omittedCreator() throws {
+        let nodes = try makeNodes()
+        let key = try run(nodes, "keys a").prefix { $0 != "@" }
+        for line in [
+            "append a plans s x", "read a plans s", "watch a plans s", "members a plans", "join a plans",
+            "delete a plans", "append a self/plans s x", "append a \(key)/plans s x",
+        ] {
+            #expect(try run(nodes, "channel \(line)", status: 2).contains("--creator self"))
+        }
+        try run(nodes, "channel create b plans")
+        #expect(try run(nodes, "channel append b plans s x", status: 2).contains("--creator self or --creator n"))
+        #expect(try run(nodes, "channel read b plans s --creator self").isEmpty)
 
         try run(nodes, "channel join a plans --open")
-        #expect(try run(nodes, "channel append a plans s x", status: 2).contains("several channels"))
+        #expect(try run(nodes, "channel append a plans s public").contains("warning: editing the open channel"))
+        #expect(try run(nodes, "channel read a plans s") == "public\n")
+        #expect(try run(nodes, "channel read a plans s --creator self") == "top-secret-1\n")
     }
 
     @Test("A join by name alone does not replace a closed channel that the node has left by an open one")
     func returning() throws {
         let nodes = try makeNodes()
-        try run(nodes, "channel leave a plans")
+        try run(nodes, "channel leave a plans --creator self")
         #expect(try run(nodes, "channel join a plans", status: 2).contains("--creator"))
         try run(nodes, "channel append a plans s top-secret-2", status: 2)
         try run(nodes, "channel join a plans --creator self")
-        try wait(nodes, "channel read a plans s", for: "top-secret-1")
+        try wait(nodes, "channel read a plans s --creator self", for: "top-secret-1")
         for action in ["join", "leave", "join"] { try run(nodes, "channel \(action) a other") }
+        for action in ["leave", "delete"] {
+            #expect(try run(nodes, "channel \(action) a ohter", status: 1).contains("not a member"))
+        }
     }
 
     @Test("Roles survive restarts, and a writer that is removed while it is away loses only its unseen edits")
@@ -99,7 +121,7 @@ struct ClosedChannelCommandTests {
         try run(nodes, "channel append b plans s unseen --creator a")
         nodes.kill("b")
         try run(nodes, "channel remove a plans b")
-        try run(nodes, "channel append a plans s top-secret-2 --held 1")
+        try run(nodes, "channel append a plans s top-secret-2 --creator self --held 1")
         for name in ["a", "c"] { nodes.kill(name) }
         for name in ["b", "c"] { try nodes.start(name) }
         try wait(nodes, "channel list b", for: "outsider")
@@ -129,7 +151,7 @@ struct ClosedChannelCommandTests {
         #expect(files(nodes, "y", with: "top-secret") == [])
         try nodes.start("x")
         defer { nodes.kill("x") }
-        try wait(nodes, "channel read x plans s", for: "top-secret-1")
+        try wait(nodes, "channel read x plans s --creator a", for: "top-secret-1")
         #expect(try run(nodes, "channel append x plans s more --creator a", status: 2).contains("read-only"))
     }
 }
