@@ -23,7 +23,7 @@ struct BadInputTests {
         "channel": ["read FILE project messages"], "attach": ["FILE app.db --tables notes"],
         "peers": ["FILE"], "pause": ["FILE"], "resume": ["FILE"], "entries": ["FILE"], "events": ["FILE"],
         "send": ["FILE hello"], "backup": ["FILE out", "--offline FILE out"], "restore": ["FILE new"],
-        "test": ["-w echo --time-limit 1 --bin FILE"],
+        "dm": ["FILE n1 hello"], "interactive": ["FILE"], "test": ["-w echo --time-limit 1 --bin FILE"],
         // It generates its own scenarios.
         "crash-matrix": [],
         // They take a word, a port or messages.

@@ -4,7 +4,7 @@ enum RuntimeSubcommand: String, CaseIterable {
     case test, maelstrom
     case `init`, node, status, peers, token, join, keys, leave, remove, sync, pause, resume
     case recover, backup, restore, wal
-    case propose, entries, set, get, watch, send, events, channel, attach
+    case propose, entries, set, get, watch, send, dm, interactive, events, channel, attach
 
     var definition: Subcommand {
         switch self {
@@ -35,6 +35,8 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .pause: PauseSubcommand.pause
         case .resume: PauseSubcommand.resume
         case .send: SendSubcommand.definition
+        case .dm: SendSubcommand.direct
+        case .interactive: InteractiveSubcommand.definition
         case .events: EventsSubcommand.definition
         case .entries: EntriesSubcommand.definition
         case .channel: ChannelSubcommand.definition
@@ -59,7 +61,7 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .maelstrom: .builtInProtocols
         case .`init`, .node, .status, .token, .join, .keys, .leave, .remove, .sync, .recover, .wal: .cluster
         case .peers, .pause, .resume, .backup, .restore: .cluster
-        case .propose, .entries, .set, .get, .watch, .send, .events, .channel, .attach: .data
+        case .propose, .entries, .set, .get, .watch, .send, .dm, .interactive, .events, .channel, .attach: .data
         }
     }
 }

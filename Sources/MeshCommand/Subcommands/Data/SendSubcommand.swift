@@ -1,7 +1,7 @@
 import MeshCore
 import MeshRuntime
 
-/// `mesh send`: sends a broadcast or a direct message.
+/// `mesh send` and `mesh dm`: send a broadcast or a direct message.
 enum SendSubcommand {
     static let definition = Subcommand(
         name: "send",
@@ -23,15 +23,52 @@ enum SendSubcommand {
         operandKind: .wordAndFiles([]),
         run: { try await run($0) })
 
+    static let direct: Subcommand = Subcommand(
+        name: "dm",
+        group: .data,
+        summary: "send a direct message to one node",
+        operands: "FOLDER NODE [TEXT]",
+        options: [],
+        details: """
+            The same as "mesh send FOLDER TEXT --to NODE": it waits for the receipt, and prints the message's id.
+            NODE is the receiver's id or folder. If TEXT is omitted or is -, it is read from standard input.
+            """,
+        exitStatuses: [
+            .success: "the receiver has the message",
+            .failure: "no receipt arrived; the receiver may or may not have the message",
+            .usage: "invalid arguments, the node is not running, or nothing was sent",
+        ],
+        examples: [("mesh dm a b hello", "from the node in folder a to that in folder b")],
+        operandKind: .wordAndFiles([]),
+        run: { arguments in
+            let operands = arguments.operands
+            guard operands.count == 2 || operands.count == 3 else {
+                throw UsageError(
+                    "\"mesh dm\" needs a folder, a node and one text", hint: "write \"mesh dm a b 'hello there'\"")
+            }
+            return try await send(
+                StoredValue.value(operands.count == 3 ? operands[2] : nil), to: NodeID(operand: operands[1]),
+                through: NodeFolder(operands[0]))
+        })
+
     private static func run(_ arguments: Arguments) async throws -> ExitStatus {
         let operands = arguments.operands
         guard operands.count == 1 || operands.count == 2 else {
             throw UsageError("\"mesh send\" needs a folder and one text", hint: "write \"mesh send a 'hello there'\"")
         }
         let receiver = try arguments.value("--to").map { try NodeID(operand: $0) }
-        var client = try await NodeFolder(operands[0]).connect()
-        let text = try StoredValue.value(operands.count == 2 ? operands[1] : nil)
-        let answer = try client.request("POST", receiver.map { "/messages/\($0)?wait" } ?? "/messages", text)
+        return try await send(
+            StoredValue.value(operands.count == 2 ? operands[1] : nil), to: receiver, through: NodeFolder(operands[0]))
+    }
+
+    /// Sends a message, waits for the receipt of a direct one, and prints its id.
+    ///
+    /// - Parameter text: Evaluated once the node is known to run, because it may wait for standard input.
+    static func send(
+        _ text: @autoclosure () throws -> [UInt8], to receiver: NodeID?, through folder: NodeFolder
+    ) async throws -> ExitStatus {
+        var client = try await folder.connect()
+        let answer = try client.request("POST", receiver.map { "/messages/\($0)?wait" } ?? "/messages", text())
         if answer.status == 504, let receiver {
             Terminal.error("mesh: \(receiver) did not acknowledge the message, which may or may not have arrived")
             return .failure

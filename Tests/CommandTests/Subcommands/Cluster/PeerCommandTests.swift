@@ -3,7 +3,7 @@ import MeshCore
 import MeshRuntime
 import Testing
 
-@Suite("mesh send, peers, pause and entries", .serialized)
+@Suite("mesh send, dm, interactive, peers, pause and entries", .serialized)
 struct PeerCommandTests {
     @Test("An operator sends messages, cuts a link, pauses a node and lists entries")
     func operate() throws {
@@ -37,6 +37,44 @@ struct PeerCommandTests {
         #expect(try nodes.mesh("resume", "b").status == 0)
         #expect(try nodes.eventually { try nodes.mesh("get", "a", "offline").output == "yes" })
         #expect(try nodes.eventually { try nodes.mesh("status").status == 0 })
+    }
+
+    @Test("An interactive session prints what arrives, runs its commands, and stops at /quit or a failed line")
+    func interactive() throws {
+        let nodes = try NodeProcesses(["a", "b"])
+        let (a, b) = (try nodes.publicKey(of: "a").id, try nodes.publicKey(of: "b").id)
+        func session(_ input: String) throws -> MeshCommand.Result {
+            try MeshCommand.run(["interactive", "a"], folder: nodes.folder, input: input)
+        }
+        let (listener, typed) = (Process(), Pipe())
+        try Data().write(to: URL(filePath: nodes.path("session.errors")))
+        listener.executableURL = MeshCommand.executable
+        listener.arguments = ["interactive", nodes.path("b")]
+        listener.standardInput = typed
+        listener.standardOutput = FileHandle(forWritingAtPath: nodes.path("session.errors"))
+        listener.standardError = listener.standardOutput
+        try listener.run()
+        defer { try? typed.fileHandleForWriting.close() }
+        func hasPrinted(_ line: String) -> Bool { nodes.log(of: "session").contains(line + "\n") }
+
+        // Messages are not stored, so repeat one until the session listens.
+        try #require(
+            nodes.eventually {
+                try nodes.mesh("dm", "a", "b", "one\ntwo").output.hasPrefix("\(a)#")
+                    && hasPrinted("\(a) (direct): one\\x0atwo")
+            })
+        let result = try session("\n/dm  \(b) two  words\n//etc\n/status\n/peers\n/quit\n/unknown\n")
+        #expect(result.status == 0 && result.output.contains("committed") && result.output.contains("connected"))
+        #expect(nodes.eventually { hasPrinted("\(a) (direct): two  words") && hasPrinted("\(a): /etc") })
+        for (line, error) in [("/peer", "\"/peers\"?"), ("/dm b", "a node and a text"), ("/quit now", "no operands")] {
+            let failed = try session("\(line)\nnot sent\n")
+            #expect(failed.status == 2 && failed.error.contains(error) && failed.output.isEmpty, "\(line)")
+        }
+        #expect(try nodes.mesh("dm", "a", "n7", "hello").error.contains("nothing was sent"))
+
+        #expect(nodes.stop("b") == 0)
+        try #require(nodes.eventually { !listener.isRunning })
+        #expect(listener.terminationStatus == 0 && hasPrinted("mesh: the node has stopped"))
     }
 
     @Test("A follower of the log gets every entry once and in order, the earlier ones and the new ones")
