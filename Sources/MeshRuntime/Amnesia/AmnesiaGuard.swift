@@ -83,7 +83,7 @@ final class AmnesiaGuard: @unchecked Sendable {
 
     /// Remembers how far a peer has got, and returns whether the node may process its message.
     func admits(_ message: Raft.Message, from peer: NodeID) -> Bool {
-        if let mark = LogMark(message) { history.raiseMark(of: peer, to: mark) }
+        if let mark = LogMark(message), !exchange.unreported.contains(peer) { history.raiseMark(of: peer, to: mark) }
         guard divergence.admits(message, from: peer) else { return false }
         guard hold.isActive else { return true }
         if hold.isUnproven {

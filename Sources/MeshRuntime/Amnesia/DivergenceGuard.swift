@@ -162,7 +162,9 @@ struct DivergenceGuard {
         var known: Set<UInt64> = []
         for member in status.configuration.members where member.id != status.id {
             guard let peer = exchange.peers[member.id], peer.currentReport?.isAmnesiac == false, peer.conflict == nil,
-                let summary = peer.summary
+                let summary = peer.summary,
+                // A stalled first leader may have chosen an id, which it reports before any message of a later term.
+                history.last[member.id]?.mark.term == status.term.rawValue
             else { return nil }
             if summary.clusterID != 0 { known.insert(summary.clusterID) }
         }

@@ -35,7 +35,11 @@ final class LogExchange {
     var summary: LogSummary?
     /// The peers whose summaries the guard has not seen.
     var newSummaries: Set<NodeID> = []
-    /// The latest such node that the guard has not seen.
+    /// The peers whose first report on their link is outstanding.
+    ///
+    /// Their messages raise no mark: the record may be of an earlier start, whose end they would then seem to have lost.
+    var unreported: Set<NodeID> = []
+    /// The latest refused peer that the guard has not seen.
     var refusedPeer: RefusedPeer?
     /// Whether a hello has arrived that the guard has not answered.
     var hasNewHello: Bool = false

@@ -114,7 +114,12 @@ extension TCPTransport {
             link: peers[peer]?.link, starts: starts, record: hello.record, summary: hello.summary)
         history?.exchange?.newSummaries.insert(peer)
         history?.exchange?.hasNewHello = true
-        if starts == nil { note(hello.starts, nil, of: peer) }
+        if starts == nil {
+            history?.exchange?.unreported.remove(peer)
+            note(hello.starts, nil, of: peer)
+        } else {
+            history?.exchange?.unreported.insert(peer)
+        }
     }
 
     /// Records that a node was refused although it remembers this one.
@@ -129,6 +134,7 @@ extension TCPTransport {
     /// Handles a peer's ``LogReport``.
     mutating func receive(_ report: LogReport, from link: Link) {
         guard let id = link.key?.id, let exchange = history?.exchange, exchange.peers[id]?.link === link else { return }
+        exchange.unreported.remove(id)
         exchange.peers[id]?.report = report
         exchange.peers[id]?.summary = report.summary
         exchange.newSummaries.insert(id)
