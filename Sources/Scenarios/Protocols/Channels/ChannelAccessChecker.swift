@@ -50,6 +50,12 @@ struct ChannelAccessChecker: Sendable {
                 checkView(for: batch, context)
                 hasChanged = true
             }
+            // An equivocating author may be the first to apply a batch that others have stored.
+            if case .persist(.keep(let item), _) = effect, case .batch(let batch) = item.kind,
+                batch.author != context.node, !viewsOfBatches.contains(batch.hash)
+            {
+                viewsOfBatches[batch.hash] = Roles()
+            }
             if case .output(.recalled) = effect { hasChanged = true }
             if case .output(.held) = effect { hasAssigned = true }
             if case .send(let message, to: let peer) = effect, machine.node.roster != nil, isHonest, !isAttacking {
