@@ -197,6 +197,11 @@ struct MutantSpec {
         MutantSpec(
             .firstMembershipChangeWins, "", .channel("creator-forks"),
             ["journal-convergence", "journal-authorization", "journal-confidentiality"]),
+        MutantSpec(
+            .forgottenPastIgnored, "", .channel("forks-and-checkpoints"),
+            ["journal-no-resurrection", "journal-no-loss"]),
+        MutantSpec(
+            .forksAlwaysRanked, "", .channel("forks-and-checkpoints"), ["journal-no-resurrection", "journal-no-loss"]),
     ]
 }
 #endif

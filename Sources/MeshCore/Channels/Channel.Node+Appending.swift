@@ -50,7 +50,7 @@ extension Channel.Node {
         let waitingCount = max(unsigned.count, acknowledgementTracker.pendingAppend.count) + appends.count
         guard appends.count > 1, role == .writer, waitingCount <= settings.maxWaiting,
             replica.graph.heads.count <= Channel.Batch.dependencyLimit,
-            let batch = replica.batch(sharedRequests(requests), by: id, time: batchTime(at: now)),
+            let batch = nextBatch(sharedRequests(requests), at: now),
             fitsInMessage(batch)
         else {
             for one in appends { handleAppend(one.requests, id: one.id, others: one.others, at: now, into: &outbox) }
@@ -67,6 +67,11 @@ extension Channel.Node {
         delete(orphaned, at: now, into: &outbox)
     }
 
+    @inline(__always)
+    private func nextBatch(_ requests: [Channel.EditRequest], at now: Instant) -> Channel.Batch? {
+        replica.batch(requests, by: id, time: batchTime(at: now), isTagged: tagsReferences(at: now))
+    }
+
     private func sharedRequests(_ requests: [Channel.EditRequest]) -> [Channel.EditRequest] {
         #if MUTANTS
         if Mutant.sharedAppendOmitted.isEnabled { return Array(requests.dropLast()) }
@@ -76,7 +81,7 @@ extension Channel.Node {
 
     /// Deletes the pieces of long values that an append has replaced.
     private mutating func delete(_ orphaned: [Channel.EditRequest], at now: Instant, into outbox: inout Effects) {
-        guard !orphaned.isEmpty, let batch = replica.batch(orphaned, by: id, time: batchTime(at: now)),
+        guard !orphaned.isEmpty, let batch = nextBatch(orphaned, at: now),
             fitsInMessage(batch)
         else { return }
         append(batch, into: &outbox)
@@ -92,10 +97,9 @@ extension Channel.Node {
     private mutating func append(
         _ requests: [Channel.EditRequest], id appendID: UInt64, others: Int, at now: Instant, into outbox: inout Effects
     ) -> Channel.RefusalReason? {
-        let stamp = batchTime(at: now)
         // Avoid hashing a batch that is certain to be too large.
         if requests.reduce(0, { $0 + $1.edit.valueByteCount }) <= settings.bodyLimit {
-            guard let batch = replica.batch(requests, by: id, time: stamp) else { return .noSuchPlace }
+            guard let batch = nextBatch(requests, at: now) else { return .noSuchPlace }
             if fitsInMessage(batch) {
                 acknowledgementTracker.pendingAppend.append(
                     PendingAppend(id: appendID, hash: batch.hash, first: batch.first, others: others, since: now))
@@ -111,11 +115,11 @@ extension Channel.Node {
         guard let parts, let last = parts.last else { return .tooLarge }
         // Validate the final edits before writing pieces that would be orphaned. Pieces of a text need no such check.
         if parts[0][0].stream != last[0].stream {
-            guard let batch = replica.batch(last, by: id, time: stamp) else { return .noSuchPlace }
+            guard let batch = nextBatch(last, at: now) else { return .noSuchPlace }
             guard fitsInMessage(batch) else { return .tooLarge }
         }
         for (index, part) in parts.enumerated() {
-            guard let batch = replica.batch(part, by: id, time: batchTime(at: now)) else { return .noSuchPlace }
+            guard let batch = nextBatch(part, at: now) else { return .noSuchPlace }
             if index == parts.count - 1 {
                 acknowledgementTracker.pendingAppend.append(
                     PendingAppend(id: appendID, hash: batch.hash, first: batch.first, others: others, since: now))
@@ -130,7 +134,7 @@ extension Channel.Node {
     /// Only equivocation produces that many heads.
     private mutating func mergeHeads(at now: Instant, into outbox: inout Effects) {
         while replica.graph.heads.count > Channel.Batch.dependencyLimit {
-            guard let batch = replica.batch([], by: id, time: batchTime(at: now)) else { return }
+            guard let batch = nextBatch([], at: now) else { return }
             append(batch, into: &outbox)
         }
     }
@@ -138,7 +142,7 @@ extension Channel.Node {
     /// Appends a batch without edits that depends on all applied batches.
     mutating func appendEmptyBatch(at now: Instant, into outbox: inout Effects) {
         mergeHeads(at: now, into: &outbox)
-        if let batch = replica.batch([], by: id, time: batchTime(at: now)) { append(batch, into: &outbox) }
+        if let batch = nextBatch([], at: now) { append(batch, into: &outbox) }
     }
 
     private mutating func append(_ batch: Channel.Batch, into outbox: inout Effects) {

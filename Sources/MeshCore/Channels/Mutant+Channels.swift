@@ -11,7 +11,7 @@ extension Mutant {
             .concurrentEditsDropped, .checkpointedBatchesKept, .restartNotMarked, .onlyIDCompared,
             .formerWriterAccepted, .unendorsedBatchKept, .endorsedBatchRefused, .removalNotSealed,
             .unsealedBatchCompacted, .unsealedSnapshotInstalled, .removedReaderServed, .rostersNotCompared,
-            .firstMembershipChangeWins,
+            .firstMembershipChangeWins, .forgottenPastIgnored, .forksAlwaysRanked,
         ]
     }
 
@@ -77,6 +77,8 @@ extension Mutant {
     public static var checkpointedBatchesKept: Mutant { Mutant(157) }
     /// A checkpoint claims the batches that an author wrote before it lost its disk and reused their numbers.
     public static var restartNotMarked: Mutant { Mutant(158) }
+    /// A checkpoint takes in a batch without what it had seen through forgotten batches, and confuses a fork's sides.
+    public static var forgottenPastIgnored: Mutant { Mutant(159) }
     /// Any key with the author's 64-bit ID is accepted.
     public static var onlyIDCompared: Mutant { Mutant(160) }
     /// A closed channel applies the new batches of a writer that was removed.
@@ -97,5 +99,7 @@ extension Mutant {
     public static var rostersNotCompared: Mutant { Mutant(168) }
     /// Of two membership changes with the same number, each node keeps the first that it received.
     public static var firstMembershipChangeWins: Mutant { Mutant(169) }
+    /// A reference selects a side of a fork by the order of hashes, even if a checkpoint may drop them.
+    public static var forksAlwaysRanked: Mutant { Mutant(170) }
 }
 #endif

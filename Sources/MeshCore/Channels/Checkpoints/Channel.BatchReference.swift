@@ -2,7 +2,7 @@ extension Channel {
     /// Names a batch so that a node still recognises it after a checkpoint has dropped its hash.
     package struct BatchReference: Hashable, Sendable, FieldListable, WireCodable {
         package let hash: BatchHash
-        let author: NodeID
+        package let author: NodeID
         /// The number of the batch's last operation.
         let last: UInt32
         /// The time on the author's clock.

@@ -9,8 +9,12 @@ extension Channel.CausalGraph {
     }
 
     private func hasForgotten(_ author: NodeID, _ number: UInt32, time: Channel.Stamp) -> Bool {
-        !forgotten.sessions.isEmpty
-            && branches(of: author).contains { forgotten.contains(number, time: time, on: Int($0)) }
+        !forgotten.sessions.isEmpty && forgottenBranch(author, number, time: time) != nil
+    }
+
+    /// Returns the branch that has an operation with this number and time below the floor.
+    func forgottenBranch(_ author: NodeID, _ number: UInt32, time: Channel.Stamp) -> Int? {
+        branches(of: author).first { forgotten.contains(number, time: time, on: Int($0)) }.map { Int($0) }
     }
 
     /// Whether a batch that an earlier state of this graph takes for forgotten follows one that was added since.
@@ -68,7 +72,9 @@ extension Channel.CausalGraph {
             let header = BatchHeader(
                 hash: vertex.hash, author: vertex.author, first: first, last: vertex.last, stamp: vertex.stamp,
                 time: vertex.time)
-            result.restore(header, on: Int(vertex.branch), clock: branches.indices.map { clock(of: index, $0) })
+            result.restore(
+                header, on: Int(vertex.branch), clock: branches.indices.map { clock(of: index, $0) },
+                isMerged: first < vertex.first || isMerged(index))
         }
         result.restore(heads: heads.compactMap { result.index(of: vertices[Int($0)].hash) }, sum: 0)
         return result
@@ -88,7 +94,7 @@ extension Channel.CausalGraph {
         }
         writer.number(vertices.count)
         for (index, vertex) in vertices.enumerated() {
-            writer.fields(vertex.hash, Int(vertex.branch), UInt64(vertex.last - vertex.first))
+            writer.fields(vertex.hash, Int(vertex.branch), UInt64(vertex.last - vertex.first), isMerged(index))
             writer.number(vertex.stamp.rawValue &- (index > 0 ? vertices[index - 1].stamp.rawValue : 0))
             writer.number(vertex.stamp.rawValue &- vertex.time.rawValue)
             for branch in branches.indices {
@@ -111,13 +117,14 @@ extension Channel.CausalGraph {
             guard hash != .none, graph.index(of: hash) == nil, branch < graph.branches.count,
                 more < UInt64(UInt32.max - graph.branches[branch].last)
             else { throw .invalid("a batch of a checkpoint") }
+            let isMerged = try Bool(from: &reader)
             stamp &+= try reader.number()
             let (first, time) = (graph.branches[branch].last + 1, stamp &- (try reader.number()))
             for index in clock.indices { clock[index] &+= UInt32(truncatingIfNeeded: try reader.signed()) }
             let header = BatchHeader(
                 hash: hash, author: graph.branches[branch].author, first: first, last: first + UInt32(more),
                 stamp: Channel.Stamp(stamp), time: Channel.Stamp(time))
-            graph.restore(header, on: branch, clock: clock)
+            graph.restore(header, on: branch, clock: clock, isMerged: isMerged)
         }
         for (number, branch) in graph.branches.enumerated() {
             guard !branch.vertices.isEmpty, graph.forgotten.floor[number] <= branch.last,

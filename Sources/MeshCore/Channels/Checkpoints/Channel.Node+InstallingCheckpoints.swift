@@ -36,7 +36,7 @@ extension Channel.Node {
         let later = compacted + stored.filter { !base.graph.contains($0) }
         for batch in later { _ = next.add(batch) }
         guard isComplete(next, with: later), !next.graph.omitsSuccessor(among: history, since: base.graph) else {
-            return postpone(checkpoint, base, lacking: later, into: &outbox)
+            return postpone(checkpoint, base, history: history + stored, into: &outbox)
         }
         snapshot.add(compacted.filter { next.graph.contains($0) }, of: next)
         for batch in replica.pending.all { _ = next.add(batch) }
@@ -70,12 +70,12 @@ extension Channel.Node {
 
     /// Keeps the history because a checkpoint has forgotten dependencies of batches that it does not contain.
     private mutating func postpone(
-        _ checkpoint: Channel.Checkpoint, _ base: Channel.Replica, lacking batches: [Channel.Batch],
+        _ checkpoint: Channel.Checkpoint, _ base: Channel.Replica, history: [Channel.Batch],
         into outbox: inout Effects
     ) {
         var state = base
         state.keys.pin(replica.keys.identities)
-        if isCheckpointAuthor, !state.attach(batches).isEmpty {
+        if isCheckpointAuthor, !state.attach(history).isEmpty {
             return sign(state, floor: Channel.BranchVersionVector(), into: &outbox)
         }
         checkpoints.next = (Channel.Checkpoint(checkpoint.header), .excluding)

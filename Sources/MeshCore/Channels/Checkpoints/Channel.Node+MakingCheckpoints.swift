@@ -21,6 +21,14 @@ extension Channel.Node {
         return replica.graph.vertices[previous].hash == checkpoints.lastOwnBatch ? stamp : stamp.next
     }
 
+    /// Whether a new batch must refer to conflicting operations by tags, which the released protocol cannot decode.
+    func tagsReferences(at now: Instant) -> Bool {
+        #if MUTANTS
+        if Mutant.forksAlwaysRanked.isEnabled { return false }
+        #endif
+        return settings.checkpointAuthor != nil && replica.graph.hasForks && !hasReleasedMember(at: now)
+    }
+
     mutating func handleCheckpointRequest(id requestID: UInt64, at now: Instant, into outbox: inout Effects) {
         guard isCheckpointAuthor else { return outbox.output(.refused(id: requestID, .notCheckpointAuthor)) }
         guard !hasReleasedMember(at: now) else { return outbox.output(.refused(id: requestID, .olderMember)) }

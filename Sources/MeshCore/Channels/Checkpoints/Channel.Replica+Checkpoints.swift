@@ -45,11 +45,20 @@ extension Channel.Replica {
     ///
     /// Other nodes cannot make that assumption consistently, so the result must become a checkpoint.
     ///
+    /// - Parameter history: Also the known batches that the new ones depend on; they tell what each new one had seen.
     /// - Returns: The batches that were new.
-    mutating func attach(_ batches: [Channel.Batch]) -> [Channel.Batch] {
-        batches.filter { batch in
-            guard !graph.contains(batch), graph.canAttach(batch) else { return false }
-            _ = applyReady(batch)
+    mutating func attach(_ history: [Channel.Batch]) -> [Channel.Batch] {
+        var forgotten = Channel.ForgottenDependencies()
+        return history.filter { batch in
+            guard !graph.contains(batch) else {
+                forgotten.add(batch, of: graph)
+                return false
+            }
+            guard graph.canAttach(batch) else { return false }
+            let past = forgotten.past(of: batch, in: graph)
+            let index = graph.add(batch).index
+            graph.restore(past: past)
+            applyOperations(of: batch, at: index)
             return true
         }
     }

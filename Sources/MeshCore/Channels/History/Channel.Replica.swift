@@ -32,7 +32,8 @@ extension Channel {
         ///
         /// - Complexity: O(sizes of the edited texts and lists) for several requests, because each sees the effect of
         ///   the earlier ones.
-        package func batch(_ requests: [EditRequest], by author: NodeID, time: Stamp) -> Batch? {
+        package func batch(_ requests: [EditRequest], by author: NodeID, time: Stamp, isTagged: Bool = false) -> Batch?
+        {
             let requests = requests.count > 1 ? EditRequest.coalesced(requests) : requests
             let previous = graph.latest(of: author)
             let first = previous.map { graph.vertices[$0].last + 1 } ?? 1
@@ -47,8 +48,8 @@ extension Channel {
                     if let draft { drafts.changes(for: request.edit, at: draft) } else { changes(for: request) }
                 guard let changes else { return nil }
                 for change in changes {
-                    let referenced = change.translated({ graph.reference(to: $0, by: author) }) {
-                        graph.references(to: $0, by: author)
+                    let referenced = change.translated({ graph.reference(to: $0, by: author, isTagged: isTagged) }) {
+                        graph.references(to: $0, by: author, isTagged: isTagged)
                     }
                     guard let referenced else { return nil }
                     operations.append(Operation(stream, referenced))
@@ -83,7 +84,7 @@ extension Channel {
             }
         }
 
-        /// Applies the result of ``batch(_:by:time:)``, which is new and valid and has all of its dependencies.
+        /// Applies a batch that this replica has just created, which is valid and has all of its dependencies.
         mutating func addLocal(_ batch: Batch) {
             // After a loss of stored data, pending batches may be waiting for the same batch.
             if pending.count > 0 { _ = add(batch) } else { _ = apply(batch) }
@@ -127,7 +128,13 @@ extension Channel {
         }
 
         private mutating func apply(_ batch: Batch) -> (index: Int, isEquivocation: Bool) {
-            let (index, isEquivocation) = graph.add(batch)
+            let added = graph.add(batch)
+            applyOperations(of: batch, at: added.index)
+            return added
+        }
+
+        /// Applies the operations of a batch that is in the graph.
+        mutating func applyOperations(of batch: Batch, at index: Int) {
             let vertex = graph.vertices[index]
             var number = batch.first
             for operation in batch.operations {
@@ -140,7 +147,6 @@ extension Channel {
                 }
                 number += UInt32(operation.change.count)
             }
-            return (index, isEquivocation)
         }
     }
 }

@@ -174,6 +174,12 @@ extension ScenarioGenerator {
         if chooser.chance(40, "loses a disk") {
             timeline.append("at \(chooser.number(2_000, faultEnd - 2_000, "wiped at"))ms  crash n2 wiped for 500ms")
         }
+        guard nodes > 2, chooser.chance(50, "loses disks repeatedly") else { return }
+        // A member that is cut off forks its history, and is excluded from the checkpoints that the others make.
+        timeline.append("chaos partitions every ~2s lasting ~2s from \(faultStart)ms until \(faultEnd)ms")
+        for (node, period) in [(2, 3), (3, 5)] {
+            timeline.append("every ~\(period)s from \(node)s until \(faultEnd - 500)ms  crash n\(node) wiped for 300ms")
+        }
     }
 
     private mutating func finishChannel() {
