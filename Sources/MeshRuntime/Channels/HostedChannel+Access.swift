@@ -163,6 +163,6 @@ extension MeshError {
     static func notCreated(_ channel: ClosedChannelName) -> MeshError {
         .configuration(
             "this node has no closed channel \"\(channel.shortName)\" of its own; "
-                + "create it with \"mesh channel create\"")
+                + "if it has lost its log, start another member; otherwise create it with \"mesh channel create\"")
     }
 }

@@ -64,7 +64,7 @@ struct ChannelResolver {
     /// Parses what `mesh keys` prints, or reads the key of the node in a folder.
     static func key(_ text: String) throws -> PublicKey {
         if let contact = try? Contact(text) { return contact.key }
-        guard Files.isFolder(text) != true else { return try NodeFolder(text).identity().publicKey }
+        guard text.isEmpty || Files.isFolder(text) != true else { return try NodeFolder(text).identity().publicKey }
         throw UsageError(
             "\"\(text)\" is neither a whole public key nor the folder of a node",
             hint: "\"mesh keys FOLDER\" prints a node's key")
