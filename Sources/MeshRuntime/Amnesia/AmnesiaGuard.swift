@@ -16,8 +16,6 @@ final class AmnesiaGuard: @unchecked Sendable {
     /// Passes the guard, which is created with the transport, to the node's loop.
     final class Slot: @unchecked Sendable {
         var value: AmnesiaGuard?
-        /// Whether the node has peers and is not known to be new, although its log shows no contact with any.
-        var mayHaveLostLog: Bool = false
 
         /// Removes the guard, and connects it to the node's problems.
         func take(reportingTo problems: ProblemRegistry) -> AmnesiaGuard? {

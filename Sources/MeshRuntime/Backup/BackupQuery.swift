@@ -15,6 +15,8 @@ enum BackupQuery: Sendable {
         case channel(Bytes, heads: [Channel.BatchReference]?, operationCount: Int)
         /// The node has closed channels that the asker may not read; it reveals nothing else about them.
         case withheld
+        /// One of those is not healthy, so the node may also have lost the change that lets the asker read it.
+        case withheldDamage
     }
 
     private static let bucketCount: Int = 4_096
@@ -38,6 +40,9 @@ enum BackupQuery: Sendable {
             let channels = try await stored(nil, of: mesh)
             if channels.contains(where: { $0.readers.map { !$0.isEmpty && !$0.contains(asker) } == true }) {
                 try await emit(Holding.withheld.bytes)
+            }
+            if channels.contains(where: { $0.machine == nil && $0.readers?.contains(asker) == false }) {
+                try await emit(Holding.withheldDamage.bytes)
             }
             for channel in channels where channel.readers?.contains(asker) != false {
                 let holding = Holding.channel(
@@ -118,6 +123,7 @@ extension BackupQuery.Holding {
             for head in heads ?? [] { head.encode(into: &writer) }
             writer.number(operationCount)
         case .withheld: writer.byte(2)
+        case .withheldDamage: writer.byte(3)
         }
         return Bytes(writer.take())
     }
@@ -133,6 +139,7 @@ extension BackupQuery.Holding {
             let heads: [Channel.BatchReference] = try reader.list(limit: Frame.byteLimit)
             self = .channel(name, heads: isReadable ? heads : nil, operationCount: Int(clamping: try reader.number()))
         case 2: self = .withheld
+        case 3: self = .withheldDamage
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }

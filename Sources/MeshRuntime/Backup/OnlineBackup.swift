@@ -156,6 +156,9 @@ extension OnlineBackup {
         let readers = Dictionary(uniqueKeysWithValues: stored.map { ($0.name, $0.readers ?? []) })
         for survey in surveys {
             for case .withheld in survey.holdings ?? [] { try await sink(.withheld(by: survey.node)) }
+            for case .withheldDamage in survey.holdings ?? [] {
+                try await sink(.gap("\(survey.node) cannot read a closed channel: edits that only it has are missing"))
+            }
             for case .channel(let name, let heads, let operationCount) in survey.holdings ?? [] {
                 // A node may not know yet that it was removed, and must not be told the heads of the members.
                 if let known = readers[name], !known.isEmpty, !known.contains(survey.node) { continue }

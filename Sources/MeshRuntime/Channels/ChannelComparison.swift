@@ -123,7 +123,7 @@ final class ChannelComparison {
             if known.answer != .hasBatches, known.nextQuestionTime <= now {
                 let question = ChannelProbe(
                     channel: name, ticket: ticket, kind: .question, heads: heads, checkpoint: checkpoint ?? 0,
-                    roster: machine.roster?.hash)
+                    isUrgent: isUrgent, roster: machine.roster?.hash)
                 peers.outgoing.append(question.envelope(to: peer))
                 known.nextQuestionTime = now + .seconds(1)
             }

@@ -74,6 +74,8 @@ extension ChannelHost {
         case catchUp
         case poll
         case join
+        /// Makes a closed channel with no other member, unless the node has it.
+        case create
         case leave
         case delete
         case acceptLoss

@@ -19,6 +19,8 @@ final class ChannelHost: Sendable {
         var byteCount = 0
         /// The connected peers, if they have changed, and the time of the latest new link.
         var linked: (peers: [NodeID], time: Instant)?
+        /// The peers with a new link, which may be to another release.
+        var greeted: Set<NodeID> = []
         /// The keys of the trusted peers, if they have changed.
         var keys: [NodeID: PublicKey]?
         /// Whether all channels are paused, if that has changed.
@@ -120,8 +122,7 @@ final class ChannelHost: Sendable {
         watchers.reopen()
         // The thread also reports a folder that cannot be listed.
         let hasChannels = configuration.folder.map { (try? ChannelStorage.names(in: $0)) != [] } ?? false
-        let hadChannels = memberships.load(
-            signer: signer, mayHaveLostLog: configuration.amnesiaGuard?.mayHaveLostLog == true)
+        let hadChannels = memberships.load(signer: signer)
         state.withLock { state in
             state.linked.time = SystemClock.now.elapsed
             state.send = send
@@ -130,7 +131,10 @@ final class ChannelHost: Sendable {
     }
 
     /// Exchanges the records of memberships over a link that has just opened.
-    func greet(_ peer: NodeID) { send(memberships.greet(peer)) }
+    func greet(_ peer: NodeID) {
+        state.withLock { _ = $0.input.greeted.insert(peer) }
+        send(memberships.greet(peer))
+    }
 
     func update(linked: [NodeID]) {
         memberships.update(linked: linked)

@@ -11,15 +11,22 @@ extension HostedChannel {
     /// `nil` if the node is not a member, or cannot read the channel's files.
     fileprivate var declaration: Declaration? {
         guard let phase, phase != .left, let driver else { return nil }
-        let hasData = phase == .recovering || standing == .member && !driver.machine.heads.isEmpty
+        let standing = standing
+        let hasData =
+            phase == .recovering || standing == .restored || standing == .member && !driver.machine.heads.isEmpty
         return Declaration(state: hasData ? .stored : .empty, roster: rosterHash, knownKeyCount: peers.identities.count)
     }
 }
 
 /// Declaring this node's channels to its peers, and returning to those that it has lost; see ``MembershipExchange``.
 extension ChannelLoop {
-    func declare(_ channel: HostedChannel) {
-        guard let new = channel.declaration, exchange(&channel.lastDeclaration, with: new) != new else { return }
+    mutating func declare(_ channel: HostedChannel) {
+        guard let new = channel.declaration else { return }
+        let (isNew, hash) = (exchange(&channel.lastDeclaration, with: new) != new, channel.driver?.machine.stateHash)
+        if exchange(&channel.lastStateHash, with: hash) != hash || isNew, new.state == .stored {
+            publication.changed.insert(channel.name)
+        }
+        guard isNew else { return }
         host.send(host.memberships.declare(new.state, in: channel.name, readers: channel.readers, signer: host.signer))
     }
 
@@ -37,7 +44,8 @@ extension ChannelLoop {
             membershipSaveTime = end + (isSaved ? min((end - start) * 9, .seconds(1)) : .seconds(1))
         }
         if !host.memberships.isSaved { return membershipSaveTime }
-        return host.memberships.reminders.isEmpty ? nil : start + .seconds(1)
+        return host.memberships.reminders.isEmpty && host.memberships.returnedRecords.isEmpty
+            ? nil : start + .seconds(1)
     }
 
     /// Brings the channels into line with the records that this node has made before it lost files.
@@ -63,6 +71,7 @@ extension ChannelLoop {
             channel.lastDeclaration = nil
             markDue(channel)
         }
+        reviewReturnedMarks(at: now)
     }
 
     /// Returns `false` if it is too early to follow the reminder.
@@ -83,7 +92,7 @@ extension ChannelLoop {
         channel.isWanted = isWanted
         if state == .stored, channel.phase != .stored, channel.phase != .recovering {
             try channel.storage.save(ChannelMembership(phase: .recovering, latestOwn: nil))
-            channel.damageReason = "its files are lost or older than its data"
+            channel.damageReason = HostedChannel.lossReason
             channel.publishCondition()
         } else if channel.phase == nil {
             try channel.storage.save(ChannelMembership(phase: .empty))

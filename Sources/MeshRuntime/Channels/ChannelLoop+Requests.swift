@@ -17,6 +17,7 @@ extension ChannelLoop {
                 reply(.success(SharedChannel.Health(try channel(name, rejoins: false, at: now))))
             case .sync(let name, with: let peer, let reply):
                 try checkLink(to: peer)
+                publishProgress(at: now)
                 try channel(name, rejoins: false, at: now).sync(with: peer, at: now) { result in
                     reply(result.flatMap { $0.unmatched.isEmpty ? .success($0.matched) : .failure(.outcomeUnknown) })
                 }
@@ -27,6 +28,7 @@ extension ChannelLoop {
                 reply(.success(try checked(at: now).map { SharedChannel.Health($0) }))
             case .syncAll(with: let peer, let reply): try syncAll(with: peer, at: now, reply)
             case .stored(let name, let reply):
+                if name == nil { peers.needsProgressPublished = true }
                 advance(at: now)
                 reply(.success(try listed().filter { name == nil || $0.name == name }.map { StoredChannel($0) }))
             }
@@ -53,6 +55,8 @@ extension ChannelLoop {
         channel.isWanted = rejoins
         do throws(FileError) {
             if var membership = left[name] {
+                // The record of the leave must be durable first, or the marks before it would count again.
+                if !host.memberships.isSaved { host.memberships.save() }
                 membership.phase = .rejoining
                 try channel.storage.save(membership)
                 left[name] = nil
@@ -112,6 +116,7 @@ extension ChannelLoop {
         try checkLink(to: peer)
         var report = Mesh.ChannelSyncReport()
         followReminders(at: now)
+        publishProgress(at: now)
         report.problems = [listingFailure?.text, host.memberships.loss].compactMap { $0 }
         let all =
             listingFailure == nil ? try checked(at: now).filter { $0.standing == .member || $0.problem != nil } : []

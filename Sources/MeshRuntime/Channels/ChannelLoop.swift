@@ -35,6 +35,7 @@ struct ChannelLoop: ~Copyable {
     private var usageTime: Instant?
     /// The earliest time at which the records of memberships are saved again.
     var membershipSaveTime: Instant = .zero
+    var publication: Publication = Publication()
 
     init(_ host: ChannelHost) { self.host = host }
 
@@ -64,9 +65,11 @@ struct ChannelLoop: ~Copyable {
             }
             advance(at: now)
             updateUsage(at: now)
-            let times = [deadlines.first?.time, listingFailure?.retryTime, saveMemberships()]
+            let publicationTime = publishProgressIfDue(at: now)
+            let times = [deadlines.first?.time, listingFailure?.retryTime, saveMemberships(), publicationTime]
             host.wait(until: times.compactMap { $0 }.min(), afterIterationFrom: start)
         }
+        publishProgress(at: SystemClock.now)
         for channel in channels.values { channel.close() }
         host.memberships.save()
     }
@@ -90,6 +93,7 @@ struct ChannelLoop: ~Copyable {
     }
 
     private mutating func updatePeers(_ input: ChannelHost.LoopInbox, at now: ClockReading) {
+        for peer in input.greeted { peers.answersProbes[peer] = nil }
         guard input.linked != nil || input.revoked != nil || input.isPaused != nil || input.keys != nil else { return }
         if let keys = input.keys, let own = host.signer.identity?.publicKey {
             peers.identities = (keys.values + [own]).sorted { $0.id < $1.id }.map { Channel.Identity($0) }
@@ -143,6 +147,7 @@ struct ChannelLoop: ~Copyable {
             }
         }
         due.removeAll(keepingCapacity: true)
+        if peers.needsProgressPublished { publishProgress(at: now) }
         host.send(peers.outgoing)
         peers.outgoing = []
     }

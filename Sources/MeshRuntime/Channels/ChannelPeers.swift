@@ -16,6 +16,8 @@ final class ChannelPeers {
     var departureCount: Int = 0
     /// Whether a linked peer answers probes, which earlier releases do not; no entry until that is known.
     var answersProbes: [NodeID: Bool] = [:]
+    /// Whether the marks of progress must be saved and sent before the outgoing envelopes.
+    var needsProgressPublished: Bool = false
     var outgoing: [ChannelEnvelope] = []
 
     init(startTime: Instant) { linkTime = startTime }

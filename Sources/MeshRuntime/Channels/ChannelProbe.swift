@@ -29,6 +29,8 @@ struct ChannelProbe {
     var heads: [Channel.BatchReference] = []
     /// The number of the sender's checkpoint, or in a question the least that the peer must have; 0 for none.
     var checkpoint: UInt64 = 0
+    /// Whether the sender of a question syncs or leaves, and so relies on the peer to keep the batches.
+    var isUrgent: Bool = false
     /// The hash of the sender's roster if the channel is closed; heads are comparable only under the same roster.
     var roster: Channel.BatchHash?
 
@@ -39,12 +41,17 @@ struct ChannelProbe {
         var reader = WireReader(Array(content.dropFirst(prefix.count)))
         guard let channel = try? reader.bytes(limit: ClosedChannelName.qualifiedLimit),
             let ticket = try? reader.number(), let kind = try? Kind(rawValue: reader.byte()),
-            let heads = try? [Channel.BatchReference](from: &reader), let checkpoint = try? reader.number()
+            let heads = try? [Channel.BatchReference](from: &reader), let checkpoint = try? reader.number(),
+            let isUrgent = try? reader.flag()
         else { return nil }
         let roster = channel.count > Channel.Address.nameLimit ? try? Channel.BatchHash(from: &reader) : nil
         return ChannelProbe(
-            channel: channel, ticket: ticket, kind: kind, heads: heads, checkpoint: checkpoint, roster: roster)
+            channel: channel, ticket: ticket, kind: kind, heads: heads, checkpoint: checkpoint, isUrgent: isUrgent,
+            roster: roster)
     }
+
+    /// Whether the peer's marks of progress must be durable before it gives an answer to this question.
+    func needsProgress(before answer: Kind) -> Bool { isUrgent && answer != .lacksBatches }
 
     func envelope(to peer: NodeID) -> ChannelEnvelope {
         var writer = WireWriter(appendingTo: Self.prefix)
@@ -53,6 +60,7 @@ struct ChannelProbe {
         writer.byte(kind.rawValue)
         heads.encode(into: &writer)
         writer.number(checkpoint)
+        writer.flag(isUrgent)
         roster?.encode(into: &writer)
         return ChannelEnvelope(writer.take(), peer)
     }

@@ -42,10 +42,8 @@ extension HostedChannel {
     /// Whether no other node has the channel, and so none has a checkpoint from before this node lost its disk.
     private func isAlone(at now: Instant) -> Bool {
         let machine = machine
-        let known = host.configuration.node.peers + peers.identities.map(\.id)
         return phase == .stored && isSyncing && !peers.isConnecting(at: now) && erasure.untrusted == nil
-            && machine.members == [machine.id] && machine.onlineMembers.count <= 1
-            && known.allSatisfy { $0 == machine.id || peers.linked.contains($0) || peers.revoked.contains($0) }
+            && machine.members == [machine.id] && machine.onlineMembers.count <= 1 && isLinkedToAll
     }
 
     /// Returns why the channel cannot use the checkpoint of its peers, and what to do about it.
@@ -61,8 +59,14 @@ extension HostedChannel {
         guard let (header, time) = erasure.untrusted, now - time < machine.settings.interval * 30,
             header.number >= machine.checkpointNumber, header != machine.checkpoint
         else { return nil }
+        // After a restore, the author of the checkpoint is a node of the old cluster.
+        let advice =
+            peers.revoked.contains(header.author)
+            ? "name a member that has the channel in the setting \"channel-checkpoints\" of all nodes, and run "
+                + "\"mesh channel checkpoint\" there"
+            : "give all nodes the same setting \"channel-checkpoints\""
         return "channel \(name) does not sync, because a peer has a checkpoint of \(header.author), and this node "
-            + "trusts \(author) to make them; give all nodes the same setting \"channel-checkpoints\""
+            + "trusts \(author) to make them; \(advice)"
     }
 }
 

@@ -35,7 +35,9 @@ extension HostedChannel {
         for (question, peer) in questions {
             // An outsider gets the same answer as from a node that does not have the channel.
             let isInformed = mayInform(peer)
-            var answer = ChannelProbe(channel: name, ticket: question.ticket, kind: isInformed ? .unavailable : .absent)
+            // A node that cannot read its roster must not deny the channel to a member.
+            let refusal: ChannelProbe.Kind = isInformed || driver == nil ? .unavailable : .absent
+            var answer = ChannelProbe(channel: name, ticket: question.ticket, kind: refusal)
             // Two members that leave at the same time must not rely on each other.
             if isInformed, isSyncing, !isLeaving, peers.departureCount == 0 {
                 let machine = machine
@@ -46,6 +48,7 @@ extension HostedChannel {
                     channel: name, ticket: question.ticket, kind: kind, heads: machine.heads,
                     checkpoint: machine.checkpointNumber, roster: rosterHash)
             }
+            if question.needsProgress(before: answer.kind) { peers.needsProgressPublished = true }
             peers.outgoing.append(answer.envelope(to: peer))
         }
         questions = []
@@ -118,6 +121,7 @@ extension HostedChannel {
         compare(.sync(peer), within: host.configuration.operationTimeout, at: now) {
             [unowned self] comparison, result in
             if let error { return completion(.failure(error)) }
+            peers.needsProgressPublished = true
             completion(
                 result.map { _ in
                     (comparison.matchedPeers, comparison.unmatchedPeers(machine, peers, at: SystemClock.now.elapsed))

@@ -27,8 +27,7 @@ extension HostedChannel {
     var problem: String? {
         if let failure { return text(failure.error) }
         guard phase == .recovering else { return nil }
-        return "channel \(name) is damaged\(damageReason.map { " (\($0))" } ?? ""), and waits for a member that has "
-            + "the lost edits; if there is none, continue without them with \"mesh channel accept-loss\""
+        return "channel \(name) is damaged\(damageReason.map { " (\($0))" } ?? ""), and \(recoveryAdvice)"
     }
 
     /// The error of a request that needs a healthy channel.
@@ -119,7 +118,7 @@ extension HostedChannel {
         }
     }
 
-    private func fail(_ cause: FileError, since start: Instant) {
+    func fail(_ cause: FileError, since start: Instant) {
         let error = naming(folderIn: cause)
         // Reading a large log is slow, so attempts get at most a tenth of the thread's time.
         let end = SystemClock.now.elapsed
@@ -127,47 +126,5 @@ extension HostedChannel {
         failure = Failure(error: error, retryTime: max(earliest, end + .seconds(1)), earliestRetryTime: earliest)
         storage.release()
         failRequests(.storage(error))
-    }
-
-    // MARK: - Recovering from peers
-
-    /// Ends a recovery or a return once an edit can no longer reuse the numbers of this node's earlier ones.
-    func advanceRecovery(at now: ClockReading) {
-        guard let membership = storage.membership, phase == .recovering || phase == .rejoining else { return }
-        if isComplete(membership) {
-            do { try endRecovery() } catch {
-                fail(error, since: SystemClock.now.elapsed)
-                publishCondition()
-            }
-        } else if isSyncing, !comparisons.contains(where: { $0.goal == .observe }) {
-            compare(.observe, within: Self.checkInterval, at: now) { _, _ in }
-        }
-    }
-
-    private func isComplete(_ membership: ChannelMembership) -> Bool {
-        let machine = machine
-        if membership.phase == .rejoining {
-            // The batches are gone if every former member has confirmed that it has nothing more.
-            let answers = comparisons.first { $0.goal == .observe }?.progress ?? [:]
-            return membership.isOwnHistory(in: machine)
-                || membership.members.allSatisfy {
-                    peers.revoked.contains($0) || machine.hasRemoved($0) || answers[$0]?.answer == .absent
-                        || answers[$0]?.isFetched == true
-                }
-        }
-        guard let latestOwn = membership.latestOwn else {
-            return hasCaughtUp && machine.waitingCount == 0 || machine.hasRemoved(machine.id)
-        }
-        let isAlone =
-            latestOwn != Channel.BatchReference.none && machine.members.count == 1 && machine.waitingCount == 0
-        return membership.isOwnHistory(in: machine) && (hasCaughtUp || isAlone)
-    }
-
-    /// Declares the replica complete.
-    func endRecovery() throws(FileError) {
-        let phase: ChannelMembership.Phase = storage.hasRecords ? .stored : .empty
-        try storage.save(ChannelMembership(phase: phase, latestOwn: machine.latestOwnBatch))
-        publishCondition()
-        host.watchers.notify(name, nil)
     }
 }

@@ -79,12 +79,14 @@ extension HostedChannel {
             switch action {
             case .pause, .resume:
                 isPaused = action == .pause
+                peers.needsProgressPublished = true
                 updatePeers(at: now)
             case .catchUp where isNew && needsToCatchUp:
                 return catchUp(awaitsLinks: true, at: now) { reply($0.map { .failure($0) } ?? .success(wasMember)) }
             case .catchUp: break
             case .poll: return poll(at: now) { reply(.success(wasMember)) }
-            case .join: if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
+            case .join, .create:
+                if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
             case .acceptLoss: try acceptLoss()
             case .erase: try eraseLog(at: now)
             case .leave where standing == .removed: try remove()
@@ -109,9 +111,18 @@ extension HostedChannel {
         }
         try store { () throws(FileError) in
             try storage.keepDamagedCopies()
+            try releaseFromMarks()
             try endRecovery()
         }
         unreportedDamage = nil
+    }
+
+    /// Starts a new version of the node's record, so that no peer's copy of an earlier one reports the loss again.
+    private func releaseFromMarks() throws(FileError) {
+        guard let own = host.memberships.record(of: name), own.state == .stored else { return }
+        host.memberships.update(MembershipRecord(.stored, in: name, after: own, signer: host.signer))
+        peers.needsProgressPublished = true
+        guard host.memberships.save() else { throw .explained("the channel members cannot be saved") }
     }
 
     // MARK: - Leaving

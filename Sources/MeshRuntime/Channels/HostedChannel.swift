@@ -29,6 +29,7 @@ final class HostedChannel {
     var damagedFiles: String?
     /// Damage that no sync has reported yet.
     var unreportedDamage: String?
+    var recovery: Recovery = Recovery()
     var checkTime: Instant
     var erasure: ErasureState = ErasureState()
     var conflicts: Conflicts = Conflicts()
@@ -54,6 +55,8 @@ final class HostedChannel {
     /// Whether an application has edited or joined the channel since the node started.
     var isWanted: Bool = false
     var lastDeclaration: Declaration?
+    /// Identifies the batches that the replica had when the loop last looked for progress.
+    var lastStateHash: UInt64?
     var isLeaving: Bool = false
     /// Whether the node is out of the channel, so that the loop must drop this object.
     var isRemoved: Bool = false
@@ -78,6 +81,13 @@ final class HostedChannel {
     var phase: ChannelMembership.Phase? { storage.membership?.phase }
 
     var isSyncing: Bool { !isPaused && !peers.isPaused && failure == nil }
+
+    /// Whether every node that this one knows is linked or revoked.
+    var isLinkedToAll: Bool {
+        (host.configuration.node.peers + peers.identities.map(\.id)).allSatisfy {
+            $0 == host.configuration.node.id || peers.linked.contains($0) || peers.revoked.contains($0)
+        }
+    }
 
     /// Whether the node has recorded a membership, or has files that it cannot read.
     var hasFiles: Bool { phase != nil || failure != nil }
@@ -116,6 +126,7 @@ final class HostedChannel {
             try storage.save(ChannelMembership(phase: hasData ? .stored : .empty, latestOwn: latestOwn))
         case _: break
         }
+        try checkProgress(of: machine)
         try storage.shrink()
         isNew = !hasData
         start(machine, at: now)

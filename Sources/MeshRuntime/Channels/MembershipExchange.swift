@@ -1,7 +1,7 @@
 import MeshCore
 import Synchronization
 
-/// Tells the peers which channels this node has joined or left, and keeps what they tell it in turn.
+/// Tells the peers which channels this node has joined or left and how far it has got, and keeps what they tell it.
 ///
 /// Whenever a link opens, each side also returns the other's records. A node that gets a later record than its own has
 /// lost files. Messages are handled on the node's thread, so the loss is a problem before the node can find a leader.
@@ -26,6 +26,12 @@ final class MembershipExchange: Sendable {
     private struct State {
         var table: MembershipFile.Table = [:]
         var reminders: [Bytes: Reminder] = [:]
+        /// The records with another mark than this node's own, by channel and by the peer that has returned them.
+        var returned: [Bytes: [NodeID: MembershipRecord]] = [:]
+        /// The channels among those for which a record is later than any that the node has saved.
+        var rolledBack: Set<Bytes> = []
+        /// The channels whose latest marks have not been sent.
+        var unsent: Set<Bytes> = []
         /// The nodes that may learn of each closed channel.
         var readers: [Bytes: Set<NodeID>] = [:]
         /// The channels whose records came from a peer, so that other peers may lack them.
@@ -33,9 +39,9 @@ final class MembershipExchange: Sendable {
         var linked: Set<NodeID> = []
         /// `nil` for in-process nodes, which have no closed channels.
         var seal: MembershipSeal?
-        /// Until when the node may have channels of which it knows nothing.
-        var uncertainUntil: Instant = .zero
         var isSaved: Bool = true
+        /// Marks change far more often than the rest, so they alone do not cause an early save.
+        var hasUnsavedMarks: Bool = false
         /// `nil` if the node stores nothing, or must not overwrite the file.
         var file: MembershipFile?
     }
@@ -52,12 +58,9 @@ final class MembershipExchange: Sendable {
     // MARK: - The file
 
     /// Reads the file when the node starts, and returns whether it has records of this node.
-    ///
-    /// - Parameter mayHaveLostLog: Whether the node must hear from a peer to know its channels.
-    func load(signer: ChannelSigner, mayHaveLostLog: Bool) -> Bool {
+    func load(signer: ChannelSigner) -> Bool {
         var new = State(file: folder.map { MembershipFile(in: $0) })
         new.seal = signer.identity.map { MembershipSeal($0) }
-        if mayHaveLostLog { new.uncertainUntil = .distantFuture }
         do { new.table = try new.file?.read() ?? [:] } catch {
             if let file = new.file, error == .newer(file.path) { new.file = nil }
             problems.report(.channelFailed, "the channel members are fetched from the peers again: \(error)")
@@ -69,10 +72,15 @@ final class MembershipExchange: Sendable {
 
     var isSaved: Bool { state.withLock { $0.isSaved } }
 
+    var hasUnsavedMarks: Bool { state.withLock { $0.hasUnsavedMarks } }
+
     /// Writes the file if it is out of date, and returns whether that succeeded.
     @discardableResult
     func save() -> Bool {
-        let (file, table) = state.withLock { (exchange(&$0.isSaved, with: true) ? nil : $0.file, $0.table) }
+        let (file, table) = state.withLock { state in
+            defer { (state.isSaved, state.hasUnsavedMarks) = (true, false) }
+            return (state.isSaved && !state.hasUnsavedMarks ? nil : state.file, state.table)
+        }
         do { try file?.write(table) } catch {
             state.withLock { $0.isSaved = false }
             problems.report(.channelFailed, "the channel members cannot be saved, which is retried: \(error)")
@@ -89,14 +97,23 @@ final class MembershipExchange: Sendable {
     func greet(_ peer: NodeID) -> [ChannelEnvelope] {
         state.withLock { state in
             state.linked.insert(peer)
-            // A peer without records of this node sends nothing.
-            state.uncertainUntil = min(state.uncertainUntil, SystemClock.now.elapsed + ChannelPeers.gracePeriod)
-            let all = (state.table[id] ?? [:]).values
-            let own =
-                all.filter { !$0.isOfClosedChannel || state.readers[$0.channel]?.contains(peer) == true }
-                + all.compactMap { state.seal?.seal($0) }
             return Self.envelopes(Array((state.table[peer] ?? [:]).values), of: peer, to: peer)
-                + Self.envelopes(own, of: id, to: peer)
+                + envelopes(ofOwn: Array((state.table[id] ?? [:]).values), to: [peer], state)
+        }
+    }
+
+    /// Returns the last messages of a node that stops, whose latest ones may not have been sent.
+    var farewell: [ChannelEnvelope] {
+        state.withLock { envelopes(ofOwn: Array(($0.table[id] ?? [:]).values), to: $0.linked, $0) }
+    }
+
+    private func envelopes(ofOwn records: [MembershipRecord], to peers: Set<NodeID>, _ state: State)
+        -> [ChannelEnvelope]
+    {
+        let sealed = records.compactMap { state.seal?.seal($0) }
+        return peers.flatMap { peer in
+            let plain = records.filter { !$0.isOfClosedChannel || state.readers[$0.channel]?.contains(peer) == true }
+            return Self.envelopes(plain + sealed, of: id, to: peer)
         }
     }
 
@@ -117,10 +134,10 @@ final class MembershipExchange: Sendable {
             if node == id { return takeReminders(records, from: peer, signer, &state) }
             guard node == peer else { return [] }
             for record in records where record.supersedes(state.table[peer]?[record.channel]) {
-                let isKnown = state.table[peer]?[record.channel] != nil
-                guard isKnown || state.table[peer]?.count ?? 0 < Self.recordLimit else { continue }
+                let old = state.table[peer]?[record.channel]
+                guard old != nil || state.table[peer]?.count ?? 0 < Self.recordLimit else { continue }
                 state.table[peer, default: [:]][record.channel] = record
-                state.isSaved = false
+                if old?.version == record.version { state.hasUnsavedMarks = true } else { state.isSaved = false }
             }
             return []
         }
@@ -130,7 +147,6 @@ final class MembershipExchange: Sendable {
         _ records: [MembershipRecord], from peer: NodeID, _ signer: ChannelSigner, _ state: inout State
     ) -> [ChannelEnvelope] {
         var corrections: [Bytes: MembershipRecord] = [:]
-        if records.count < Self.recordsPerMessage { state.uncertainUntil = .zero }
         for returned in records {
             guard let record = returned.isSealed ? state.seal?.open(returned) : returned else { continue }
             let (own, pending) = (state.table[id]?[record.channel], state.reminders[record.channel])
@@ -138,7 +154,8 @@ final class MembershipExchange: Sendable {
             let namesMember =
                 !returned.isSealed && record.isOfClosedChannel && record.state == .left && pending?.wasSealed != false
                 && record.version == (pending?.record ?? own)?.version
-            if namesMember || record.supersedes(own) && record.supersedes(pending?.record) {
+            let isNewVersion = record.version != own?.version && record.supersedes(own)
+            if namesMember || isNewVersion && record.supersedes(pending?.record) {
                 guard record.isSigned(by: signer) else { break }
                 state.reminders[record.channel] = Reminder(record: record, peer: peer, wasSealed: returned.isSealed)
             } else if let own, !returned.isSealed, own.isOfClosedChannel, own.state == .left, own.supersedes(record),
@@ -148,6 +165,15 @@ final class MembershipExchange: Sendable {
                 guard record.isSigned(by: signer) else { break }
                 corrections[own.channel] = own
             }
+            // A node that was rolled back may have reused revisions since, so an earlier one can prove a loss too.
+            let name = record.channel
+            guard !record.mark.isEmpty, record != own, record.version == (state.reminders[name]?.record ?? own)?.version
+            else { continue }
+            if record.supersedes(own), !state.rolledBack.contains(name) {
+                guard record.isSigned(by: signer) else { break }
+                state.rolledBack.insert(name)
+            }
+            if record.supersedes(state.returned[name]?[peer]) { state.returned[name, default: [:]][peer] = record }
         }
         if hasLoss(state) { problems.raise(.channelDamaged, Self.lossText) }
         return Self.envelopes(Array(corrections.values), of: id, to: peer)
@@ -169,6 +195,19 @@ final class MembershipExchange: Sendable {
             !MembershipSeal.isSealed(name)
                 && table.allSatisfy { ($0.value[name]?.state == .stored) == ($0.key == node) }
         }.sorted()
+    }
+
+    /// The number of closed channels with data on a node that this one knows only under their encrypted names.
+    func unknownChannelCount(on node: NodeID) -> Int {
+        let stored = state.withLock { $0.table[node] ?? [:] }.values.filter { $0.state == .stored }
+        // A record has the same numbers with and without its seal.
+        var sealed = stored.filter(\.isSealed).map { ($0.version, $0.revision) }
+        for known in stored where known.isOfClosedChannel && !known.isSealed {
+            if let index = sealed.firstIndex(where: { $0 == (known.version, known.revision) }) {
+                sealed.remove(at: index)
+            }
+        }
+        return sealed.count
     }
 
     // MARK: - This node's channels
@@ -202,11 +241,41 @@ final class MembershipExchange: Sendable {
         }
     }
 
-    /// Whether a name may be that of a closed channel which this node has lost and not rejoined yet.
-    func mayHaveLostClosedChannel(named name: Bytes, at now: Instant) -> Bool {
+    /// Returns the latest record of this node or of a peer for a channel.
+    func record(of name: Bytes, by node: NodeID? = nil) -> MembershipRecord? {
+        state.withLock { $0.table[node ?? id]?[name] }
+    }
+
+    /// Replaces a record of this node by a later one, which ``takeUnsentMarks()`` then returns.
+    func update(_ record: MembershipRecord) {
         state.withLock { state in
-            now < state.uncertainUntil
-                || state.reminders.keys.contains { ClosedChannelName(qualified: $0)?.shortName == name }
+            state.table[id, default: [:]][record.channel] = record
+            state.unsent.insert(record.channel)
+            state.hasUnsavedMarks = true
+        }
+    }
+
+    /// Returns the messages with the records that were updated since the last call.
+    func takeUnsentMarks() -> [ChannelEnvelope] {
+        state.withLock { state in
+            let names = exchange(&state.unsent, with: [])
+            return envelopes(ofOwn: names.compactMap { state.table[id]?[$0] }, to: state.linked, state)
+        }
+    }
+
+    /// The records whose marks must be compared with their channels; their signatures are not verified yet.
+    var returnedRecords: [Bytes: [MembershipRecord]] {
+        state.withLock { state in
+            state.returned.filter { state.reminders[$0.key] == nil }.mapValues { Array($0.values) }
+        }
+    }
+
+    /// Removes records of ``returnedRecords``.
+    func resolve(returned records: [MembershipRecord], of name: Bytes) {
+        state.withLock { state in
+            let rest = (state.returned[name] ?? [:]).filter { !records.contains($0.value) }
+            state.returned[name] = rest.isEmpty ? nil : rest
+            if rest.isEmpty, state.rolledBack.remove(name) != nil, !hasLoss(state) { problems.clear(.channelDamaged) }
         }
     }
 
@@ -239,7 +308,8 @@ final class MembershipExchange: Sendable {
     private static let lossText: String = "this node has lost the files of channels, and is rejoining them"
 
     private func hasLoss(_ state: State) -> Bool {
-        state.reminders.values.contains {
+        guard state.rolledBack.isEmpty else { return true }
+        return state.reminders.values.contains {
             $0.peer != nil && $0.record.state == .stored && state.table[id]?[$0.record.channel]?.state != .stored
         }
     }

@@ -1,9 +1,10 @@
 import MeshCore
 
-/// A node's signed statement of whether it is a member of a channel, which its peers keep for it.
+/// A node's signed statement of whether it is a member of a channel and how far it has got, which its peers keep.
 ///
-/// Of two records of one node and channel, that with the higher version is the later one.
-struct MembershipRecord: Sendable {
+/// Of two records of one node and channel, that with the higher version and then revision is the later one. A node must
+/// reach the marks of all revisions of its latest version; only a new version releases it from them.
+struct MembershipRecord: Equatable, Sendable {
     /// Keeps a successor from overflowing.
     private static let versionLimit: UInt64 = 1 << 62
 
@@ -14,14 +15,20 @@ struct MembershipRecord: Sendable {
         case left
     }
 
-    /// The name, which a ``MembershipSeal`` may have encrypted together with the signature.
+    /// The name, which a ``MembershipSeal`` may have encrypted together with the mark and the signature.
     var channel: Bytes
     /// The remainder modulo 3 is the state, so that a node that has lost its records cannot reuse it for another.
     let version: UInt64
+    /// Counts the marks of this version.
+    private(set) var revision: UInt64 = 0
+    /// An encoded ``ProgressMark``; empty unless the state is `stored`.
+    var mark: Bytes = Bytes()
     /// Empty for in-process nodes, which trust each other.
     var signature: Bytes = Bytes()
 
     var state: State { State(rawValue: version % 3) ?? .left }
+
+    var progress: ProgressMark { ProgressMark(decoding: mark) }
 
     var isOfClosedChannel: Bool { channel.count > Channel.Address.nameLimit }
 
@@ -35,16 +42,28 @@ struct MembershipRecord: Sendable {
         if let identity = signer.identity { signature = Bytes(identity.sign(signedBytes)) }
     }
 
+    /// Returns a signed record of the same version with another mark.
+    func marking(_ progress: ProgressMark, after previous: UInt64, signer: ChannelSigner) -> MembershipRecord {
+        var record = self
+        (record.revision, record.mark) = (previous + 1, progress.encoded)
+        if let identity = signer.identity { record.signature = Bytes(identity.sign(record.signedBytes)) }
+        return record
+    }
+
     func isSigned(by signer: ChannelSigner) -> Bool {
         signer.identity?.publicKey.verifies(signature.storage, of: signedBytes) ?? true
     }
 
-    func supersedes(_ other: MembershipRecord?) -> Bool { other.map { version > $0.version } ?? true }
+    func supersedes(_ other: MembershipRecord?) -> Bool {
+        other.map { (version, revision) > ($0.version, $0.revision) } ?? true
+    }
 
     private var signedBytes: [UInt8] {
         var writer = WireWriter(appendingTo: Array("mesh membership ".utf8))
         writer.bytes(channel)
         writer.number(version)
+        writer.number(revision)
+        writer.bytes(mark)
         return writer.take()
     }
 
@@ -53,6 +72,8 @@ struct MembershipRecord: Sendable {
     private init(from reader: inout WireReader) throws(WireError) {
         channel = try reader.bytes(limit: ClosedChannelName.qualifiedLimit)
         version = min(try reader.number(), Self.versionLimit)
+        revision = min(try reader.number(), Self.versionLimit)
+        mark = try reader.bytes(limit: ProgressMark.byteLimit + MembershipSeal.tagCount)
         signature = try reader.bytes(limit: 64 + MembershipSeal.tagCount)
     }
 
@@ -63,6 +84,8 @@ struct MembershipRecord: Sendable {
         for record in records {
             writer.bytes(record.channel)
             writer.number(record.version)
+            writer.number(record.revision)
+            writer.bytes(record.mark)
             writer.bytes(record.signature)
         }
     }
@@ -70,7 +93,7 @@ struct MembershipRecord: Sendable {
     static func decode(from reader: inout WireReader) throws(WireError) -> (node: NodeID, records: [MembershipRecord]) {
         let node = try reader.node()
         var records: [MembershipRecord] = []
-        for _ in 0..<(try reader.count(each: 3, limit: Int(Int32.max))) {
+        for _ in 0..<(try reader.count(each: 5, limit: Int(Int32.max))) {
             let record = try MembershipRecord(from: &reader)
             if record.isSealed || ClosedChannelName.isOpenOrQualified(record.channel) { records.append(record) }
         }

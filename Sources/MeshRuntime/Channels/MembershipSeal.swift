@@ -21,30 +21,32 @@ struct MembershipSeal: Sendable {
 
     /// Returns `nil` for the record of an open channel.
     ///
-    /// The signature is encrypted too, because it would confirm a guessed name.
+    /// The signature is encrypted too, because it would confirm a guessed name, and so is the mark.
     func seal(_ record: MembershipRecord) -> MembershipRecord? {
         guard let name = ClosedChannelName(qualified: record.channel) else { return nil }
         var plain = name.creator.bytes + [UInt8(name.shortName.count)]
         plain += name.shortName.slice
         plain += [UInt8](repeating: 0, count: Self.plainCount - plain.count)
         guard let sealed = transform(plain, encrypts: true),
-            let signature = transform(Array(record.signature.slice), encrypts: true)
+            let signature = transform(Array(record.signature.slice), encrypts: true),
+            let mark = record.mark.isEmpty ? [] : transform(Array(record.mark.slice), encrypts: true)
         else { preconditionFailure("OpenSSL cannot encrypt with AES-128-SIV") }
         var result = record
-        (result.channel, result.signature) = (Bytes([0] + sealed), Bytes(signature))
+        (result.channel, result.mark, result.signature) = (Bytes([0] + sealed), Bytes(mark), Bytes(signature))
         return result
     }
 
-    /// Returns `nil` unless this node has sealed the record's name and signature.
+    /// Returns `nil` unless this node has sealed the record's name, mark and signature.
     func open(_ record: MembershipRecord) -> MembershipRecord? {
         guard record.isSealed, let plain = transform(Array(record.channel.slice.dropFirst()), encrypts: false),
             let signature = transform(Array(record.signature.slice), encrypts: false),
+            let mark = record.mark.isEmpty ? [] : transform(Array(record.mark.slice), encrypts: false),
             let creator = PublicKey(Array(plain.prefix(PublicKey.byteCount)))
         else { return nil }
         let shortName = plain.dropFirst(PublicKey.byteCount + 1).prefix(Int(plain[PublicKey.byteCount]))
         var result = record
         result.channel = ClosedChannelName(Bytes(Array(shortName)), creator: creator).qualified
-        result.signature = Bytes(signature)
+        (result.mark, result.signature) = (Bytes(mark), Bytes(signature))
         return result
     }
 

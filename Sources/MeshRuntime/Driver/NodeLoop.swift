@@ -48,6 +48,7 @@ where Log.Stable == MeshNode.Stable {
         do throws(FileError) {
             while !handler.isFinished && fatalFailure == nil { try runIteration() }
             failure = fatalFailure
+            if failure == nil { closeChannels() }
             restart.amnesiaGuard?.end(driver.machine)
             // If this fails, the records are still durable, but the shutdown looks like a crash.
             try? driver.close()
@@ -58,6 +59,14 @@ where Log.Stable == MeshNode.Stable {
         channels.close()
         handler.end(failure ?? .notRunning)
         return failure
+    }
+
+    /// Closes the channels while the links are still open, and tells the peers how far each has got.
+    private mutating func closeChannels() {
+        channels.close()
+        let envelopes = channels.memberships.farewell.filter { !peers.suspension.contains($0.peer) }
+        for envelope in envelopes { transport.send(own: envelope.content, to: envelope.peer) }
+        if !envelopes.isEmpty { transport.wait(until: .zero, into: &arrived) }
     }
 
     private mutating func runIteration() throws(FileError) {

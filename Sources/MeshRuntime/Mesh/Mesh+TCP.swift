@@ -23,11 +23,6 @@ extension Mesh {
             if let history = transport.history, let raft = configuration.node.raft {
                 slot.value = AmnesiaGuard(history, raft, transport, trusted: links.trust.contacts)
             }
-            if let history = transport.history, !transport.presumesFirstStart {
-                slot.mayHaveLostLog =
-                    !history.isNew && history.last.isEmpty && history.ownMark.term == 0
-                    && links.trust.contacts.contains { $0.key.id != configuration.node.id }
-            }
             return links
         }
         channels.sign(as: transport.identity)

@@ -5,30 +5,9 @@ import Testing
 
 @Suite("A node that has lost files returns to its channels")
 struct ChannelRejoiningTests {
-    /// Stops a node and removes some of its files, or with `""` all of them.
-    private func wipe(_ nodes: StoringNodes, _ index: Int, _ paths: [String] = [""]) async throws {
-        // The channel thread has sent its records once it has answered a later request.
-        _ = try await nodes[index].channelNames
-        await nodes.stop(index)
-        for path in paths { try FileManager.default.removeItem(atPath: nodes.path(index, path)) }
-    }
-
     /// Waits for a node's channels without reading one, because a read would join it.
     private func waitForChannels(_ names: [Bytes], _ nodes: StoringNodes, _ index: Int) async throws {
         try await nodes.wait { try await nodes[index].channelNames == names && nodes[index].problems.current.isEmpty }
-    }
-
-    /// Restarts a node, and keeps a copy of its folder that the returned function puts back.
-    private func snapshot(_ nodes: StoringNodes, _ index: Int) async throws -> () async throws -> Void {
-        let (path, copy) = (String(nodes.path(index, "").dropLast()), nodes.path(index, "").dropLast() + ".copy")
-        await nodes.stop(index)
-        try FileManager.default.copyItem(atPath: path, toPath: String(copy))
-        try await nodes.start(index)
-        return {
-            try await wipe(nodes, index)
-            try FileManager.default.moveItem(atPath: String(copy), toPath: path)
-            try await nodes.start(index)
-        }
     }
 
     @Test("Replacing the disks one at a time loses nothing", arguments: [[""], ["channels", "channel-states"]])
@@ -39,7 +18,7 @@ struct ChannelRejoiningTests {
         }
         try await nodes.stream(0).append("first", until: .heldBy(2))
         for index in 0..<3 {
-            try await wipe(nodes, index, paths)
+            try await nodes.wipe(index, paths)
             // The peers must remember across a restart.
             await nodes.stop()
             for index in 0..<3 { try await nodes.start(index) }
@@ -55,14 +34,14 @@ struct ChannelRejoiningTests {
     @Test("A disk from before a join rejoins, and one from before a leave leaves again")
     func rolledBack() async throws {
         let nodes = try await StoringNodes(2)
-        let beforeJoin = try await snapshot(nodes, 1)
+        let beforeJoin = try await nodes.snapshot(1)
         try await nodes[1].channel("c").join()
         try await nodes.stream(0).append("first", until: .heldBy(1))
         try await beforeJoin()
         try await waitForChannels(["c"], nodes, 1)
         #expect(try await nodes.health(1).entryCount == 1)
 
-        let beforeLeave = try await snapshot(nodes, 1)
+        let beforeLeave = try await nodes.snapshot(1)
         #expect(try await nodes[1].channel("c").leave())
         try await beforeLeave()
         try await waitForChannels([], nodes, 1)
@@ -77,13 +56,13 @@ struct ChannelRejoiningTests {
         #expect(try await nodes[0].syncChannels().problems.isEmpty)
         await nodes.stop(2)
         #expect(try await nodes[0].channel("c").delete())
-        try await wipe(nodes, 0)
+        try await nodes.wipe(0)
         try await nodes.start(0)
         try await nodes.wait { !nodes.files(0, "channel-states").isEmpty }
         let error = await #expect(throws: MeshError.self) { try await nodes.entries(0) }
         #expect(error?.isChannelLeft == true)
 
-        try await wipe(nodes, 0)
+        try await nodes.wipe(0)
         await nodes.stop(1)
         for index in [0, 2] { try await nodes.start(index) }
         try await waitForChannels(["c"], nodes, 0)
@@ -100,7 +79,7 @@ struct ChannelRejoiningTests {
         let nodes = try await StoringNodes(2)
         try await nodes.stream(0).append("first")
         try await nodes.wait { nodes.files(1, "").contains("channel-members") }
-        try await wipe(nodes, 0)
+        try await nodes.wipe(0)
         try await nodes.start(0)
         try await nodes.wait { try await nodes[0].channelHealth.map(\.condition) == [.recovering] }
         #expect(try await nodes[0].syncChannels().problems.map { $0.contains("accept-loss") } == [true])
