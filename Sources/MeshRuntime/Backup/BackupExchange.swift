@@ -1,7 +1,7 @@
 import MeshCore
 import Synchronization
 
-/// Carries the queries of a node that makes a backup to its peers, and their answers back.
+/// Carries the queries of a node that makes a backup or leaves to its peers, and their answers back.
 ///
 /// An answer is a sequence of items of any size. It travels in pages, each of which is sent only on request, so neither
 /// side buffers more than a page and an item. The messages share their frames with channel envelopes, and start with a
@@ -107,7 +107,7 @@ final class BackupExchange: Sendable {
         var page = Message(kind: .page, id: key.id, page: 0)
         var buffer: [UInt8] = []
         do {
-            try await BackupQuery.answer(query, of: key.peer, about: mesh) { item in
+            try await Self.answer(query, of: key.peer, about: mesh) { item in
                 buffer += (0..<4).map { UInt8(truncatingIfNeeded: item.count >> (8 * $0)) }
                 buffer += item.slice
                 var start = 0
@@ -127,6 +127,11 @@ final class BackupExchange: Sendable {
         }
         (page.kind, page.body) = (.lastPage, Bytes(buffer))
         send(page, to: key.peer)
+    }
+
+    private static func answer(_ query: Bytes, of peer: NodeID, about mesh: Mesh, _ emit: ItemSink) async throws {
+        if query.slice.first == GossipHandOver.tag { return try await GossipHandOver(mesh: mesh).answer(query, emit) }
+        try await BackupQuery.answer(query, of: peer, about: mesh, emit)
     }
 
     /// Waits for the message about a page, and calls `tick` twice a second meanwhile; `nil` after the timeout.

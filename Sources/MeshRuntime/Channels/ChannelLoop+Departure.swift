@@ -6,6 +6,8 @@ extension ChannelLoop {
     mutating func depart(at now: ClockReading, _ reply: @escaping Reply<[Bytes]>) throws(MeshError) {
         peers.departureCount += 1
         if let listingFailure { throw .storage(.explained(listingFailure.text)) }
+        followReminders(at: now)
+        for channel in channels.values { channel.checkFiles(at: now) }
         // Earlier edits of this iteration must be stored first.
         advance(at: now)
         let all = channels.values.filter(\.hasEditsToHandOver)
@@ -17,7 +19,7 @@ extension ChannelLoop {
         }
         if all.isEmpty { reply(.success([])) }
         for channel in all {
-            guard channel.isSyncing, channel.heldRequests.isEmpty else {
+            guard channel.isSyncing, channel.condition == .healthy, channel.heldRequests.isEmpty else {
                 finish(channel.name, isConfirmed: false)
                 continue
             }
@@ -31,6 +33,13 @@ extension ChannelLoop {
 
 extension HostedChannel {
     fileprivate var hasEditsToHandOver: Bool {
-        failure != nil || !heldRequests.isEmpty || standing != .removed && !machine.heads.isEmpty
+        if condition != .healthy || !heldRequests.isEmpty { return true }
+        // Nobody but the creator can repeat a change of roles.
+        let hasAssignedRoles = closed != nil && closed?.creator == host.signer.identity?.publicKey
+        return standing != .removed && (!machine.heads.isEmpty || hasAssignedRoles && hasOtherReaders)
+    }
+
+    private var hasOtherReaders: Bool {
+        readers?.contains { $0 != machine.id && !peers.revoked.contains($0) } == true
     }
 }

@@ -36,7 +36,7 @@ public final class Mesh: Sendable {
     }
 
     private let state = Mutex(State())
-    private let mailbox: RequestQueue
+    let mailbox: RequestQueue
     private let events: EventHub<Event>
     private let noticeHub: EventHub<Notice>
     let channels: ChannelHost
@@ -178,18 +178,20 @@ public final class Mesh: Sendable {
 
     /// Leaves the Raft group permanently and stops the node.
     ///
-    /// If the group needs its vote, or no other node has all edits of one of its channels, the node only stops and can
-    /// be started again; ``leaveGroup()`` reports those cases as errors.
+    /// If the group needs its vote, or no other node has some of its data, the node only stops and can be started
+    /// again; ``leaveGroup()`` reports those cases as errors.
     public func leave() async {
-        post(.stop(leavesGroup: await canHandOverChannels()))
+        post(.stop(leavesGroup: await canHandOver()))
         _ = await waitUntilStopped()
     }
 
     /// Leaves the Raft group permanently and stops the node, provided that a majority of the remaining voters is
-    /// running, and that for each of its channels another member has every edit.
+    /// running, and that other nodes have stored its gossip state and each of its channels.
     ///
-    /// - Throws: ``MeshError/configuration(_:)`` naming the voters to start or remove first, or the channels to join on
-    ///   another node; the node then keeps running.
+    /// Meanwhile, the node refuses gossip writes and channel edits.
+    ///
+    /// - Throws: ``MeshError/configuration(_:)`` naming the voters to start or remove first, or the data that is
+    ///   damaged or only on this node; the node then keeps running.
     public func leaveGroup() async throws(MeshError) { try await leaveGroup(force: false) }
 
     /// Waits until the node has stopped.

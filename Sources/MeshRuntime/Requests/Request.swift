@@ -71,6 +71,8 @@ final class RequestQueue: Sendable {
         var openCount = 0
         /// Wakes the loop; `nil` while no loop runs.
         var wakeup: Wakeup?
+        /// The number of attempts to leave the cluster that are in progress.
+        var departureCount: Int = 0
     }
 
     private let state = Mutex(State())
@@ -84,6 +86,9 @@ final class RequestQueue: Sendable {
     func post(_ request: Request) {
         let (refusal, wakeup): (MeshError?, Wakeup?) = state.withLock { state in
             guard let wakeup = state.wakeup else { return (.notRunning, nil) }
+            if state.departureCount > 0, case .set = request {
+                return (.configuration("this node is leaving its cluster; write through another one"), nil)
+            }
             if request.isOperation {
                 guard state.openCount < limit else { return (.busy, nil) }
                 state.openCount += 1
@@ -97,6 +102,13 @@ final class RequestQueue: Sendable {
     }
 
     var hasRequests: Bool { state.withLock { !$0.requests.isEmpty } }
+
+    var isDeparting: Bool { state.withLock { $0.departureCount > 0 } }
+
+    /// Refuses gossip writes until ``cancelDeparture()``, or until the loop ends.
+    func beginDeparture() { state.withLock { if $0.wakeup != nil { $0.departureCount += 1 } } }
+
+    func cancelDeparture() { state.withLock { $0.departureCount = max(0, $0.departureCount - 1) } }
 
     func open(_ wakeup: Wakeup) { state.withLock { $0.wakeup = wakeup } }
 

@@ -8,13 +8,16 @@ enum LeaveSubcommand {
         group: .cluster,
         summary: "make a running node leave its mesh permanently",
         operands: "FOLDER",
-        options: [Option(name: "--force", value: nil, summary: "even if no other node has all of its channels")],
+        options: [
+            Option(name: "--force", value: nil, summary: "even if some of its data is damaged or on no other node")
+        ],
         details: """
             The node gives up its vote in the replicated log, notifies its peers and exits. No member trusts its key
             again. To stop a node temporarily, terminate its process instead.
             The node refuses to leave, and keeps running, unless a majority of the remaining voters is up. Otherwise
             they could not commit anything, not even the admission of another node.
-            It also refuses until, for each of its channels, another member has confirmed that it has every edit.
+            It also refuses unless other nodes confirm that they have stored its gossip state and each of its channels,
+            and while one of its channels is damaged or its log has diverged.
             """,
         exitStatuses: [
             .success: "the node is leaving",
@@ -25,13 +28,20 @@ enum LeaveSubcommand {
         run: { arguments in
             guard arguments.operands.count == 1 else { throw UsageError("\"mesh leave\" needs one folder") }
             var client = try await NodeFolder(arguments.operands[0]).connect()
-            let unchecked = try client.checksParameters() ? [] : try ChannelResolver.channelNames(&client)
+            let unchecked = try client.checksParameters() ? [] : try heldData(&client)
             _ = try client.expect("POST", arguments.has("--force") ? "/leave?force" : "/leave")
             guard !unchecked.isEmpty else { return .success }
-            let names = unchecked.prefix(10).map(\.description) + (unchecked.count > 10 ? ["..."] : [])
+            let names = unchecked.prefix(10) + (unchecked.count > 10 ? ["..."] : [])
             Terminal.error(
-                "mesh: warning: this node is too old to hand over its channels (\(names.joined(separator: ", "))); "
-                    + "some edits may be only in its folder, so keep that or save it with \"mesh backup --offline\"")
+                "mesh: warning: this node is too old to hand over its data (\(names.joined(separator: ", "))); "
+                    + "some writes may be only in its folder, so keep that or save it with \"mesh backup --offline\"")
             return .success
         })
+
+    /// Names the data of a node that needs no majority, and so may be on no other node.
+    private static func heldData(_ client: inout ControlClient) throws -> [String] {
+        let keyCount = try JSON(parsing: client.expect("GET", "/status"))["keys"]?["state"]?.int ?? 0
+        return try (keyCount > 0 ? ["the gossip state"] : [])
+            + ChannelResolver.channelNames(&client).map { "channel \($0)" }
+    }
 }
