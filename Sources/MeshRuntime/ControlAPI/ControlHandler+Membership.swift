@@ -32,13 +32,18 @@ extension ControlHandler {
         }
     }
 
-    /// Returns a reply that also names the channels that only the excluded node has.
+    /// Returns a reply that also tells of the channels that only the excluded node may have.
     private func replyToExclusion(of node: NodeID, flag: String) -> Reply<Bool> {
         let lost = node == mesh.id ? [] : mesh.channels.memberships.channels(onlyOn: node)
+        let unknownCount = node == mesh.id ? 0 : mesh.channels.memberships.unknownChannelCount(on: node)
         return { [reply] result in
             reply(
                 makeResponse(to: result) {
-                    HTTPResponse(.object([(flag, .flag($0)), ("lostChannels", .list(lost.map { .bytes($0) }))]))
+                    HTTPResponse(
+                        .object([
+                            (flag, .flag($0)), ("lostChannels", .list(lost.map { .bytes($0) })),
+                            ("unknownClosedChannels", .count(unknownCount)),
+                        ]))
                 })
         }
     }

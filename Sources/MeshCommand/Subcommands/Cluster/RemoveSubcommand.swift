@@ -40,13 +40,20 @@ enum RemoveSubcommand {
             return .success
         })
 
-    /// Warns of the channels that, according to the answer to a removal or a revocation, only that node had.
+    /// Warns of the channels that, according to the answer to a removal or a revocation, only that node may have had.
     static func warnOfLostChannels(in answer: [UInt8], of node: NodeID) throws {
-        guard let names = try JSON(parsing: answer)["lostChannels"]?.array, !names.isEmpty else { return }
-        Terminal.error(
-            """
-            mesh: warning: only \(node) had these channels: \(names.map(ChannelSubcommand.line).joined(separator: ", "))
-            if its folder still exists, save them with "mesh backup --offline"
-            """)
+        let json = try JSON(parsing: answer)
+        let names = (json["lostChannels"]?.array ?? []).map(ChannelSubcommand.line)
+        let count = json["unknownClosedChannels"]?.int ?? 0
+        guard !names.isEmpty || count > 0 else { return }
+        if !names.isEmpty {
+            Terminal.error("mesh: warning: only \(node) had these channels: \(names.joined(separator: ", "))")
+        }
+        if count > 0 {
+            Terminal.error(
+                "mesh: warning: \(node) had \(count) closed channel\(count == 1 ? "" : "s") of which this node is not "
+                    + "a member, and so knows no other copy; check \"mesh channel list\" on the other nodes")
+        }
+        Terminal.error("if its folder still exists, save its channels with \"mesh backup --offline\"")
     }
 }
