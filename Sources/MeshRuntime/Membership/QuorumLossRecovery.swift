@@ -69,7 +69,14 @@ package struct QuorumLossRecovery: ~Copyable {
             }
             trust.revoke(contact.key)
         }
-        do { try file.save(trust) } catch { throw .transport(error) }
+        var revocations = RevocationFile(in: log.folder.path)
+        do throws(TransportError) {
+            _ = try revocations.restore(into: &trust, beside: file)
+            try file.save(trust)
+            try revocations.save(trust)
+        } catch {
+            throw .transport(error)
+        }
         try IncarnationHistory.acceptLoss(in: log.folder.path, as: ownKey.id, after: status.lastIndex)
         let (term, index) = (status.term.next, status.lastIndex.next)
         let group = Raft.Configuration(voters: [ownKey.id])

@@ -171,15 +171,13 @@ extension TCPTransport {
 
     /// Saves the trusted keys if they have changed; after a disk error it retries later.
     mutating func saveTrust(at now: Instant) {
-        guard hasNewTrust, let file else { return }
-        do throws(TransportError) {
-            try file.save(trust)
-            hasNewTrust = false
-            trustFileError = nil
-        } catch {
-            trustFileError = error
-            nextCheck = min(nextCheck, now + .seconds(1))
-        }
+        guard hasNewTrust else { return }
+        // Either file is enough to keep a revocation, so the failure of one must not prevent the other.
+        var failure: TransportError?
+        do { try file?.save(trust) } catch { failure = error }
+        do { try revocationFile?.save(trust) } catch { failure = failure ?? error }
+        (hasNewTrust, trustFileError) = (failure != nil, failure)
+        if hasNewTrust { nextCheck = min(nextCheck, now + .seconds(1)) }
     }
 }
 

@@ -37,6 +37,7 @@ public struct TCPTransport: ~Copyable, Transport {
     /// Whether members may introduce others.
     let isOpen: Bool
     let file: TrustFile?
+    var revocationFile: RevocationFile?
     /// Where to search for members, and the results.
     let search: Search
     var searchCandidates = SearchCandidates()
@@ -135,7 +136,10 @@ public struct TCPTransport: ~Copyable, Transport {
         // Do everything that can throw before the first stored property is initialized.
         let context = try TLSContext(configuration.identity)
         let file = configuration.trustFile.map { TrustFile(path: $0) }
-        let trust = try file?.load(for: configuration.identity.publicKey)
+        let own = configuration.identity.publicKey
+        var trust = try file?.load(for: own) ?? Trust(own: own)
+        var revocations = configuration.history.map { RevocationFile(in: $0.folder) }
+        let areFilesUnequal = try revocations?.restore(into: &trust, beside: file) ?? false
         let listening = try configuration.listen.map { wanted throws(TransportError) in
             try Sockets.listen(on: wanted)
         }
@@ -162,7 +166,8 @@ public struct TCPTransport: ~Copyable, Transport {
             configuration.usesDatagrams ? Sockets.datagrams(beside: beside) : (-1, 0, false)
         search = configuration.search
         self.file = file
-        self.trust = trust ?? Trust(own: configuration.identity.publicKey)
+        revocationFile = revocations
+        self.trust = trust
         identity = configuration.identity
         history = configuration.history
         instance = configuration.history?.starts.numbers.first ?? UInt64.random(in: 1...UInt64.max)
@@ -177,6 +182,7 @@ public struct TCPTransport: ~Copyable, Transport {
         poller.add(alarm.descriptor, tag: Self.wakeupTag)
         if listener >= 0 { poller.add(listener, tag: Self.listenerTag) }
         if datagramSocket >= 0 { poller.add(datagramSocket, tag: Self.datagramTag) }
+        hasNewTrust = areFilesUnequal
         self.trust.restrict(by: configuration)
         for contact in self.trust.contacts { syncPeer(contact.key.id) }
         newlyRevoked = self.trust.revoked.map(\.id)

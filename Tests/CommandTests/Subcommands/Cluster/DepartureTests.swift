@@ -1,0 +1,70 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+import Testing
+
+@Suite("A departure hides no loss, and a revoked node does not return")
+struct DepartureTests {
+    private func cluster() throws -> NodeProcesses {
+        let nodes = try NodeProcesses(["a", "b", "c"])
+        for name in nodes.names {
+            try #require(nodes.eventually { nodes.json("/status", of: name)?["peers"]?.array?.count == 2 })
+        }
+        try #require(try nodes.eventually { try nodes.mesh("propose", "a", "put", "k", "v").status == 0 })
+        return nodes
+    }
+
+    @Test("A node does not leave with a damaged channel until the loss is accepted")
+    func damagedChannel() throws {
+        let nodes = try cluster()
+        #expect(try nodes.mesh("channel", "append", "c", "solo", "s", "first").status == 0)
+        #expect(try nodes.mesh("sync", "c").status == 0)
+        #expect(nodes.stop("c") == 0)
+        try FileManager.default.removeItem(atPath: nodes.path("c/log/channels/solo"))
+        try nodes.start("c")
+        try #require(nodes.eventually { nodes.log(of: "c").contains("solo is damaged") })
+        let refused = try nodes.mesh("leave", "c")
+        #expect(refused.status == 2 && refused.error.contains("solo is damaged"), "\(refused.error)")
+        #expect(try nodes.mesh("channel", "accept-loss", "c", "solo").status == 0)
+        #expect(try nodes.eventually { try nodes.mesh("leave", "c").status == 0 })
+    }
+
+    @Test("A removal counts the closed channels of which the remover knows no copy")
+    func closedChannels() throws {
+        let nodes = try cluster()
+        for name in ["private", "shared"] { try nodes.mesh("channel", "create", "c", name) }
+        try nodes.mesh("channel", "add", "c", "shared", "reader", "a")
+        try nodes.mesh("channel", "append", "c", "private", "s", "first", "--creator", "self")
+        try nodes.mesh("channel", "append", "c", "shared", "s", "first", "--creator", "self", "--held", "1")
+        for name in ["c", "a"] { #expect(try nodes.mesh("sync", name).status == 0) }
+        #expect(nodes.stop("c") == 0)
+        let removed = try nodes.mesh("remove", "a", "\(nodes.publicKey(of: "c").id)")
+        #expect(removed.status == 0 && removed.error.contains("had 1 closed channel of"), "\(removed.error)")
+    }
+
+    @Test("A revocation outlasts the loss, rollback or damage of either file that records it")
+    func revocation() throws {
+        let nodes = try cluster()
+        let key = try nodes.publicKey(of: "c")
+        let (trusted, copy) = (nodes.path("a/trusted"), nodes.path("a/log/revoked"))
+        let older = try String(contentsOfFile: trusted, encoding: .utf8)
+        #expect(nodes.stop("c") == 0)
+        #expect(try nodes.mesh("remove", "a", "\(key.id)").status == 0)
+        for name in ["a", "b"] { #expect(nodes.stop(name) == 0) }
+        for (path, content) in [(copy, nil), (trusted, nil), (copy, "# sum 1\n"), (trusted, older)] {
+            try FileManager.default.removeItem(atPath: path)
+            try content?.write(toFile: path, atomically: false, encoding: .utf8)
+            try nodes.start("a")
+            try #require(nodes.eventually { nodes.json("/status", of: "a") != nil }, "\(nodes.log(of: "a"))")
+            #expect(try nodes.mesh("keys", "a", "--trust", "\(key)").status != 0)
+            #expect(nodes.stop("a") == 0)
+            for path in [trusted, copy] {
+                #expect(try String(contentsOfFile: path, encoding: .utf8).contains("revoked \(key)"))
+            }
+        }
+        try FileManager.default.removeItem(atPath: trusted)
+        try "# sum 1\n".write(toFile: copy, atomically: false, encoding: .utf8)
+        try nodes.start("a")
+        #expect(nodes.eventually { nodes.end(of: "a")?.errors.contains("no other list of the revoked keys") == true })
+    }
+}
