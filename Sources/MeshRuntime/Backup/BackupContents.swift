@@ -38,12 +38,18 @@ package struct BackupContents {
         case .entry(let term, let command):
             let index = (entries.last?.index ?? snapshot?.index ?? .zero).next
             entries.append(Raft.Entry(term: term, index: index, payload: command.map { .command($0) } ?? .noOp))
-        case .gossip(let entry): gossip.append(entry)
+        case .gossip(let entry): gossip.append(Self.expiringIfDue(entry))
         case .channel(let name): (channelName, channelRecords) = (name, [])
         case .channelRecord(let record): channelRecords.append(record)
         case .channelEnd: channels[channelName] = channelRecords
         case .origin, .gap, .end, .withheld: break
         }
+    }
+
+    /// Replaces an expired value by its tombstone, because a node counts the lifetime of others' values from its start.
+    private static func expiringIfDue(_ entry: Gossip.Entry) -> Gossip.Entry {
+        guard let expires = entry.expires, expires.lead(over: SystemClock.now.wall) <= .zero else { return entry }
+        return Gossip.Entry(key: entry.key, value: nil, version: entry.version, expires: expires)
     }
 
     /// Creates the log folder of one node; it appears atomically, and only if it is missing or empty.

@@ -16,6 +16,7 @@ struct BackupCommandTests {
         try mesh("propose b put colour blue")
         try mesh("set b cursor 12,80")
         try mesh("channel append b chat lines hello")
+        try mesh("set b brief expires --life 2s")
         #expect(try mesh("backup a saved --timeout 60s").contains("  complete: "))
         #expect(try mesh("backup --verify saved").contains("channels: 1, with 1 entry"))
         #expect(try mesh("backup b copy --offline", status: 2).contains("is using this log"))
@@ -34,7 +35,9 @@ struct BackupCommandTests {
         #expect(!FileManager.default.fileExists(atPath: nodes.path("x")))
 
         try mesh("propose a put colour red")
+        try #require(try nodes.eventually { try nodes.mesh("get", "b", "brief").status == 1 })
         try mesh("restore saved x y")
+        #expect(try mesh("backup x restored --offline --json", status: 1).contains(#""gossip_keys":1,"#))
         for name in ["x", "y"] { try nodes.start(name) }
         #expect(try mesh("propose y get colour") == "blue")
         #expect(try mesh("propose b get colour") == "red")
