@@ -212,7 +212,8 @@ extension ControlHandler {
         case (_, .failure(.tooLarge)):
             let reason =
                 "the edit is too large, and nothing happened: a log entry, a register value or an insertion into a "
-                + "stream's own text may have 8 MiB, anything else must fit in one message; split it"
+                + "stream's own text may have 8 MiB, anything else must fit in one message, including a "
+                + "\"replace\" that removes text; split it, for example into \"remove\" and \"insert\""
             return HTTPResponse(["error": .text(reason), "isDefinite": .flag(true)], status: 413)
         case (_, .failure(let error)): return HTTPResponse(error: error)
         }
