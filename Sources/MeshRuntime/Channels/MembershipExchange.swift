@@ -133,13 +133,15 @@ final class MembershipExchange: Sendable {
         return state.withLock { state in
             if node == id { return takeReminders(records, from: peer, signer, &state) }
             guard node == peer else { return [] }
+            // A message may overtake the event of its link, and must not replace a record that was never returned.
+            let unreturned = state.linked.contains(peer) ? [] : records.compactMap { state.table[peer]?[$0.channel] }
             for record in records where record.supersedes(state.table[peer]?[record.channel]) {
                 let old = state.table[peer]?[record.channel]
                 guard old != nil || state.table[peer]?.count ?? 0 < Self.recordLimit else { continue }
                 state.table[peer, default: [:]][record.channel] = record
                 if old?.version == record.version { state.hasUnsavedMarks = true } else { state.isSaved = false }
             }
-            return []
+            return Self.envelopes(unreturned, of: peer, to: peer)
         }
     }
 

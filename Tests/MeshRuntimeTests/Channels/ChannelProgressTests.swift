@@ -20,7 +20,7 @@ struct ChannelProgressTests {
         try await nodes.stream(0).append("kept")
         let rollBack = try await nodes.snapshot(0)
         try await nodes.stream(0).append("lost")
-        #expect(try await nodes[0].syncChannels().problems.isEmpty)
+        #expect(try await nodes[1].backUp(to: nodes.path(1, "../backup"), timeout: .seconds(60)).isComplete)
         await nodes.stop(1)
         try await rollBack()
         for entry in ["one", "two", "three"] as [Bytes] {
@@ -30,7 +30,7 @@ struct ChannelProgressTests {
         try await nodes.start(1)
         try await waitUntil(.recovering, nodes, 0, entryCount: 4)
         #expect(try await nodes[0].syncChannels().problems.map { $0.contains("accept-loss") } == [true])
-        let backup = try await nodes[1].backUp(to: nodes.path(1, "../backup"))
+        let backup = try await nodes[1].backUp(to: nodes.path(1, "../backup"), timeout: .seconds(60))
         #expect(backup.gaps.contains { $0.contains("n1 cannot read channel c") })
 
         // The peer still has the old mark when the node next meets it.

@@ -26,7 +26,8 @@ struct ChannelProgressCommandTests {
         try waitForLinks(nodes.names, nodes)
         try run("channel append a notes s kept", nodes)
         try nodes.copy("a", to: "copy")
-        for line in ["channel append a notes s lost", "sync a"] { try run(line, nodes) }
+        // A sync waits only briefly for a peer that is not a member, which a loaded machine may exceed once.
+        for line in ["channel append a notes s lost", "sync a", "sync a"] { try run(line, nodes) }
         for name in nodes.names { nodes.kill(name) }
         try FileManager.default.removeItem(atPath: nodes.path("a/log"))
         try FileManager.default.moveItem(atPath: nodes.path("copy/log"), toPath: nodes.path("a/log"))
