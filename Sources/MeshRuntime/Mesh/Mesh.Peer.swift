@@ -36,6 +36,8 @@ extension Mesh {
         public let failedAttempts: Int
         /// Why the last link or attempt ended; `nil` while there is a link.
         public let lastFailure: String?
+        /// Whether the peer's release has closed channels; `nil` without a link over TCP.
+        let supportsClosedChannels: Bool?
     }
 
     /// Closes the link to a peer, and refuses new ones until ``connect(to:)`` or the next start.
@@ -72,7 +74,8 @@ extension NodeInspection {
                 status: node.swim?.status(of: id), heartbeat: node.heartbeat?.status(of: id),
                 metadata: node.swim?.metadata(of: id), latency: connection?.latency,
                 lastSeen: [peers.lastSeen[id], connection?.lastSeen].compactMap { $0 }.max(), lastSync: lastSyncs[id],
-                failedAttempts: connection?.failedAttempts ?? 0, lastFailure: connection?.lastFailure)
+                failedAttempts: connection?.failedAttempts ?? 0, lastFailure: connection?.lastFailure,
+                supportsClosedChannels: connection?.supportsClosedChannels)
         }
     }
 }

@@ -2,7 +2,7 @@ public import MeshCore
 
 // Who may admit and revoke members.
 extension TCPTransport {
-    /// What a node's hello tells its peer about the exchange of trust.
+    /// What a node's hello tells its peer about the exchange of trust, and about the roles that it enforces.
     struct TrustFlags: OptionSet {
         let rawValue: UInt64
 
@@ -12,6 +12,8 @@ extension TCPTransport {
         static let ignoresAdmissions: TrustFlags = TrustFlags(rawValue: 2)
         /// The node does not let the peer revoke others.
         static let ignoresRevocations: TrustFlags = TrustFlags(rawValue: 4)
+        /// The node can be a member of closed channels, which earlier releases cannot.
+        static let supportsClosedChannels: TrustFlags = TrustFlags(rawValue: 8)
     }
 
     func mayAdmit(_ key: PublicKey) -> Bool { isOpen && (trust.admins.isEmpty || trust.isAdmin(key)) }
@@ -20,6 +22,7 @@ extension TCPTransport {
 
     func trustFlags(for peer: PublicKey) -> TrustFlags {
         var flags: TrustFlags = trust.admins.isEmpty ? [] : .readsCertificates
+        flags.insert(.supportsClosedChannels)
         if !mayAdmit(peer) { flags.insert(.ignoresAdmissions) }
         if !mayRevoke(peer) { flags.insert(.ignoresRevocations) }
         return flags

@@ -26,7 +26,10 @@ extension TCPTransport {
         return TransportOverview.Connection(
             state: state, contact: peer.contact, latency: peer.link?.latency,
             lastSeen: lastSeen.map { now.wall + ($0 - now.elapsed) }, failedAttempts: peer.failures,
-            lastFailure: peer.link == nil ? peer.lastFailure : nil)
+            lastFailure: peer.link == nil ? peer.lastFailure : nil,
+            supportsClosedChannels: peer.link.map {
+                TrustFlags(rawValue: $0.trustFlags).contains(.supportsClosedChannels)
+            })
     }
 
     /// Closes the suspended links and refuses new ones, and at once dials the peers that are no longer suspended.

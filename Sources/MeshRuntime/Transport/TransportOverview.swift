@@ -10,6 +10,8 @@ public struct TransportOverview: Sendable {
         let lastSeen: Instant?
         let failedAttempts: Int
         let lastFailure: String?
+        /// `nil` without a link.
+        let supportsClosedChannels: Bool?
     }
 
     /// The connections to all trusted peers.
