@@ -14,6 +14,9 @@ extension ChannelLoop {
         switch request {
         case .append(let target, _): (name, isEdit) = (target, true)
         case .perform(let target, .join, _): (name, isJoin) = (target, true)
+        case .perform(let target, .create, _):
+            try channel(target, rejoins: true, at: now).admitCreation(request, at: now)
+            return false
         case .perform(let target, .leave, _), .perform(let target, .delete, _), .perform(let target, .acceptLoss, _):
             (name, needsRole) = (target, false)
         case .health(let target, _) where channels[target]?.phase != nil: return true
@@ -36,9 +39,7 @@ extension ChannelLoop {
             return true
         }
         guard needsRole else { return true }
-        let channel = try channel(name, rejoins: isEdit || isJoin, at: now)
-        // The creator creates the channel by joining it.
-        return isJoin && channel.isCreator || channel.admit(request, isEdit: isEdit, at: now)
+        return try channel(name, rejoins: isEdit || isJoin, at: now).admit(request, at: now)
     }
 
     /// Returns an error if this node lacks the open channel of a name, but has or has left a closed one.

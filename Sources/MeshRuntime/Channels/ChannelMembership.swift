@@ -25,6 +25,8 @@ struct ChannelMembership: Equatable {
     var latestOwn: Channel.BatchReference? = Channel.BatchReference.none
     /// The other members at the time of leaving, which may have that batch.
     var members: [NodeID] = []
+    /// The roster of a closed channel that a node without a folder has left; it is not encoded.
+    var roster: KeptRoster?
 
     var encoded: [UInt8] {
         var writer = WireWriter(appendingTo: Self.magic + [Self.version, phase.rawValue])

@@ -23,6 +23,12 @@ struct ChannelSigner: Sendable {
         return key.verifies(Array(signature.dropFirst(PublicKey.byteCount)), of: Self.signedBytes(claim.hash, channel))
     }
 
+    /// Whether this node has signed a change of a role.
+    func hasSigned(_ change: Channel.MembershipChange, in channel: Bytes) -> Bool {
+        let signature = Array(change.signature.slice.dropFirst(PublicKey.byteCount))
+        return identity?.publicKey.verifies(signature, of: Self.signedBytes(change.hash, channel)) ?? false
+    }
+
     /// Returns the bytes to sign, which include the channel name so that a batch cannot be replayed in another channel.
     private static func signedBytes(_ hash: Channel.BatchHash, _ channel: Bytes) -> [UInt8] {
         var writer = WireWriter(appendingTo: Array("mesh channel ".utf8))

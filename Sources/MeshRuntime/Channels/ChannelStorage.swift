@@ -7,6 +7,7 @@ import MeshCore
 /// | --- | --- |
 /// | `channels/NAME` | the ``ChannelLog`` |
 /// | `channel-states/NAME.state` | the ``ChannelMembership`` |
+/// | `channel-states/NAME.roster` | the ``KeptRoster`` of a closed channel, which is never removed |
 /// | `damaged-channels/NAME.N` | the ``DamagedChannelCopies`` |
 /// | `temporary-channel` | a log that is being written or removed |
 ///
@@ -30,6 +31,10 @@ final class ChannelStorage: FileRecordStore {
     /// `nil` until the node joins the channel.
     private(set) var membership: ChannelMembership?
     private var membershipFile: Int32 = -1
+    private let isClosed: Bool
+    /// `nil` if the channel is open, or the file has not been read.
+    private(set) var roster: KeptRoster?
+    private var hasRosterFile: Bool = false
     private var log: ChannelLog?
     private var pending: [Channel.Stable.Record] = []
     private var lastTicket: Ticket?
@@ -37,6 +42,8 @@ final class ChannelStorage: FileRecordStore {
     private var damagedCopies: DamagedChannelCopies
 
     init(_ name: Bytes, _ configuration: Mesh.Configuration) {
+        self.isClosed = ClosedChannelName(qualified: name) != nil
+        self.roster = isClosed && configuration.folder == nil ? KeptRoster() : nil
         let location = configuration.folder.map { ChannelDirectory.location(of: name, in: $0) }
         let name = location?.name ?? name
         self.name = name
@@ -73,6 +80,8 @@ final class ChannelStorage: FileRecordStore {
         ChannelDirectory.path(of: name, in: "\(root ?? "")/channel-states") + ".state"
     }
 
+    private var rosterPath: String { ChannelDirectory.path(of: name, in: "\(root ?? "")/channel-states") + ".roster" }
+
     /// Where a complete new log waits while the old one is moved aside.
     private var replacementPath: String { membershipPath + ".log" }
 
@@ -91,6 +100,11 @@ final class ChannelStorage: FileRecordStore {
         let content = try WholeFile.read(membershipPath)
         membership = try content.flatMap { content throws(FileError) in
             try ChannelMembership.decoded(content, of: membershipPath)
+        }
+        if isClosed {
+            let found = try KeptRoster.read(rosterPath)
+            (roster, hasRosterFile) = (found ?? KeptRoster(), found != nil)
+            if found == nil { roster?.isUnconfirmed = true }
         }
         try finishReplacement()
         // A folder that cannot be listed must not stop the channels that are intact.
@@ -151,6 +165,7 @@ final class ChannelStorage: FileRecordStore {
     func commit() throws(FileError) -> Ticket? {
         guard !pending.isEmpty else { return nil }
         if membership == nil { try save(ChannelMembership(phase: .empty)) }
+        if isClosed, case let changes = pendingChanges, !changes.isEmpty { try updateRoster { $0.merge(changes) } }
         if let root {
             if log == nil {
                 try ChannelDirectory.make("\(root)/channels")
@@ -165,6 +180,9 @@ final class ChannelStorage: FileRecordStore {
 
     /// Replaces the membership durably.
     func save(_ new: ChannelMembership) throws(FileError) {
+        if root == nil { roster = new.roster ?? roster }
+        // The files that were lost or set back together with the latest batch may include the roster.
+        if new.latestOwn == nil { try updateRoster { $0.isUnconfirmed = true } }
         if let root {
             closeMembershipFile()
             try ChannelDirectory.make("\(root)/channel-states")
@@ -214,6 +232,46 @@ final class ChannelStorage: FileRecordStore {
     }
 
     func close() throws(FileError) { try log?.close() }
+
+    // MARK: - The roster
+
+    private var pendingChanges: [Channel.MembershipChange] {
+        pending.compactMap { if case .membership(let change) = $0 { change } else { nil } }
+    }
+
+    /// Changes the kept roster durably; does nothing if there is none.
+    func updateRoster(_ change: (inout KeptRoster) -> Void) throws(FileError) {
+        guard var new = roster else { return }
+        change(&new)
+        if let root, new != roster || !hasRosterFile {
+            try ChannelDirectory.make("\(root)/channel-states")
+            do { try WholeFile.replace(rosterPath, with: new.encoded) } catch {
+                try? ChannelDirectory.remove(rosterPath + ".new")
+                throw error
+            }
+            hasRosterFile = true
+        }
+        roster = new
+    }
+
+    /// Returns a state with all changes of the kept roster.
+    func addingRoster(to stable: Channel.Stable?) -> Channel.Stable? {
+        guard let records = roster?.records(missingFrom: stable), !records.isEmpty else { return stable }
+        var result = stable ?? Channel.Stable()
+        for record in records { result.apply(record) }
+        return result
+    }
+
+    /// Completes the kept roster and the log from each other, once the log has been checked for losses.
+    func mergeRosters() throws(FileError) {
+        guard root != nil, roster != nil else { return }
+        let phase = membership?.phase
+        if !hasRosterFile, phase != .recovering, phase != .rejoining { roster?.isUnconfirmed = false }
+        if phase != nil { try updateRoster { [stable] in $0.merge(stable?.membershipChanges ?? []) } }
+        // An empty log gets them with its first record, so that the channel still counts as new.
+        pending = roster?.records(missingFrom: stable) ?? []
+        if hasRecords { _ = try commit() }
+    }
 
     // MARK: - Erasing
 
@@ -294,14 +352,23 @@ final class ChannelStorage: FileRecordStore {
     /// Records that the node has left, and removes the log.
     func remove(recording left: ChannelMembership) throws(FileError) {
         release()
+        // The roster is written again, in case its file is gone.
+        hasRosterFile = false
+        let changes = (stable?.membershipChanges ?? []) + pendingChanges
+        func record() throws(FileError) {
+            try updateRoster { $0.merge(changes) }
+            var left = left
+            left.roster = root == nil ? roster : nil
+            try save(left)
+        }
         // A full disk may have no room for the record until the log is gone.
-        let isRecorded = (try? save(left)) != nil
+        let isRecorded = (try? record()) != nil
         if root != nil {
             try ChannelDirectory.remove(replacementPath)
             try removeLog()
             try damagedCopies.erase()
         }
-        if !isRecorded { try save(left) }
+        if !isRecorded { try record() }
         log = nil
     }
 

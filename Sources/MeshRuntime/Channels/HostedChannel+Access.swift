@@ -25,34 +25,64 @@ extension HostedChannel {
     // MARK: - The application
 
     /// Returns whether a request may be served now; otherwise fails it, or holds it until a member names a role.
-    func admit(_ request: ChannelHost.Request, isEdit: Bool, at now: ClockReading) -> Bool {
-        // A channel that is not healthy may have lost its roster, and reports that instead.
-        guard let closed, condition == .healthy else { return true }
-        switch standing {
-        case .member where isEdit && machine.role == .reader: request.fail(.notWriter(of: closed))
-        case .member: return true
-        case .restored where !isEdit: return true
-        case .restored: request.fail(.restored(closed))
-        case .removed: request.fail(.removed(from: closed))
-        case .unknown:
-            if unadmittedRequests.isEmpty, !isCreator { requestRoster(from: closed.creator.id) }
+    func admit(_ request: ChannelHost.Request, at now: ClockReading) -> Bool {
+        guard let closed, let error = refusal(of: request) else { return true }
+        if awaitsRole {
+            if unadmittedRequests.isEmpty, !isCreator {
+                for peer in (readers ?? []).union([closed.creator.id]) where peers.linked.contains(peer) {
+                    requestRoster(from: peer)
+                }
+            }
             unadmittedRequests.append((request, now.elapsed + ChannelPeers.gracePeriod))
+        } else {
+            request.fail(error)
         }
         return false
     }
 
+    /// Creates the channel, but first lets the peers say whether this node has had it and lost it.
+    func admitCreation(_ request: ChannelHost.Request, at now: ClockReading) {
+        guard case .perform(_, _, let reply) = request else { return }
+        guard !hasFiles else { return create(at: now, reply) }
+        unadmittedRequests.append((request, now.elapsed + ChannelPeers.gracePeriod))
+    }
+
+    /// Whether the node knows no role, or only one that it has kept while it had no copy, which may have changed since.
+    private var awaitsRole: Bool { standing == .unknown || machine.batchCount == 0 }
+
+    private func refusal(of request: ChannelHost.Request) -> MeshError? {
+        // A channel that is not healthy may have lost its roster, and reports that instead.
+        guard let closed, condition == .healthy else { return nil }
+        switch standing {
+        case .member where !request.isAppend: return nil
+        case .member where machine.role == .reader: return .notWriter(of: closed)
+        // A node that is rejoining holds edits until that ends.
+        case .member: return storage.roster?.isUnconfirmed == true && phase != .rejoining ? .unconfirmed(closed) : nil
+        case .restored: return request.isAppend ? .restored(closed) : nil
+        case .removed: return .removed(from: closed)
+        case .unknown: return isCreator ? .notCreated(closed) : .notMember(of: closed)
+        }
+    }
+
     /// Submits the held requests again once the node knows its role, and refuses those that have waited too long.
     func releaseUnadmittedRequests(at now: Instant) {
-        guard let closed, !unadmittedRequests.isEmpty else { return }
-        let isKnown = standing != .unknown
+        guard !unadmittedRequests.isEmpty else { return }
         for (request, deadline) in exchange(&unadmittedRequests, with: []) {
-            if isKnown {
-                host.post(request)
-            } else if deadline > now {
-                unadmittedRequests.append((request, deadline))
+            if case .perform(_, .create, let reply) = request {
+                guard deadline > now, !hasFiles, !hasHeardFromPeers(at: now) else {
+                    create(at: SystemClock.now, reply)
+                    continue
+                }
+            } else if let error = refusal(of: request) {
+                guard deadline > now, awaitsRole else {
+                    request.fail(error)
+                    continue
+                }
             } else {
-                request.fail(isCreator ? .notCreated(closed) : .notMember(of: closed))
+                host.post(request)
+                continue
             }
+            unadmittedRequests.append((request, deadline))
         }
     }
 
@@ -158,6 +188,12 @@ extension MeshError {
 
     static func restored(_ channel: ClosedChannelName) -> MeshError {
         forbidden("the \(channel) was restored from a backup and is read-only; copy its contents to a new channel")
+    }
+
+    static func unconfirmed(_ channel: ClosedChannelName) -> MeshError {
+        .configuration(
+            "this node may have lost removals of members of the \(channel), "
+                + "so it makes no edits until it has reached the creator")
     }
 
     static func notCreated(_ channel: ClosedChannelName) -> MeshError {

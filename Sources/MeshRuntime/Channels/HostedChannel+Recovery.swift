@@ -20,6 +20,7 @@ extension HostedChannel {
     var recoveryAdvice: String {
         if let rejection = recovery.rejection { return "cannot fetch the lost edits yet: \(rejection)" }
         guard let source = (recovery.sources ?? membersWithMore(than: machine)).first else {
+            if let rosterAdvice { return rosterAdvice }
             return "waits for a member that has the lost edits; if there is none, continue without them with "
                 + "\"mesh channel accept-loss\""
         }
@@ -43,7 +44,8 @@ extension HostedChannel {
     /// Ends a recovery once the replica is complete, and a return once an edit cannot reuse earlier numbers.
     func advanceRecovery(at now: ClockReading) {
         guard let membership = storage.membership, phase == .recovering || phase == .rejoining else { return }
-        if phase == .rejoining ? hasRejoined(membership) : hasRecovered(membership, at: now.elapsed) {
+        let isComplete = phase == .rejoining ? hasRejoined(membership) : hasRecovered(membership, at: now.elapsed)
+        if isComplete, confirmRoster(at: now.elapsed) {
             do { try endRecovery() } catch {
                 fail(error, since: SystemClock.now.elapsed)
                 publishCondition()

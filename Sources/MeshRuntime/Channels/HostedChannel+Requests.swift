@@ -55,7 +55,7 @@ extension HostedChannel {
                 let text =
                     "channel \(name) waits for a member that has this node's edits from before it left; if there is "
                     + "none, continue without them with \"mesh channel accept-loss\""
-                request.fail(error ?? .storage(.explained(text)))
+                request.fail(error ?? .storage(.explained(rosterAdvice.map { "channel \(name) \($0)" } ?? text)))
             }
         }
         return hasExecuted
@@ -87,7 +87,7 @@ extension HostedChannel {
             case .poll: return poll(at: now) { reply(.success(wasMember)) }
             case .join, .create:
                 if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
-            case .acceptLoss: try acceptLoss()
+            case .acceptLoss: try acceptLoss(at: now)
             case .erase: try eraseLog(at: now)
             case .leave where standing == .removed: try remove()
             case .leave where machine.batchCount > 0 || condition != .healthy || !heldRequests.isEmpty:
@@ -105,12 +105,13 @@ extension HostedChannel {
         do { try body() } catch { throw .storage(error) }
     }
 
-    private func acceptLoss() throws(MeshError) {
+    private func acceptLoss(at now: ClockReading) throws(MeshError) {
         guard failure != nil || phase == .recovering || phase == .rejoining else {
             throw .configuration("channel \(name) has lost nothing")
         }
         try store { () throws(FileError) in
             try storage.keepDamagedCopies()
+            try acceptLossOfRoster(at: now)
             try releaseFromMarks()
             try endRecovery()
         }

@@ -128,6 +128,7 @@ final class HostedChannel {
         }
         try checkProgress(of: machine)
         try storage.shrink()
+        try storage.mergeRosters()
         isNew = !hasData
         start(machine, at: now)
     }
@@ -154,7 +155,7 @@ final class HostedChannel {
         var machine = Channel.Node(
             hosting: closed, on: host.configuration.node.id, key: host.signer.identity?.publicKey,
             settings: host.configuration.settings(ofChannel: name))
-        if let stable { machine.restore(stable) }
+        if let stable = storage.addingRoster(to: stable) { machine.restore(stable) }
         return machine
     }
 
@@ -200,6 +201,7 @@ final class HostedChannel {
 
     func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {
         guard isSyncing, let driver else { return }
+        let message = screen(message, from: peer, at: now)
         let content = content(of: message, from: peer)
         guard gate.admits(message, content: content, from: peer, at: now.elapsed) else { return }
         reviewConflict(with: peer, after: content)

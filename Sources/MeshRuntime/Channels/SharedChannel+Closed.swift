@@ -10,14 +10,15 @@ extension Mesh {
     /// let plans = mesh.channel("plans", createdBy: creator)
     /// ```
     ///
-    /// If this node has created the channel before, the call returns that channel unchanged.
+    /// If this node has the channel already, the call returns it unchanged. If it has left or deleted the channel, all
+    /// former members are removed; ``SharedChannel/join()`` returns to them instead.
     ///
     /// - Throws: ``MeshError/configuration(_:)`` if the node has no key, because it does not use a ``TCPTransport``.
     @discardableResult
     public func createClosedChannel(_ name: Bytes) async throws(MeshError) -> SharedChannel {
         guard let key = channels.signer.identity?.publicKey else { throw .noKeyForClosedChannels }
         let channel = channel(name, createdBy: key)
-        try await channel.join()
+        try await channel.create()
         return channel
     }
 
@@ -104,6 +105,14 @@ extension SharedChannel {
     /// - Returns: Whether the node was a member.
     @discardableResult
     public func remove(_ member: PublicKey) async throws(MeshError) -> Bool { try await add(member, as: .outsider) }
+
+    /// Creates a closed channel unless this node has it, and returns whether it is new.
+    @discardableResult
+    func create() async throws(MeshError) -> Bool {
+        let closed = try closedName()
+        guard closed.creator == host.signer.identity?.publicKey else { throw .notCreator(of: closed) }
+        return try await !perform(.create)
+    }
 
     private func closedName() throws(MeshError) -> ClosedChannelName {
         if let closed = ClosedChannelName(qualified: name) { return closed }

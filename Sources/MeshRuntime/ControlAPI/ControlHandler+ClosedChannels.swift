@@ -19,12 +19,22 @@ extension ControlHandler {
             }
             return .list(members)
         },
-        route("POST /channels/CHANNEL?add=&role=") { channel, request in
+        route("POST /channels/CHANNEL?create") { channel, _ in
+            let isNew = try await channel.create()
+            let former = isNew ? try await channel.inspect { $0.roster?.entries.map(\.member.id) ?? [] } : []
+            return ["created": .flag(isNew), "formerMembers": .list(former.map { .node($0) })]
+        },
+        Route("POST /channels/CHANNEL?add=&role=") { handler, request in
             guard let role = [Channel.Role.reader, .writer].first(where: { "\($0)" == request.text("role") }) else {
                 throw RequestError("\"role\" must be reader or writer")
             }
             let key = try publicKey(request.text("add"), of: "\"add\"")
-            return ["changed": .flag(try await channel.add(key, as: role))]
+            handler.respond {
+                let isChanged = try await handler.mesh.channel(Bytes(request.path[1])).add(key, as: role)
+                let peer = try? await handler.mesh.status.peerDetails.first { $0.contact?.key == key }
+                let isSupported = peer?.supportsClosedChannels.map { JSON.flag($0) }
+                return ["changed": .flag(isChanged), "supported": isSupported ?? .null]
+            }
         },
         route("POST /channels/CHANNEL?remove=") { channel, request in
             ["changed": .flag(try await channel.remove(publicKey(request.text("remove"), of: "\"remove\"")))]

@@ -9,8 +9,8 @@ extension ChannelSubcommand {
             throw UsageError("a channel name must be 1 to \(Channel.Address.nameLimit) bytes long")
         }
         let before = try JSON(parsing: client.expect("GET", "/channels")).array?.map { Bytes(bytes($0)) } ?? []
-        _ = try client.expect("PUT", request.channel)
-        let isNew = !before.contains(closed.qualified)
+        let result = try JSON(parsing: client.expect("POST", request.channel + "?create"))
+        let isNew = result["created"]?.bool == true
         let json: JSON = [
             "created": .flag(isNew), "name": .bytes(closed.qualified), "creator": .text("\(closed.creator)"),
         ]
@@ -18,6 +18,12 @@ extension ChannelSubcommand {
             (isNew ? "created the \(closed)" : "the \(closed) exists already")
             + "\nname it with --creator self here, and with --creator \(closed.creator.id) on other nodes"
         Terminal.print(request.isJSON ? "\(json)" : text)
+        if let former = result["formerMembers"]?.array, !former.isEmpty {
+            Terminal.error(
+                "mesh: warning: the members of the earlier channel with this name are removed "
+                    + "(\(former.map { line($0) }.joined(separator: ", "))); "
+                    + "run \"mesh channel delete\" on each before you add it again, or its old contents return")
+        }
         if before.contains(name) {
             Terminal.error(
                 "mesh: warning: the open channel \"\(name)\" stays open and separate; "
@@ -46,6 +52,11 @@ extension ChannelSubcommand {
             if request.isJSON { Terminal.print("\(json)") }
             if let role {
                 if !request.isJSON { Terminal.print("\(key.id) is \(isChanged ? "now" : "already") a \(role)") }
+                if json["supported"]?.bool == false {
+                    Terminal.error(
+                        "mesh: warning: \(key.id) runs a release without closed channels, "
+                            + "and gets nothing until it is upgraded")
+                }
                 guard isChanged, !trusted.contains(key) else { continue }
                 Terminal.error("mesh: warning: \(key.id) is not a trusted peer, and gets nothing until it is one")
             } else if !isChanged {

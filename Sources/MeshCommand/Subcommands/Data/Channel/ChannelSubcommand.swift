@@ -87,7 +87,7 @@ enum ChannelSubcommand {
             Every node can read and edit an open channel, which needs no "create". A closed channel goes only to its
             members. KEY is what "mesh keys" prints, or the folder of a node. A closed channel is named with --creator,
             even on its creator; a name alone always means the open channel. Only create, add and remove imply
-            --creator self.
+            --creator self. After "leave" or "delete", "join" returns to the members, and "create" removes them.
 
             Each stream has one CRDT of every type, and so has each key of its map. PATH is [map KEY]... TYPE, and
             "log" if omitted. The types and their operations are:

@@ -1,0 +1,135 @@
+import MeshCore
+
+extension Mesh.Problem.Kind {
+    /// The creator has removed members on its own, because their roles may be outdated.
+    static let membersRemoved: Self = Self("channel-members-removed")
+}
+
+/// Never acting on a roster that is older than one that this node has known; see ``KeptRoster``.
+extension HostedChannel {
+    /// How long after a link has opened the peer's records of this node are expected to have arrived.
+    private static let greetingTime: Interval = .milliseconds(500)
+
+    /// Whether the peers that are running have had the time to tell this node of channels that it has lost.
+    func hasHeardFromPeers(at now: Instant) -> Bool {
+        !peers.isConnecting(at: isLinkedToAll ? now + (ChannelPeers.gracePeriod - Self.greetingTime) : now)
+    }
+
+    // MARK: - Creating
+
+    /// Makes the creator the only member unless it has the channel, and replies whether it had.
+    func create(at now: ClockReading, _ reply: @escaping Reply<Bool>) {
+        if let failure { return reply(.failure(.storage(failure.error))) }
+        guard phase == nil || phase == .rejoining && machine.batchCount == 0 else { return reply(.success(true)) }
+        do throws(FileError) {
+            try removeAllMembers(at: now)
+            try endRecovery()
+            reply(.success(false))
+        } catch {
+            reply(.failure(.storage(error)))
+        }
+    }
+
+    /// Removes the known members now, and through ``screen(_:from:at:)`` the others when they turn up.
+    private func removeAllMembers(at now: ClockReading) throws(FileError) {
+        try storage.updateRoster { $0.creationTime = UInt64(clamping: now.wall.nanoseconds / 1_000_000) }
+        for entry in machine.roster?.entries ?? [] where entry.role != .outsider { remove(entry.member, at: now) }
+        try commit(at: now)
+        try storage.updateRoster { $0.isUnconfirmed = false }
+    }
+
+    /// Signs a removal, even of a node that is no member; no request has the ID 0.
+    private func remove(_ member: Channel.Identity, at now: ClockReading) {
+        driver?.take(.command(.assign(id: 0, .outsider, to: member)), at: now)
+    }
+
+    /// Returns a peer's message without the roles that the creator had given before it created the channel again.
+    ///
+    /// It answers each with a removal, so that the role is harmless when it arrives the next time.
+    func screen(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) -> Channel.Message {
+        guard let closed, let kept = storage.roster else { return message }
+        if kept.isUnconfirmed, peer == closed.creator.id, content(of: message, from: peer) != nil {
+            // The creator's next message repeats this if it fails.
+            try? storage.updateRoster { $0.isUnconfirmed = false }
+        }
+        guard case .roster(let hash, let changes) = message, kept.creationTime > 0 else { return message }
+        let numbers = Dictionary((machine.roster?.entries ?? []).map { ($0.member.id, $0.number) }) { $1 }
+        let isVoid = { (change: Channel.MembershipChange) in
+            change.role != .outsider && change.number < kept.creationTime
+                && change.number > numbers[change.member.id] ?? 0
+        }
+        var removed: Set<NodeID> = []
+        for change in changes where isVoid(change) && !removed.contains(change.member.id) {
+            guard host.signer.hasSigned(change, in: name) else { break }
+            removed.insert(change.member.id)
+            remove(change.member, at: now)
+        }
+        report(removed, because: "had a role before this node lost the list of members")
+        if !removed.isEmpty { settle(at: now) }
+        return .roster(hash, changes.filter { !isVoid($0) })
+    }
+
+    private func report(_ removed: Set<NodeID>, because reason: String) {
+        guard !removed.isEmpty, let closed else { return }
+        let names = removed.sorted().map(\.description).joined(separator: ", ")
+        // Repeats of a subject are not logged.
+        host.configuration.problems.report(
+            .membersRemoved, subject: "\(name): \(names)",
+            "removed from the \(closed): \(names), which \(reason); \"mesh channel add\" makes a node a member again")
+    }
+
+    // MARK: - After a loss
+
+    /// Returns whether a recovery that has all batches may end, which for a closed channel depends on its roster.
+    func confirmRoster(at now: Instant) -> Bool {
+        guard let kept = storage.roster else { return true }
+        let machine = machine
+        // A request may be waiting to learn that the node was added again.
+        if machine.hasRemoved(machine.id) { return unadmittedRequests.isEmpty }
+        // Only the batches show whether a node that is a writer again has earlier edits.
+        if phase == .rejoining, machine.role != .writer, machine.batchCount == 0 { return false }
+        guard kept.isUnconfirmed else { return true }
+        return hasHeardFromMajority(at: now) && (try? storage.updateRoster { $0.isUnconfirmed = false }) != nil
+    }
+
+    /// Whether most other nodes have returned this node's marks, and the members among them have the same roster.
+    ///
+    /// A single member may have been removed without knowing it. This majority overlaps any that has kept a mark.
+    private func hasHeardFromMajority(at now: Instant) -> Bool {
+        // The record of a node that has left has no mark.
+        guard phase == .recovering else { return false }
+        let others = Set(host.configuration.node.peers + peers.identities.map(\.id))
+            .subtracting(peers.revoked + [host.configuration.node.id])
+        let linked = others.intersection(peers.linked)
+        guard others.isEmpty || 2 * linked.count > others.count, hasHeardFromPeers(at: now) else { return false }
+        let answers = comparisons.first { $0.goal == .observe }?.progress ?? [:]
+        return linked.intersection(readers ?? []).allSatisfy {
+            answers[$0]?.heads != nil || answers[$0]?.answer == .absent || peers.answersProbes[$0] == false
+        }
+    }
+
+    /// What a recovery waits for if the roster may be outdated, and what accepting the loss then means.
+    var rosterAdvice: String? {
+        guard storage.roster?.isUnconfirmed == true else { return nil }
+        guard phase == .recovering else {
+            return "may have lost removals of members; "
+                + (isCreator ? "\"mesh channel accept-loss\" continues, and removes all members" : "start its creator")
+        }
+        return "may have lost removals of members, so it waits for a member that has the lost edits and for "
+            + (isCreator ? "" : "the creator or ") + "most of the other nodes; \"mesh channel accept-loss\" continues "
+            + (isCreator ? "without them, and may remove all members" : "without them, and may leave it read-only")
+    }
+
+    /// Keeps new edits from the nodes whose removals may be among the changes that are given up.
+    func acceptLossOfRoster(at now: ClockReading) throws(FileError) {
+        guard let closed, let kept = storage.roster else { return }
+        let isBehind = host.memberships.record(of: name)?.progress.hasLaterRoster(than: machine) == true
+        let isDoubtful = isBehind || kept.isUnconfirmed && !hasHeardFromMajority(at: now.elapsed)
+        try storage.updateRoster { $0.isUnconfirmed = isDoubtful }
+        guard isDoubtful else { return }
+        guard isCreator else { return failRequests(.unconfirmed(closed)) }
+        let members = Set(machine.members).subtracting([machine.id])
+        try removeAllMembers(at: now)
+        report(members, because: "may have been removed before this node lost the list of members")
+    }
+}
