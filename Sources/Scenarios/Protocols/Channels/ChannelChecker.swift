@@ -158,6 +158,7 @@ public struct ChannelChecker: Checker {
     private mutating func checkRestoredState(_ machine: Channel.Node, _ context: EventContext) {
         let nodeState = model.nodeState(of: machine)
         nodeStates[context.node] = nodeState
+        hasReplicated = hasReplicated || nodeState.applied.members.contains { model.batches[$0].author != context.node }
         let invented = machine.batchCount - model.batches.indices.count { nodeState.applied.contains($0) }
         if invented > 0 {
             let text = "\(context.node) has \(invented) batches that nobody has made"
