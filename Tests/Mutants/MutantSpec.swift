@@ -182,7 +182,7 @@ struct MutantSpec {
         MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
         MutantSpec(
             .concurrentEditsDropped, "", .channels,
-            ["journal-convergence", "journal-holding", "journal-authorization"]),
+            ["journal-convergence", "journal-holding", "journal-authorization", "journal-no-loss"]),
         MutantSpec(.checkpointedBatchesKept, "", .channels, ["journal-erasure"]),
         MutantSpec(.restartNotMarked, "", .channel("checkpoint-after-lost-disk"), ["journal-no-loss"]),
         MutantSpec(.onlyIDCompared, "", .channel("impostor"), ["journal-authenticity"]),
@@ -197,11 +197,10 @@ struct MutantSpec {
         MutantSpec(
             .firstMembershipChangeWins, "", .channel("creator-forks"),
             ["journal-convergence", "journal-authorization", "journal-confidentiality"]),
+        MutantSpec(.forgottenPastIgnored, "", .channel("checkpoint-forgets-fork"), ["journal-no-resurrection"]),
         MutantSpec(
-            .forgottenPastIgnored, "", .channel("forks-and-checkpoints"),
-            ["journal-no-resurrection", "journal-no-loss"]),
-        MutantSpec(
-            .forksAlwaysRanked, "", .channel("forks-and-checkpoints"), ["journal-no-resurrection", "journal-no-loss"]),
+            .forksAlwaysRanked, "", .channel("forks-and-checkpoints"),
+            ["journal-no-resurrection", "journal-no-loss", "journal-convergence"]),
     ]
 }
 #endif
