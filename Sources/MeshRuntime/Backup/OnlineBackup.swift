@@ -154,6 +154,7 @@ extension OnlineBackup {
         var channels: [Bytes: [Replica]] = [:]
         let stored = try await BackupQuery.stored(nil, of: mesh)
         let readers = Dictionary(uniqueKeysWithValues: stored.map { ($0.name, $0.readers ?? []) })
+        for problem in stored.compactMap(\.syncProblem) { try await sink(.gap(problem)) }
         for survey in surveys {
             for case .withheld in survey.holdings ?? [] { try await sink(.withheld(by: survey.node)) }
             for case .withheldDamage in survey.holdings ?? [] {

@@ -19,7 +19,7 @@ final class ChannelComparison {
         case answers([NodeID])
         /// This node and the given peer, or every peer, have each other's batches.
         case sync(NodeID?)
-        /// One peer has this node's batches.
+        /// One peer has this node's batches, and so have the ``ChannelComparison/successors``.
         case handOver
     }
 
@@ -42,6 +42,8 @@ final class ChannelComparison {
     let goal: Goal
     /// The only peers that may be asked; `nil` means all.
     var audience: Set<NodeID>?
+    /// The peers that must confirm a handover.
+    var successors: [NodeID] = []
     private(set) var ticket: UInt64 = .random(in: 0 ... .max)
     let deadline: Instant
     private var completions: [Completion]
@@ -182,7 +184,8 @@ final class ChannelComparison {
             let mayFindMember = peer == nil && machine.members.count > 1 && peers.isConnecting(at: now)
             if unmatched.isEmpty, !(mayFindMember && matchedPeers.isEmpty && now < deadline) { return true }
         case .handOver:
-            if progress.values.contains(where: { $0.answer == .hasBatches }) { return true }
+            let confirmed = progress.filter { $0.value.answer == .hasBatches }.keys
+            if !confirmed.isEmpty, successors.allSatisfy(confirmed.contains) { return true }
             if unmatched.isEmpty, !peers.isConnecting(at: now) { return false }
         }
         return now < deadline ? nil : false

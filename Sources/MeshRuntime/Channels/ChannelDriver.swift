@@ -22,6 +22,8 @@ final class ChannelDriver {
     var isReplaced: Bool = false
     /// The peers that have offered a conflicting checkpoint since this was last emptied.
     var rejectedPeers: [NodeID] = []
+    /// The peers whose snapshots were rejected since one was last installed, and when.
+    var rejectedSnapshots: [NodeID: Instant] = [:]
     /// A cache of verified signatures, because a node that is catching up may receive the same batch several times.
     private var verified: Set<Channel.SignatureClaim> = []
 
@@ -157,7 +159,7 @@ final class ChannelDriver {
             }
             driver.take(.command(.judged(ticket: ticket, results)), at: now)
         case .applied(let batch): for operation in batch.operations { changed.insert(operation.stream) }
-        case .recalled: isReplaced = true
+        case .recalled: (isReplaced, rejectedSnapshots) = (true, [:])
         case .held(let id, _, let count): finish(id, .success(count))
         case .refused(let id, .tooLarge): finish(id, .failure(.tooLarge))
         case .refused(let id, .revoked): finish(id, .failure(.outcomeUnknown))
@@ -167,6 +169,9 @@ final class ChannelDriver {
         case .ignored(.crowded, _), .ignored(.stranger, _): break
         case .ignored(let reason, from: let peer):
             if case .conflictingCheckpoint = reason { rejectedPeers.append(peer) }
+            if [.unproven, .inherited, .impostor].contains(reason), machine.rejectedSnapshotCount > 0 {
+                rejectedSnapshots[peer] = now.elapsed
+            }
             let text = "channel \(name) ignored data from \(peer): \(reason)"
             problems?.report(.messageIgnored, subject: "\(name)", text)
         case .forked(let author, _):

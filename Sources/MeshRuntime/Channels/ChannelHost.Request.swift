@@ -93,4 +93,6 @@ struct StoredChannel: Sendable {
     let stable: Channel.Stable?
     /// The nodes that may learn anything about a closed channel; `nil` if it is open.
     let readers: Set<NodeID>?
+    /// Why the node cannot take data that a peer has.
+    let syncProblem: String?
 }

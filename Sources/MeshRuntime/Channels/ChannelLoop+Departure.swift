@@ -32,6 +32,25 @@ extension ChannelLoop {
 }
 
 extension HostedChannel {
+    /// Returns the peers that must have this node's batches before it leaves; if there are none, any member will do.
+    ///
+    /// Any member of a closed channel but its creator may have been removed without knowing it, or be removed later.
+    /// Without the creator, all remaining members are needed, so that no removal can cut off the only copy.
+    func successors(given answers: [NodeID: ChannelComparison.Progress]) -> [NodeID] {
+        guard let creator = closed?.creator.id, !isCreator else { return [] }
+        func isGone(_ node: NodeID) -> Bool {
+            if peers.revoked.contains(node) { return true }
+            let answer = answers[node]?.answer
+            // A node without a folder publishes no records.
+            guard let record = host.memberships.record(of: name, by: node) else { return answer == .absent }
+            // The record is outdated if the node answers as a member.
+            return record.state == .left && (answer == nil || answer == .absent)
+        }
+        guard isGone(creator) else { return [creator] }
+        let members = (machine.roster?.entries ?? []).filter { $0.role != .outsider }.map(\.member.id)
+        return members.filter { $0 != machine.id && !isGone($0) && answers[$0]?.answer != .absent }
+    }
+
     fileprivate var hasEditsToHandOver: Bool {
         if condition != .healthy || !heldRequests.isEmpty { return true }
         // Nobody but the creator can repeat a change of roles.

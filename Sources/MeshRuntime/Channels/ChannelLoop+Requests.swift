@@ -18,7 +18,11 @@ extension ChannelLoop {
             case .sync(let name, with: let peer, let reply):
                 try checkLink(to: peer)
                 publishProgress(at: now)
-                try channel(name, rejoins: false, at: now).sync(with: peer, at: now) { result in
+                let channel = try channel(name, rejoins: false, at: now)
+                channel.sync(with: peer, at: now) { [unowned channel] result in
+                    if case .success = result, let problem = channel.syncProblem {
+                        return reply(.failure(.configuration(problem)))
+                    }
                     reply(result.flatMap { $0.unmatched.isEmpty ? .success($0.matched) : .failure(.outcomeUnknown) })
                 }
             case .depart(let reply): try depart(at: now, reply)
@@ -141,10 +145,8 @@ extension ChannelLoop {
                     if !unmatched.isEmpty {
                         let names = unmatched.map(\.description).joined(separator: ", ")
                         report.problems.append("channel \(channel.name) has not matched \(names) in time")
-                        if let cause = channel.checkpointRejection(at: SystemClock.now.elapsed) {
-                            report.problems.append(cause)
-                        }
                     }
+                    if let problem = channel.syncProblem { report.problems.append(problem) }
                 case .failure(let error):
                     if channel.problem == nil, !isPaused, !error.isChannelLeft { report.problems.append("\(error)") }
                 }
@@ -160,6 +162,7 @@ extension StoredChannel {
         let isHealthy = channel.condition == .healthy
         self.init(
             name: channel.name, machine: isHealthy ? channel.machine : nil,
-            stable: isHealthy ? channel.storage.stable : nil, readers: channel.backupReaders)
+            stable: isHealthy ? channel.storage.stable : nil, readers: channel.backupReaders,
+            syncProblem: isHealthy ? channel.syncProblem : nil)
     }
 }

@@ -138,6 +138,7 @@ struct ChannelLoop: ~Copyable {
             if channel.isRemoved {
                 dropIfRemoved(channel)
             } else if channel.isExpired(at: now.elapsed) {
+                channel.endErasure()
                 channels[channel.name] = nil
                 if channel.closed == nil { dormant = dormant.suffix(Self.dormantLimit - 1) + [channel.name] }
             } else {

@@ -3,8 +3,31 @@ import MeshCore
 /// Watching over a channel's checkpoints.
 extension HostedChannel {
     /// Notes a checkpoint that a peer offers.
-    func note(_ header: Channel.CheckpointHeader, at now: ClockReading) {
-        if header.author != machine.settings.checkpointAuthor { erasure.untrusted = (header, now.elapsed) }
+    func note(_ header: Channel.CheckpointHeader, from peer: NodeID, at now: ClockReading) {
+        guard header.author != machine.settings.checkpointAuthor else { return }
+        // The node's problems must not lag behind the channel's health.
+        if erasure.untrusted?.header != header { erasure.reviewTime = .zero }
+        erasure.untrusted = (header, peer, now.elapsed)
+    }
+
+    /// Why this node cannot take data that a peer is known to have, and what to do about it; `nil` if it can.
+    var syncProblem: String? {
+        guard let driver, standing != .removed else { return nil }
+        let now = SystemClock.now.elapsed
+        if let rejection = checkpointRejection(at: now) { return rejection }
+        let recent = driver.rejectedSnapshots.filter {
+            now - $0.value < driver.machine.settings.interval * 30 && !peers.revoked.contains($0.key)
+        }
+        guard let peer = recent.keys.min() else { return nil }
+        return "channel \(name) does not sync, because this node has rejected the snapshot of \(peer); "
+            + "check \"mesh channel status\" there, or start another member"
+    }
+
+    /// Notes that a peer has nothing that this node lacks.
+    func forgetRejectedData(of peer: NodeID) {
+        driver?.rejectedSnapshots[peer] = nil
+        guard erasure.untrusted?.peer == peer else { return }
+        (erasure.untrusted, erasure.reviewTime) = (nil, .zero)
     }
 
     /// Starts the first checkpoint of a lone author, and returns the texts of the current problems.
@@ -56,7 +79,7 @@ extension HostedChannel {
                 + "has fetched them; connect this node to \(author)"
         }
         // Peers repeat their offer in every round in which this node chooses them.
-        guard let (header, time) = erasure.untrusted, now - time < machine.settings.interval * 30,
+        guard let (header, _, time) = erasure.untrusted, now - time < machine.settings.interval * 30,
             header.number >= machine.checkpointNumber, header != machine.checkpoint
         else { return nil }
         // After a restore, the author of the checkpoint is a node of the old cluster.

@@ -21,6 +21,7 @@ extension HostedChannel {
 
     func noteEqualDigest(of peer: NodeID, at now: ClockReading) {
         lastSyncTimes[peer] = now.wall
+        forgetRejectedData(of: peer)
         let isEmpty = machine.batchCount == 0
         hasCaughtUp = hasCaughtUp || !isEmpty
         // A digest does not tell whether the peer is leaving, so only peers that ignore probes are compared by it.
@@ -76,6 +77,7 @@ extension HostedChannel {
         advanceRecovery(at: now)
         // A completion may end the other comparisons, or start one.
         for comparison in comparisons where comparisons.contains(where: { $0 === comparison }) {
+            if comparison.goal == .handOver { comparison.successors = successors(given: comparison.progress) }
             guard let isReached = comparison.outcome(machine, peers, at: now.elapsed) else { continue }
             comparisons.removeAll { $0 === comparison }
             comparison.finish(.success(isReached))
@@ -122,6 +124,10 @@ extension HostedChannel {
             [unowned self] comparison, result in
             if let error { return completion(.failure(error)) }
             peers.needsProgressPublished = true
+            for (peer, known) in comparison.progress {
+                if known.answer == .absent { forgetRejectedData(of: peer) }
+                if known.isMatched { driver?.rejectedSnapshots[peer] = nil }
+            }
             completion(
                 result.map { _ in
                     (comparison.matchedPeers, comparison.unmatchedPeers(machine, peers, at: SystemClock.now.elapsed))

@@ -23,7 +23,7 @@ extension HostedChannel {
         /// The checkpoint of this node at the last review, if a newer one excluded it then.
         var excludedAt: UInt64?
         /// The latest checkpoint that a peer has offered and whose author the settings do not name.
-        var untrusted: (header: Channel.CheckpointHeader, time: Instant)?
+        var untrusted: (header: Channel.CheckpointHeader, peer: NodeID, time: Instant)?
         /// The texts of the raised problems.
         var warnings: [Mesh.Problem.Kind: String] = [:]
     }

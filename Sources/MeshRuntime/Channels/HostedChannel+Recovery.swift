@@ -46,6 +46,7 @@ extension HostedChannel {
         guard let membership = storage.membership, phase == .recovering || phase == .rejoining else { return }
         let isComplete = phase == .rejoining ? hasRejoined(membership) : hasRecovered(membership, at: now.elapsed)
         if isComplete, confirmRoster(at: now.elapsed) {
+            if phase == .rejoining { reportEditsOnRevokedMembers(membership) }
             do { try endRecovery() } catch {
                 fail(error, since: SystemClock.now.elapsed)
                 publishCondition()
@@ -55,6 +56,16 @@ extension HostedChannel {
         }
     }
 
+    private func reportEditsOnRevokedMembers(_ membership: ChannelMembership) {
+        guard membership.latestOwn != nil, !membership.isOwnHistory(in: machine),
+            let revoked = membership.members.first(where: peers.revoked.contains)
+        else { return }
+        host.configuration.problems.report(
+            .init("channel-edits-lost"), subject: "\(name)",
+            "channel \(name) continues without edits that this node made before it left; no member has them, "
+                + "but the folder of the revoked node \(revoked) may")
+    }
+
     private var answers: [NodeID: ChannelComparison.Progress] {
         comparisons.first { $0.goal == .observe }?.progress ?? [:]
     }
@@ -62,10 +73,11 @@ extension HostedChannel {
     private func hasRejoined(_ membership: ChannelMembership) -> Bool {
         let (machine, answers) = (machine, answers)
         // The batches are gone if every former member has confirmed that it has nothing more.
+        // A removed member cannot be asked, but brings its copy back if it is added again.
         return membership.isOwnHistory(in: machine)
             || membership.members.allSatisfy {
-                peers.revoked.contains($0) || machine.hasRemoved($0) || answers[$0]?.answer == .absent
-                    || answers[$0]?.isFetched == true
+                peers.revoked.contains($0) || machine.hasRemoved($0) && membership.latestOwn == nil
+                    || answers[$0]?.answer == .absent || answers[$0]?.isFetched == true
             }
     }
 

@@ -133,20 +133,32 @@ extension HostedChannel {
         guard isSyncing else { throw .configuration("channel \(name) is paused; resume it first") }
         guard heldRequests.isEmpty else { throw .configuration("edits of channel \(name) are in progress; try again") }
         isLeaving = true
-        compare(.handOver, within: host.configuration.operationTimeout, at: now) { [unowned self] _, result in
+        compare(.handOver, within: host.configuration.operationTimeout, at: now) {
+            [unowned self] comparison, result in
             isLeaving = comparisons.contains { $0.goal == .handOver }
             do throws(MeshError) {
-                guard try result.get() else {
-                    throw MeshError.configuration(
-                        "no other member has confirmed that it has all of channel \(name), so nothing was removed; "
-                            + "join it on another node first, or discard it with \"mesh channel delete\"")
-                }
+                guard try result.get() else { throw MeshError.configuration(refusal(after: comparison)) }
                 try remove()
                 reply(.success(true))
             } catch {
                 reply(.failure(error))
             }
         }
+    }
+
+    private func refusal(after handOver: ChannelComparison) -> String {
+        let missing = handOver.successors.filter { handOver.progress[$0]?.answer != .hasBatches }
+        guard let closed, !missing.isEmpty else {
+            return "no other member has confirmed that it has all of channel \(name), so nothing was removed; "
+                + "join it on another node first, or discard it with \"mesh channel delete\""
+        }
+        let reason =
+            missing == [closed.creator.id]
+            ? "the creator has not confirmed that it has all of the \(closed), and any other member may be removed"
+            : "the creator of the \(closed) has left, and not every other member has confirmed that it has all of it"
+        return "\(reason), so nothing was removed; connect this node to "
+            + "\(missing.map(\.description).joined(separator: ", ")) and resume the channel there if it is paused, "
+            + "or discard this copy with \"mesh channel delete\""
     }
 
     /// Removes the replica, after which the loop drops this object.
@@ -157,6 +169,7 @@ extension HostedChannel {
             // A member that has not acknowledged anything yet may still have received this node's batches.
             let others = left.members + machine.members + machine.onlineMembers.map(\.node)
             left.members = Set(others + (condition == .healthy ? [] : peers.linked)).subtracting([machine.id]).sorted()
+            left.members.removeAll { machine.hasRemoved($0) }
             left.phase = .left
             do { try storage.remove(recording: left) } catch { throw .storage(error) }
         }

@@ -93,7 +93,11 @@ final class HostedChannel {
     var hasFiles: Bool { phase != nil || failure != nil }
 
     /// Whether the node is a member, or acts as one for as long as an application uses the channel.
-    var isListed: Bool { hasFiles || closed == nil && (presence != nil || host.watchers.isWatched(name)) }
+    ///
+    /// A node that has read a channel also counts as one while it cannot store the data that would make it a member.
+    var isListed: Bool {
+        hasFiles || closed == nil && (presence != nil || host.watchers.isWatched(name) || syncProblem != nil)
+    }
 
     /// Whether the channel was only read, and has not been used for a while.
     func isExpired(at now: Instant) -> Bool {
@@ -206,7 +210,7 @@ final class HostedChannel {
         guard gate.admits(message, content: content, from: peer, at: now.elapsed) else { return }
         reviewConflict(with: peer, after: content)
         switch content {
-        case .checkpoint(let header)?: note(header, at: now)
+        case .checkpoint(let header)?: note(header, from: peer, at: now)
         case let digest? where driver.machine.isEqualDigest(digest): noteEqualDigest(of: peer, at: now)
         case .summary?, .entries?, .symbols?, .state?, .sequel?, .part?: transferTime = now.elapsed
         case _: break

@@ -199,6 +199,11 @@ final class MembershipExchange: Sendable {
         }.sorted()
     }
 
+    /// The latest marks of a node, by channel.
+    func marks(of node: NodeID) -> [Bytes: ProgressMark] {
+        state.withLock { $0.table[node] ?? [:] }.filter { !$0.value.isSealed }.mapValues(\.progress)
+    }
+
     /// The number of closed channels with data on a node that this one knows only under their encrypted names.
     func unknownChannelCount(on node: NodeID) -> Int {
         let stored = state.withLock { $0.table[node] ?? [:] }.values.filter { $0.state == .stored }

@@ -57,6 +57,13 @@ struct ProgressMark: Equatable {
 
     func isReached(by machine: Channel.Node) -> Bool { remainder(in: machine).isEmpty }
 
+    /// Whether the node that has made this mark has batches that a replica lacks, even ones that its removal withdraws.
+    func hasBatches(missingFrom machine: Channel.Node, on node: NodeID) -> Bool {
+        // The node's own batches may be all that the mark shows of those of other writers.
+        !remainder(in: machine).heads.isEmpty
+            || heads.contains { $0.author == node && !machine.contains(reference: $0) }
+    }
+
     /// Whether a replica lacks the latest change of a role in this mark.
     func hasLaterRoster(than machine: Channel.Node) -> Bool {
         rosterNumber > machine.rosterNumber && !machine.hasRemoved(machine.id)

@@ -42,8 +42,10 @@ extension SharedChannel {
         public let checkpointAuthor: NodeID?
         /// The checkpoint that has replaced the earlier history on this node, if any.
         public let checkpoint: Channel.CheckpointHeader?
-        /// Why deleted data remains on this node or its checkpoint keeps it from syncing, and what to do about it.
+        /// Why deleted data remains on this node or it cannot take the data of a peer, and what to do about it.
         public let warnings: [String]
+        /// The warning that says why this node cannot take the data of a peer.
+        let syncProblem: String?
         /// Whether syncing is paused on this node.
         public let isPaused: Bool
         /// The number of online members, including this node.
@@ -84,7 +86,8 @@ extension SharedChannel {
             damagedFiles = channel.damagedFiles
             checkpointAuthor = node.settings.checkpointAuthor
             checkpoint = node.checkpoint
-            warnings = channel.erasure.warnings.values.sorted()
+            syncProblem = channel.syncProblem
+            warnings = [channel.erasure.warnings[.channelNotErased], syncProblem].compactMap { $0 }.sorted()
             isPaused = channel.isPaused
             lastSyncTimes = channel.lastSyncTimes
             clock = Dictionary(uniqueKeysWithValues: node.latestOperations.map { ($0.author, Int($0.number)) })

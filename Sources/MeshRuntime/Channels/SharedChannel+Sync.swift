@@ -6,7 +6,8 @@ extension SharedChannel {
     /// - Parameter peer: A connected peer, or `nil` for all of them.
     /// - Returns: The peers that match, in ascending order; a peer that is not a member of the channel is left out.
     /// - Throws: ``MeshError/outcomeUnknown`` if a member does not match in time, ``MeshError/storage(_:)`` if the
-    ///   channel is not healthy, or ``MeshError/configuration(_:)`` if it is paused or the peer is not connected.
+    ///   channel is not healthy, or ``MeshError/configuration(_:)`` if it is paused, the peer is not connected, or
+    ///   this node rejects the data of a member.
     @discardableResult
     public func sync(with peer: NodeID? = nil) async throws(MeshError) -> [NodeID] {
         try await Mesh.awaitReply { [name, host] reply in host.post(.sync(name, with: peer, reply)) }

@@ -37,7 +37,12 @@ extension ControlHandler {
             }
         },
         route("POST /channels/CHANNEL?remove=") { channel, request in
-            ["changed": .flag(try await channel.remove(publicKey(request.text("remove"), of: "\"remove\"")))]
+            let key = try publicKey(request.text("remove"), of: "\"remove\"")
+            // The member discards its mark when it learns of the removal.
+            let mark = channel.host.memberships.record(of: channel.name, by: key.id)?.progress ?? ProgressMark()
+            let isChanged = try await channel.remove(key)
+            let isBehind = try? await channel.inspect { mark.hasBatches(missingFrom: $0, on: key.id) }
+            return ["changed": .flag(isChanged), "incomplete": .flag(isChanged && isBehind == true)]
         },
     ]
 

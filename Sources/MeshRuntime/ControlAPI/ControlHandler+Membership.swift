@@ -36,15 +36,24 @@ extension ControlHandler {
     private func replyToExclusion(of node: NodeID, flag: String) -> Reply<Bool> {
         let lost = node == mesh.id ? [] : mesh.channels.memberships.channels(onlyOn: node)
         let unknownCount = node == mesh.id ? 0 : mesh.channels.memberships.unknownChannelCount(on: node)
-        return { [reply] result in
-            reply(
-                makeResponse(to: result) {
-                    HTTPResponse(
-                        .object([
-                            (flag, .flag($0)), ("lostChannels", .list(lost.map { .bytes($0) })),
-                            ("unknownClosedChannels", .count(unknownCount)),
-                        ]))
-                })
+        let marks = node == mesh.id ? [:] : mesh.channels.memberships.marks(of: node)
+        return { [reply, channels = mesh.channels] result in
+            let finish: Reply<[StoredChannel]> = { stored in
+                let behind = ((try? stored.get()) ?? []).filter { channel in
+                    guard let machine = channel.machine, !lost.contains(channel.name) else { return false }
+                    return marks[channel.name]?.hasBatches(missingFrom: machine, on: node) == true
+                }
+                reply(
+                    makeResponse(to: result) {
+                        HTTPResponse(
+                            .object([
+                                (flag, .flag($0)), ("lostChannels", .list(lost.map { .bytes($0) })),
+                                ("unknownClosedChannels", .count(unknownCount)),
+                                ("incompleteChannels", .list(behind.map { .bytes($0.name) })),
+                            ]))
+                    })
+            }
+            if marks.isEmpty { finish(.success([])) } else { channels.post(.stored(nil, finish)) }
         }
     }
 }

@@ -47,7 +47,7 @@ extension Mesh {
             let writeCount = try await GossipHandOver(mesh: self).run()
             let names = try (await answers.first { _ in true } ?? .failure(.cancelled)).get()
             try checkForLoss()
-            try Self.checkHandOver(writeCount: writeCount, channels: names)
+            try checkHandOver(writeCount: writeCount, channels: names)
         } catch {
             cancelDeparture()
             throw error
@@ -66,7 +66,7 @@ extension Mesh {
         throw .configuration("the node has not left, because \(problem.text); to leave anyway, add --force")
     }
 
-    private static func checkHandOver(writeCount: Int, channels names: [Bytes]) throws(MeshError) {
+    private func checkHandOver(writeCount: Int, channels names: [Bytes]) throws(MeshError) {
         var reasons: [String] = []
         if writeCount > 0 {
             reasons.append(
@@ -74,13 +74,24 @@ extension Mesh {
                     + "\(writeCount)), so the node has not left; resume it if it is paused, start another node, "
                     + "and try again after \"mesh sync\"")
         }
-        if !names.isEmpty {
-            let list = names.prefix(10).map { ClosedChannelName(qualified: $0)?.description ?? "channel \($0)" }
+        let own = channels.signer.identity?.publicKey
+        let foreign = names.filter { ClosedChannelName(qualified: $0).map { $0.creator != own } == true }
+        let others = names.filter { !foreign.contains($0) }
+        func list(_ names: [Bytes]) -> String {
+            let shown = names.prefix(10).map { ClosedChannelName(qualified: $0)?.description ?? "channel \($0)" }
+            return shown.joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
+        }
+        if !others.isEmpty {
             reasons.append(
-                "no other member has confirmed that it has all of \(list.joined(separator: ", "))"
-                    + (names.count > list.count ? " and \(names.count - list.count) more" : "")
-                    + ", so the node has not left; join each on another node and resume it if it is paused, "
+                "no other member has confirmed that it has all of \(list(others)), so the node has not left; "
+                    + "join each on another node and resume it if it is paused, "
                     + "or discard it with \"mesh channel delete\"")
+        }
+        if !foreign.isEmpty {
+            reasons.append(
+                "the creator has not confirmed that it has all of \(list(foreign)), so the node has not left; "
+                    + "connect to the creator, or to all other members if it has left, and resume the channel if it "
+                    + "is paused, or discard it with \"mesh channel delete\"")
         }
         guard !reasons.isEmpty else { return }
         throw .configuration(reasons.joined(separator: "; also, ") + "; to leave anyway, add --force")

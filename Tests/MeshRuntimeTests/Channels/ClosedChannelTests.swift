@@ -145,6 +145,28 @@ struct ClosedChannelTests {
         await group.nodes.stop()
     }
 
+    @Test("A member hands its copy to the creator, or to all other members once the creator has left")
+    func handOver() async throws {
+        let group = try await Group(4)
+        for index in 1...3 { try await group.assign(.writer, to: index) }
+        try await group[0].pause()
+        try await group[1].stream("s").append("mine", until: .heldBy(2))
+        await expectRefusal("the creator has not confirmed") { try await group[1].leave() }
+        try await group[0].resume()
+        try await group[0].sync()
+        #expect(try await group[0].leave())
+
+        try await group[3].pause()
+        try await LinkedNodes.wait {
+            let error = await #expect(throws: MeshError.self) { try await group[1].leave() }
+            return error?.description.contains("not every other member") != false
+        }
+        try await group[3].resume()
+        #expect(try await group[1].leave())
+        for index in [2, 3] { #expect(try await group.entries(index) == ["mine"]) }
+        await group.nodes.stop()
+    }
+
     @Test("A node that cannot list its closed channels starts no open one, which might have the same name")
     func unlisted() async throws {
         let nodes = try await StoringNodes(1)

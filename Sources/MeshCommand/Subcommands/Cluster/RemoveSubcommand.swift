@@ -45,7 +45,13 @@ enum RemoveSubcommand {
         let json = try JSON(parsing: answer)
         let names = (json["lostChannels"]?.array ?? []).map(ChannelSubcommand.line)
         let count = json["unknownClosedChannels"]?.int ?? 0
-        guard !names.isEmpty || count > 0 else { return }
+        let incomplete = (json["incompleteChannels"]?.array ?? []).map(ChannelSubcommand.line)
+        guard !names.isEmpty || count > 0 || !incomplete.isEmpty else { return }
+        if !incomplete.isEmpty {
+            Terminal.error(
+                "mesh: warning: \(node) had edits that this node lacks, which are lost unless another member has them, "
+                    + "in these channels: \(incomplete.joined(separator: ", "))")
+        }
         if !names.isEmpty {
             Terminal.error("mesh: warning: only \(node) had these channels: \(names.joined(separator: ", "))")
         }

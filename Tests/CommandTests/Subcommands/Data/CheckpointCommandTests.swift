@@ -88,6 +88,23 @@ struct CheckpointCommandTests {
         #expect(try String(contentsOfFile: nodes.path("b.errors"), encoding: .utf8).contains("trusts nobody"))
     }
 
+    @Test("A node that has only read a channel, and rejects its checkpoint, does not pass for being in sync")
+    func rejectedByReader() throws {
+        try start("a", checkpoints: try key("a"))
+        try start("b", checkpoints: "off")
+        try mesh("propose a put ready yes")
+        try mesh("channel append a notes s first")
+        try wait(for: "channel checkpoint a notes", toPrint: "made checkpoint")
+        try #require(nodes.eventually { (try? mesh("channel read b notes s"))?.contains("may be incomplete") == true })
+        for line in ["channel status b", "channel status b notes s"] {
+            #expect(try mesh(line, status: 1).contains("trusts nobody"))
+        }
+        #expect(try mesh("backup b saved --timeout 60s", status: 1).contains("trusts nobody"))
+        #expect(try mesh("sync b", status: 1).contains("trusts nobody"))
+        try mesh("channel delete a notes")
+        try mesh("sync b")
+    }
+
     @Test("Both sides warn of conflicting checkpoints until the author has rejoined, whose next one is accepted")
     func conflict() throws {
         for name in ["a", "b"] { try start(name, checkpoints: try key("a")) }

@@ -112,6 +112,21 @@ struct ClosedChannelCommandTests {
         }
     }
 
+    @Test("A removal warns of edits that the creator lacks, and a node does not leave them with other members")
+    func unseenEdits() throws {
+        let nodes = try makeNodes()
+        try run(nodes, "channel add a plans reader c")
+        try run(nodes, "sync a")
+        try run(nodes, "channel pause a plans --creator self")
+        try run(nodes, "channel append b plans s unseen --creator a --held 1")
+        try run(nodes, "sync c")
+        #expect(try run(nodes, "leave b", status: 2).contains("the creator has not confirmed"))
+        #expect(try run(nodes, "channel remove a plans c").contains("has edits that this node lacks"))
+        try run(nodes, "channel resume a plans --creator self")
+        try run(nodes, "channel leave b plans --creator a")
+        #expect(try run(nodes, "channel read a plans s --creator self") == "top-secret-1\nunseen\n")
+    }
+
     @Test("Roles survive restarts, and a writer that is removed while it is away loses only its unseen edits")
     func removal() throws {
         let nodes = try makeNodes()

@@ -64,6 +64,12 @@ extension ChannelSubcommand {
             } else if !request.isJSON {
                 Terminal.print("\(key.id) is removed")
             }
+            if json["incomplete"]?.bool == true {
+                Terminal.error(
+                    "mesh: warning: \(key.id) has edits that this node lacks; its own may be withdrawn, and those of "
+                        + "other writers are lost unless another member has them; to keep them, add it again, run "
+                        + "\"mesh sync\" while it is connected, and then remove it")
+            }
         }
         return status
     }

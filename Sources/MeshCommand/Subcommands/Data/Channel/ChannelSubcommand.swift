@@ -146,9 +146,28 @@ enum ChannelSubcommand {
         var client = try await NodeFolder(operands[1]).connect()
         if request.needsCheckedParameters { try client.requireCheckedParameters() }
         try request.resolveChannel(&client)
-        do { return try action.run(request, &client) } catch let error as CRDTPath.ParseError {
+        do {
+            if action.word == "watch" { warnIfIncomplete(request, &client) }
+            let status = try action.run(request, &client)
+            if ["read", "list", "entry"].contains(action.word) { warnIfIncomplete(request, &client) }
+            return action.word == "status" && status == .success && warnIfIncomplete(request, &client)
+                ? .failure : status
+        } catch let error as CRDTPath.ParseError {
             throw UsageError("\(error)", hint: "\"mesh channel --help\" lists the types and their operations.")
         }
+    }
+
+    /// Warns if the node cannot take data that a peer has of the channel, and returns whether that is so.
+    ///
+    /// A node that is new to a channel finds that out only during its first read.
+    @discardableResult
+    private static func warnIfIncomplete(_ request: ChannelRequest, _ client: inout ControlClient) -> Bool {
+        guard !request.names.isEmpty,
+            let health = try? JSON(parsing: client.expect("GET", request.channel + "?health")),
+            health["syncProblem"]?.string != nil
+        else { return false }
+        Terminal.error("mesh: warning: this node's copy may be incomplete: \(line(health["syncProblem"]))")
+        return true
     }
 
     // MARK: - Editing
