@@ -37,7 +37,7 @@ final class LogExchange {
     var newSummaries: Set<NodeID> = []
     /// The peers whose first report on their link is outstanding.
     ///
-    /// Their messages raise no mark: the record may be of an earlier start, whose end they would then seem to have lost.
+    /// Their messages raise no mark: the record may be of an earlier start, whose end they would seem to have lost.
     var unreported: Set<NodeID> = []
     /// The latest refused peer that the guard has not seen.
     var refusedPeer: RefusedPeer?

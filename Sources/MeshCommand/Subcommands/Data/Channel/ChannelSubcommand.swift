@@ -77,7 +77,7 @@ enum ChannelSubcommand {
               add FOLDER CHANNEL reader|writer KEY...              add members to it, or change their role
               remove FOLDER CHANNEL KEY...                         remove members from it
               join FOLDER CHANNEL                                  become a member, even of an empty channel
-              leave FOLDER CHANNEL                                 remove the local copy once another member has it all
+              leave FOLDER CHANNEL                                 remove the local copy once it has been handed over
               delete FOLDER CHANNEL                                remove the local copy at once
               accept-loss FOLDER CHANNEL                           go on with what is readable of a damaged channel
               checkpoint FOLDER CHANNEL                            on the checkpoint author: erase deleted data now
