@@ -1,4 +1,6 @@
 import CSQLite
+import MeshCore
+import MeshTables
 
 /// An external application that writes to a database through plain SQLite.
 @safe final class ExternalWriter {
@@ -16,6 +18,63 @@ import CSQLite
     /// Runs statements, stopping at the first one that fails.
     @discardableResult
     func run(_ statements: String) -> Bool { unsafe sqlite3_exec(handle, statements, nil, nil, nil) == SQLITE_OK }
+
+    /// Runs statements, and returns SQLite's message if one fails.
+    func error(running statements: String) -> String? { run(statements) ? nil : lastError }
+
+    var lastError: String { unsafe String(cString: sqlite3_errmsg(handle)) }
+
+    var isInTransaction: Bool { unsafe sqlite3_get_autocommit(handle) == 0 }
+
+    func enableTriggers(_ isEnabled: Bool) { unsafe mesh_enable_triggers(handle, isEnabled ? 1 : 0) }
+
+    /// Replaces the contents of another database with this one's, through SQLite's backup API.
+    func backUp(to target: ExternalWriter) -> Bool {
+        guard let backup = unsafe sqlite3_backup_init(target.handle, "main", handle, "main") else { return false }
+        let code = unsafe sqlite3_backup_step(backup, -1)
+        return unsafe sqlite3_backup_finish(backup) == SQLITE_OK && code == SQLITE_DONE
+    }
+
+    /// Overwrites the first byte of a text or blob through incremental I/O, and returns whether SQLite allowed it.
+    func writeBlob(table: String, column: String, rowid: Int64, byte: UInt8) -> Bool {
+        var blob: OpaquePointer?
+        guard unsafe sqlite3_blob_open(handle, "main", table, column, rowid, 1, &blob) == SQLITE_OK else {
+            return false
+        }
+        let code = unsafe sqlite3_blob_write(blob, [byte], 1, 0)
+        return unsafe sqlite3_blob_close(blob) == SQLITE_OK && code == SQLITE_OK
+    }
+
+    /// The column names and rows of a query; `nil` if it fails.
+    func query(_ query: String) -> (columns: [String], rows: [[SQLValue]])? {
+        var statement: OpaquePointer?
+        guard unsafe sqlite3_prepare_v2(handle, query, -1, &statement, nil) == SQLITE_OK else { return nil }
+        defer { _ = unsafe sqlite3_finalize(statement) }
+        var rows: [[SQLValue]] = []
+        var code = unsafe sqlite3_step(statement)
+        // The first step prepares the statement again if another connection has changed the schema.
+        let indices = unsafe 0..<sqlite3_column_count(statement)
+        while code == SQLITE_ROW {
+            rows.append(indices.map { unsafe Self.value(statement, $0) })
+            code = unsafe sqlite3_step(statement)
+        }
+        guard code == SQLITE_DONE else { return nil }
+        return (indices.map { unsafe String(cString: sqlite3_column_name(statement, $0)) }, rows)
+    }
+
+    private static func value(_ statement: OpaquePointer?, _ index: Int32) -> SQLValue {
+        func bytes(_ start: UnsafeRawPointer?) -> Bytes {
+            unsafe Bytes(
+                Array(UnsafeRawBufferPointer(start: start, count: Int(sqlite3_column_bytes(statement, index)))))
+        }
+        switch unsafe sqlite3_column_type(statement, index) {
+        case SQLITE_INTEGER: return unsafe .integer(sqlite3_column_int64(statement, index))
+        case SQLITE_FLOAT: return unsafe .real(sqlite3_column_double(statement, index))
+        case SQLITE_TEXT: return unsafe .text(bytes(sqlite3_column_text(statement, index)))
+        case SQLITE_BLOB: return unsafe .blob(bytes(sqlite3_column_blob(statement, index)))
+        case _: return .null
+        }
+    }
 
     /// The rows of a query as one string.
     func text(_ query: String) -> String {

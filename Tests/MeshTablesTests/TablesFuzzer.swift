@@ -6,7 +6,8 @@ import MeshTables
 /// network.
 ///
 /// Batches are lost, duplicated and reordered. Databases are closed in the middle of a transaction, copied and
-/// restored.
+/// restored. The schema is fixed, so that the checks can include atomic visibility and a search index;
+/// ``SyncGenerator`` varies it.
 struct TablesFuzzer {
     /// Returns the run's failure, if any, and how often a database resynced from a snapshot.
     ///
@@ -154,9 +155,8 @@ struct TablesFuzzer {
 
     /// Checks that collecting local writes into a batch does not change the rows.
     ///
-    /// The check is skipped while rows are parked, because the writes may let them return.
+    /// The table `users` is left out, because the writes may let its parked rows return.
     private func checkStability(_ node: Int) throws -> String? {
-        guard nodes[node].other?.text("SELECT 1 FROM mesh_parked LIMIT 1") == "" else { return nil }
         let queries = [Self.queries[0], Self.queries[2], Self.queries[3]]
         let before = queries.map { nodes[node].other?.text($0) ?? "" }
         _ = try nodes[node].database?.progress
@@ -201,11 +201,8 @@ struct TablesFuzzer {
         do {
             return try source.batches(after: receiver.progress, limit: limit)
         } catch TablesError.forgotten {
-            // If each has compacted what the other lacks, they converge through a third database.
-            do {
-                try receiver.resync(with: source.snapshot())
-                resyncs += 1
-            } catch TablesError.forgotten {}
+            try receiver.resync(with: source.snapshot())
+            resyncs += 1
             return []
         }
     }
@@ -305,7 +302,10 @@ struct TablesFuzzer {
 
     private mutating func settle() throws -> String? {
         let databases = nodes.compactMap { $0.database }
-        for _ in 0..<3 {
+        // Applying a batch may create another, as renumbering a row does.
+        var isQuiet = false
+        for _ in 0..<20 where !isQuiet {
+            let before = try databases.map { try $0.progress }
             for receiver in databases {
                 for source in databases where source !== receiver {
                     while true {
@@ -315,13 +315,19 @@ struct TablesFuzzer {
                     }
                 }
             }
+            isQuiet = try databases.map { try $0.progress } == before
         }
+        guard isQuiet else { return "the databases still exchange changes after 20 rounds" }
         let first = try state(0)
         for node in nodes.indices {
             let held = try nodes[node].database?.blockedReasons ?? []
             // Batches that only a replaced file had are lost, so batches that depend on them stay blocked.
             if !held.isEmpty, !isRestored { return "database \(node) holds back: \(held)" }
             if let fault = checkAtomicity(node) { return fault }
+            let parked = try [0, node].map { try nodes[$0].database?.parkedRows.map { $0.row } ?? [] }
+            if Set(parked[0]) != Set(parked[1]) { return "databases 0 and \(node) park different rows: \(parked)" }
+            let missed = try nodes[node].database?.captureMissedChanges() ?? 0
+            if missed > 0 { return "database \(node) had not captured \(missed) rows" }
             let state = try state(node)
             for (table, (one, other)) in zip(Self.queries, zip(first, state)) where one != other {
                 return "databases 0 and \(node) of \(nodes.count) differ in \(table):\n\(one)\n\(other)"
@@ -343,9 +349,6 @@ struct TablesFuzzer {
         "SELECT name, quote(email), visits, typeof(visits), quote(tags), age, shoe FROM users ORDER BY hex(name)",
         "SELECT quote(a), quote(b), quote(note) FROM links ORDER BY quote(a), quote(b)",
         "SELECT id, quote(value) FROM pairs ORDER BY id", "SELECT id, quote(line) FROM entries ORDER BY id",
-        "SELECT t, hex(k), hex(mark) FROM mesh_rows ORDER BY t, k",
-        "SELECT t, hex(k), hex(row) FROM mesh_parked ORDER BY t, k",
-        "SELECT t, hex(k), c, hex(element), stamp, author FROM mesh_elements ORDER BY 1, 2, 3, 4, 5, 6",
         "SELECT author, stamp FROM mesh_authors ORDER BY author", "PRAGMA integrity_check",
     ]
 

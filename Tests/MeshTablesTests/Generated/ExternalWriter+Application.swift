@@ -1,0 +1,108 @@
+import MeshCore
+import MeshTables
+
+/// The contents of a table that a scenario shares.
+struct TableContents: Equatable {
+    var name: String
+    var columns: [String]
+    /// The id of each column in ``SyncScenario/ids``.
+    var columnIDs: [Int?]
+    var rows: Set<[SQLValue]>
+
+    func values(of column: Int) -> [SQLValue] {
+        columnIDs.firstIndex(of: column).map { index in rows.map { $0[index] } } ?? []
+    }
+
+    func difference(from other: TableContents?) -> String {
+        func list(_ rows: Set<[SQLValue]>) -> String {
+            rows.map { "(\($0.map { $0.literal }.joined(separator: ", ")))" }.sorted().joined(separator: " ")
+        }
+        guard let other else { return "\(name) is missing" }
+        guard columns == other.columns else { return "\(name) has the columns \(columns), not \(other.columns)" }
+        let (extra, missing) = (rows.subtracting(other.rows), other.rows.subtracting(rows))
+        return "\(name)(\(columns.joined(separator: ", "))) has [\(list(extra))] instead of [\(list(missing))]"
+    }
+}
+
+extension SQLValue {
+    /// The value in SQL notation, with the start of a blob.
+    var literal: String {
+        guard case .blob(let bytes) = self else { return description }
+        return "x'\(bytes.slice.prefix(8).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined())'"
+    }
+}
+
+/// What a scenario's application does with its database, whether or not the database is shared.
+extension ExternalWriter {
+    /// The number of migrations that the database has run.
+    var version: Int { Int(query("PRAGMA user_version")?.rows.first?.first?.integer ?? 0) }
+
+    /// The contents of the tables that have an id, by that id.
+    func contents(ids: [String: Int]) throws -> [Int: TableContents] {
+        var tables: [Int: TableContents] = [:]
+        for name in try tableNames() {
+            guard let id = ids[name] else { continue }
+            let (columns, rows) = try read("SELECT * FROM \(name.quotedIdentifier)")
+            tables[id] = TableContents(
+                name: name, columns: columns, columnIDs: columns.map { ids[$0] }, rows: Set(rows))
+        }
+        return tables
+    }
+
+    func tableNames() throws -> [String] {
+        let query = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'mesh_*' ORDER BY name"
+        return try read(query).rows.compactMap { $0[0].string }
+    }
+
+    func read(_ statement: String) throws -> (columns: [String], rows: [[SQLValue]]) {
+        guard let result = query(statement) else { throw SyncFailure(.application, "\(lastError), in: \(statement)") }
+        return result
+    }
+
+    /// A copy in memory, without the library's triggers.
+    func plainCopy() throws -> ExternalWriter {
+        guard let copy = ExternalWriter(":memory:"), backUp(to: copy) else {
+            throw SyncFailure(.application, "the database cannot be copied")
+        }
+        for row in try copy.read("SELECT name FROM sqlite_schema WHERE type = 'trigger' AND name GLOB 'mesh_*'").rows {
+            copy.run("DROP TRIGGER \((row[0].string ?? "").quotedIdentifier)")
+        }
+        return copy
+    }
+
+    /// Runs a transaction, and returns the errors of its statements.
+    func run(_ transaction: SyncScenario.Transaction) -> [String] {
+        var errors: [String] = []
+        if transaction.route == .withoutTriggers { enableTriggers(false) }
+        defer { if transaction.route == .withoutTriggers { enableTriggers(true) } }
+        run("BEGIN IMMEDIATE")
+        for statement in transaction.statements where isInTransaction {
+            guard let error = error(running: statement) else { continue }
+            errors.append(error)
+            if transaction.route == .library { run("ROLLBACK") }
+        }
+        if isInTransaction, !transaction.isRolledBack, let error = error(running: "COMMIT") { errors.append(error) }
+        if isInTransaction { run("ROLLBACK") }
+        return errors
+    }
+
+    /// Runs the statements of a migration with foreign keys off, as SQLite recommends, and returns the first error.
+    ///
+    /// - Parameter pause: Runs between the statements, unless the migration is atomic.
+    func migrate(_ statements: [String], to version: Int, isAtomic: Bool, pause: () throws -> Void = {}) rethrows
+        -> String?
+    {
+        let enforcesForeignKeys = text("PRAGMA foreign_keys") == "1\n"
+        run("PRAGMA foreign_keys = OFF")
+        defer {
+            if isInTransaction { run("ROLLBACK") }
+            if enforcesForeignKeys { run("PRAGMA foreign_keys = ON") }
+        }
+        if isAtomic { run("BEGIN IMMEDIATE") }
+        for statement in statements {
+            if let error = error(running: statement) { return "\(error), in: \(statement)" }
+            if !isAtomic { try pause() }
+        }
+        return error(running: "PRAGMA user_version = \(version)" + (isAtomic ? "; COMMIT" : ""))
+    }
+}

@@ -1,0 +1,31 @@
+/// A property that a run of a ``SyncScenario`` has violated.
+struct SyncFailure: Error, CustomStringConvertible {
+    enum Property: String {
+        /// Plain SQLite rejects the scenario's own schema or migrations, so the run says nothing about the library.
+        case invalidScenario = "the scenario is valid"
+        case application = "the application's statements behave as without sharing"
+        case libraryError = "the library throws no error"
+        case termination = "the exchange ends, and no change keeps waiting"
+        case reference = "with one writer, replicas equal a plain SQLite database"
+        case convergence = "replicas are equal"
+        case integrity = "replicas pass integrity_check"
+        case lostWrite = "a write is kept, knowingly overwritten, or listed"
+        case staleValue = "an overwritten value does not return"
+        case misplacedValue = "a value stays in its column"
+        case rowIdentity = "rows whose ids SQLite chose stay distinct, and keep their children"
+        case counter = "each increment counts once"
+        case orphans = "orphans are listed"
+        case triggerCount = "triggers fire no more often than at the author"
+        case repair = "verification finds nothing unless capture was bypassed"
+    }
+
+    let property: Property
+    let detail: String
+
+    init(_ property: Property, _ detail: String) {
+        self.property = property
+        self.detail = detail
+    }
+
+    var description: String { "violated: \(property.rawValue): \(detail)" }
+}

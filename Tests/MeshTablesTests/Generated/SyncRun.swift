@@ -1,0 +1,305 @@
+import Foundation
+import MeshCore
+import MeshTables
+
+/// Runs a ``SyncScenario`` on database files, and checks the properties of ``SyncFailure/Property``.
+///
+/// The checks use the application's tables, plain SQLite and the lists that the library shows to users, but none of its
+/// metadata. They do not cover locking, the transport of `mesh attach`, or which of two concurrent writes wins.
+final class SyncRun {
+    /// Events that a campaign must reach, because the checks would otherwise pass trivially.
+    enum Mark: String, CaseIterable {
+        case referenceCompared, writesAccounted, triggersCounted, migrated, restored, resynced
+        case conflictListed, rowParked, orphanListed, missedChangeFound
+    }
+
+    struct Outcome {
+        var failure: SyncFailure?
+        /// What the run did, as SQL and comments.
+        var transcript: [String]
+        var marks: Set<Mark>
+    }
+
+    private final class Clock {
+        var milliseconds: Int64 = 1_700_000_000_000
+    }
+
+    let scenario: SyncScenario
+    private(set) var replicas: [Replica] = []
+    /// A plain database that runs the statements of the single writer; `nil` if there are several writers.
+    var reference: ExternalWriter?
+    private(set) var writer: Int = 0
+    var tracker: WriteTracker
+    var marks: Set<Mark> = []
+    var hasBypassedCapture: Bool = false
+    private var transcript: [String] = []
+    private var backup: (path: String, isCollected: Bool)?
+    private var hasCompacted: Bool = false
+    private let folder: String
+    private let clock: Clock = Clock()
+
+    /// Runs a scenario in a folder, which it creates and removes.
+    ///
+    /// - Parameter tamper: Runs before the final checks, so that tests can show that they fail.
+    static func run(_ scenario: SyncScenario, in folder: String, tamper: (SyncRun) throws -> Void = { _ in }) -> Outcome
+    {
+        let run = SyncRun(scenario, folder: folder)
+        var failure: SyncFailure?
+        do {
+            try run.start()
+            for step in scenario.steps {
+                run.clock.milliseconds += 100
+                try run.perform(step)
+                try run.checkWriter()
+            }
+            try run.converge(version: scenario.migrations.count, beforeChecks: tamper)
+        } catch {
+            failure = error as? SyncFailure ?? SyncFailure(.libraryError, "\(error)")
+        }
+        for replica in run.replicas { replica.close() }
+        try? FileManager.default.removeItem(atPath: folder)
+        return Outcome(failure: failure, transcript: run.transcript, marks: run.marks)
+    }
+
+    private init(_ scenario: SyncScenario, folder: String) {
+        self.scenario = scenario
+        self.folder = folder
+        self.tracker = WriteTracker(scenario)
+    }
+
+    func log(_ replica: Replica?, _ text: String) { transcript.append("\(replica?.name ?? "*"): \(text)") }
+
+    private func start() throws {
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        for (index, skew) in [0, -250, 430].prefix(scenario.replicaCount).enumerated() {
+            let replica = Replica(index: index, path: "\(folder)/\(index).db", scenario: scenario) { [clock] in
+                clock.milliseconds += 1
+                return Instant(nanoseconds: (clock.milliseconds + Int64(skew)) * 1_000_000)
+            }
+            replicas.append(replica)
+        }
+        let schema = (scenario.schema + scenario.migrations.flatMap { $0.statements }).joined()
+        let rules = scenario.ids.compactMap { name, id in
+            scenario.rules[id].flatMap { schema.contains(name) ? "\(name): \($0)" : nil }
+        }
+        log(nil, "-- \(replicas.count) replicas, \(scenario.hasSingleWriter ? "one writer" : "several writers")")
+        log(nil, "-- start: \(scenario.start), foreign_keys: \(scenario.enforcesForeignKeys), rules: \(rules.sorted())")
+        if scenario.defersBookkeeping { log(nil, "-- bookkeeping is deferred") }
+        let (first, application) = (replicas[0], try replicas[0].application())
+        for statement in scenario.schema {
+            log(nil, statement)
+            if let error = application.error(running: statement) { throw SyncFailure(.invalidScenario, error) }
+        }
+        if scenario.start == .empty { try first.backUp(to: "\(folder)/start.db", by: .copy) }
+        for statement in scenario.initialRows {
+            log(first, statement + " -- before sharing")
+            application.run(statement)
+        }
+        try first.backUp(to: "\(folder)/original.db", by: .copy)
+        if scenario.hasSingleWriter { try resetReference() }
+        tracker.record(from: [:], to: try first.contents(), at: 0)
+        let database = try first.database()
+        for replica in replicas.dropFirst() {
+            switch scenario.start {
+            case .empty: try Replica.copy("\(folder)/start.db", to: replica.path)
+            case .copyBeforeSharing: try Replica.copy("\(folder)/original.db", to: replica.path)
+            case .copyAfterSharing: try database.copy(to: replica.path)
+            }
+            _ = try replica.database()
+        }
+    }
+
+    private func resetReference() throws {
+        reference = try replicas[writer].application().plainCopy()
+        reference?.run("PRAGMA foreign_keys = \(scenario.enforcesForeignKeys)")
+    }
+
+    // MARK: - Steps
+
+    private func perform(_ step: SyncScenario.Step) throws {
+        switch step {
+        case .write(let index, let transaction): try write(transaction, at: replicas[index])
+        case .writeBlob(let index, let table, let column): try writeBlob(at: replicas[index], table, column)
+        case .send(let source, let target, let faultSeed):
+            log(replicas[source], "-- send to \(replicas[target].name)\(faultSeed == nil ? "" : ", with faults")")
+            try send(from: replicas[source], to: replicas[target], faultSeed: faultSeed)
+        case .sync: try sync()
+        case .migrate(let index, let version): try migrate(replicas[index], to: version)
+        case .detach(let index):
+            log(replicas[index], "-- detach")
+            replicas[index].detach()
+        case .crash(let index, let transaction):
+            log(replicas[index], "-- crash during: \(transaction.statements.joined(separator: "; "))")
+            try replicas[index].crash(during: transaction.statements)
+        case .unshare(let index, let table): try unshare(table, at: replicas[index])
+        case .shareAgain(let index): try shareAgain(at: replicas[index])
+        case .compact(let index, let ignored): try compact(replicas[index], ignoring: ignored)
+        case .backUp(let index, let method, let isCollected):
+            log(replicas[index], "-- back up by \(method)\(isCollected ? ", after collecting changes" : "")")
+            if isCollected { try collect(at: replicas[index]) }
+            let path = "\(folder)/backup-\(transcript.count).db"
+            try replicas[index].backUp(to: path, by: method)
+            backup = (path, isCollected)
+        case .restore(let index, let method): try restore(replicas[index], by: method)
+        case .moveFile(let index):
+            log(replicas[index], "-- collect changes, and move the file")
+            try collect(at: replicas[index])
+            try replicas[index].move()
+        }
+    }
+
+    /// Makes the library store all local changes as batches in the file.
+    private func collect(at replica: Replica) throws {
+        try shareAgain(at: replica)
+        let database = try replica.database()
+        if hasBypassedCapture { _ = try database.captureMissedChanges() }
+        _ = try database.progress
+        try database.flushBookkeeping()
+    }
+
+    /// Lets a replica write.
+    ///
+    /// With one writer at a time, it first receives everything from the previous one.
+    private func makeWriter(_ replica: Replica) throws {
+        guard reference != nil, replica.index != writer else { return }
+        try converge()
+        writer = replica.index
+        if reference != nil { try resetReference() }
+    }
+
+    private func write(_ transaction: SyncScenario.Transaction, at replica: Replica) throws {
+        try makeWriter(replica)
+        let notes = (transaction.route == .application ? "" : " -- \(transaction.route)")
+        log(
+            replica,
+            (transaction.statements + (transaction.isRolledBack ? ["ROLLBACK"] : [])).joined(separator: "; ") + notes)
+        if transaction.route == .withoutTriggers { hasBypassedCapture = true }
+        if transaction.route == .library { _ = try replica.database().progress }
+        // The copy shows the transaction's own effect, without that of the library.
+        let plain = try reference ?? replica.application().plainCopy()
+        plain.run("PRAGMA foreign_keys = \(scenario.enforcesForeignKeys)")
+        let before = reference == nil ? try plain.contents(ids: scenario.ids) : [:]
+        let expected = plain.run(transaction)
+        let errors =
+            try transaction.route == .library
+            ? run(transaction, through: replica.database()) : replica.application().run(transaction)
+        guard transaction.route == .library ? errors.count == expected.count : errors == expected else {
+            throw SyncFailure(.application, "\(replica.name) reports \(errors), and plain SQLite \(expected)")
+        }
+        guard reference == nil else { return }
+        tracker.record(
+            from: before, to: try plain.contents(ids: scenario.ids), at: replica.index,
+            changesKeys: transaction.changesKeys, isCaptured: transaction.route != .withoutTriggers)
+    }
+
+    private func run(_ transaction: SyncScenario.Transaction, through database: SharedDatabase) -> [String] {
+        struct Rollback: Error {}
+        do {
+            try database.write { database in
+                for statement in transaction.statements { try database.run(statement) }
+                if transaction.isRolledBack { throw Rollback() }
+            }
+            return []
+        } catch {
+            return error is Rollback ? [] : ["\(error)"]
+        }
+    }
+
+    private func writeBlob(at replica: Replica, _ table: String, _ column: String) throws {
+        try makeWriter(replica)
+        let (application, quoted) = (try replica.application(), table.quotedIdentifier)
+        // Blob I/O does not update generated columns, and SQLite itself lets it violate constraints.
+        let definition = application.text("SELECT sql FROM sqlite_schema WHERE type = 'table'")
+        guard !definition.contains(" AS ("), !definition.contains("CHECK") else { return }
+        let query = "SELECT _rowid_ FROM \(quoted) WHERE typeof(\(column.quotedIdentifier)) = 'blob'"
+        guard let rowid = application.query(query)?.rows.first?[0].integer,
+            application.writeBlob(table: table, column: column, rowid: rowid, byte: 0x7a)
+        else { return }
+        log(replica, "-- write to the blob \(table).\(column) of the row \(rowid)")
+        _ = reference?.writeBlob(table: table, column: column, rowid: rowid, byte: 0x7a)
+        hasBypassedCapture = true
+    }
+
+    private func unshare(_ table: String, at replica: Replica) throws {
+        guard let id = scenario.ids[table], !replica.unshared.contains(id), let name = try replica.contents()[id]?.name
+        else { return }
+        log(replica, "-- unshare \(name)")
+        try replica.database().unshare(name)
+        replica.unshared.insert(id)
+        try replica.shareTables()
+    }
+
+    func shareAgain(at replica: Replica) throws {
+        guard !replica.unshared.isEmpty else { return }
+        log(replica, "-- share again")
+        replica.unshared = []
+        try replica.shareTables()
+    }
+
+    private func compact(_ replica: Replica, ignoring ignored: Int?) throws {
+        let others = replicas.filter { $0 !== replica && ($0.index != ignored || replicas.count == 2) }
+        log(replica, "-- send to \(others.map { $0.name }), and compact what they hold")
+        for other in others { try send(from: replica, to: other) }
+        try replica.database().compact(heldBy: others.map { try $0.database().progress })
+        hasCompacted = true
+    }
+
+    private func restore(_ replica: Replica, by method: SyncScenario.RestoreMethod) throws {
+        // After compaction, nothing records that rows of the original file have been deleted.
+        guard backup != nil || !hasCompacted else { return }
+        let isWriter = reference != nil && replica.index == writer
+        if isWriter { try converge() }
+        log(replica, "-- restore \(backup == nil ? "the file from before the sharing" : "the backup") by \(method)")
+        try replica.restore(backup?.path ?? "\(folder)/original.db", by: method)
+        marks.insert(.restored)
+        if backup == nil { _ = try replica.database() }
+        tracker.recordRestore(of: replica.index, leaving: try replicas.map { try $0.contents() })
+        if backup?.isCollected == false { tracker.recordRepeatedChanges() }
+        guard isWriter, reference != nil else { return }
+        try converge()
+        // The rowids and sequences of the restored file differ from the reference's, and affect later statements.
+        if reference != nil { try resetReference() }
+    }
+
+    // MARK: - Migrations
+
+    /// Runs a replica's migrations up to a version.
+    ///
+    /// With one writer, another replica postpones a migration that its rows do not allow, unless it `isDue`.
+    func migrate(_ replica: Replica, to target: Int, isDue: Bool = false) throws {
+        let application = try replica.application()
+        for version in stride(from: application.version + 1, through: target, by: 1) {
+            let migration = scenario.migrations[version - 1]
+            let isWriter = reference.map { replica.index == writer && $0.version < version } ?? true
+            var statements = migration.statements + (isWriter ? migration.backfill : [])
+            var plain = try application.plainCopy()
+            let before = try plain.contents(ids: scenario.ids)
+            if try plain.migrate(statements, to: version, isAtomic: true) != nil {
+                guard isWriter || isDue else { return }
+                // The cleanup makes a second replica write.
+                if !isWriter { reference = nil }
+                statements = migration.cleanup + statements
+                plain = try application.plainCopy()
+                if let error = try plain.migrate(statements, to: version, isAtomic: true) {
+                    throw SyncFailure(.invalidScenario, error)
+                }
+            }
+            if !statements.isEmpty {
+                let notes = (migration.isAtomic ? "" : ", not atomic") + (replica.attached == nil ? ", detached" : "")
+                log(replica, statements.joined(separator: "; ") + " -- migration\(notes)")
+                marks.insert(.migrated)
+            }
+            let error = try application.migrate(statements, to: version, isAtomic: migration.isAtomic) {
+                _ = try replica.attached?.progress
+            }
+            if let error { throw SyncFailure(.application, "\(replica.name) cannot migrate: \(error)") }
+            if isWriter, let error = try reference?.migrate(statements, to: version, isAtomic: true) {
+                throw SyncFailure(.application, "only \(replica.name) can migrate: \(error)")
+            }
+            tracker.record(from: before, to: try plain.contents(ids: scenario.ids), at: replica.index)
+            try replica.shareTables()
+            // The library cannot tell a backfill from edits that follow it before it has seen the column.
+            if isWriter, reference != nil, migration.fillsColumn { try collect(at: replica) }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+/// A schema, its migrations, and what applications and operators do to several replicas of it.
+///
+/// Every step is valid in every state, so a scenario still runs after ``SyncShrinker`` has removed parts of it.
+struct SyncScenario: Hashable {
+    /// Statements that an application runs in one transaction.
+    struct Transaction: Hashable {
+        enum Route: Hashable {
+            /// Another connection, which continues after a statement has failed.
+            case application
+            /// `SharedDatabase.write`, which rolls back when a statement fails.
+            case library
+            /// Another connection with all triggers disabled, which bypasses capture.
+            case withoutTriggers
+        }
+
+        var statements: [String]
+        var route: Route = .application
+        var isRolledBack: Bool = false
+        /// Whether a statement may change a primary key, which moves the row's values to another row.
+        var changesKeys: Bool = false
+    }
+
+    /// The statements that take a database to the next `user_version`.
+    struct Migration: Hashable {
+        var statements: [String] = []
+        /// Statements that remove the rows which would make the migration fail.
+        var cleanup: [String] = []
+        /// Statements that fill a new column.
+        ///
+        /// With one writer, only the writer runs them.
+        var backfill: [String] = []
+        /// Whether every replica fills a new column with a constant.
+        var fillsColumn: Bool = false
+        /// Whether it runs in one transaction.
+        ///
+        /// Otherwise an attached replica syncs after each statement.
+        var isAtomic: Bool = true
+    }
+
+    enum BackupMethod: CaseIterable { case backupAPI, vacuumInto, copy }
+
+    enum RestoreMethod: CaseIterable {
+        case copy, move, moveWhileAttached, backupAPI, backupAPIWhileAttached
+        /// Also restores the sidecar file, as the snapshot of a disk does.
+        case copyWithSidecar
+    }
+
+    enum Step: Hashable {
+        case write(replica: Int, Transaction)
+        /// Stops the machine in the middle of a transaction.
+        case crash(replica: Int, Transaction)
+        /// Overwrites the first byte of a value with incremental blob I/O, which bypasses capture.
+        case writeBlob(replica: Int, table: String, column: String)
+        /// Sends batches; a `faultSeed` decides which of them are lost, duplicated and reordered.
+        case send(from: Int, to: Int, faultSeed: UInt64?)
+        /// Exchanges everything among all replicas.
+        case sync
+        case migrate(replica: Int, version: Int)
+        /// Closes the library's connection until a later step needs it.
+        case detach(replica: Int)
+        case unshare(replica: Int, table: String)
+        case shareAgain(replica: Int)
+        /// Compacts the log without waiting for the replica `ignoring`.
+        case compact(replica: Int, ignoring: Int?)
+        /// Takes a backup; unless `isCollected`, it may contain changes that the library has not collected yet.
+        case backUp(replica: Int, BackupMethod, isCollected: Bool)
+        /// Restores the latest backup of any replica, or else the file from before the sharing.
+        case restore(replica: Int, RestoreMethod)
+        case moveFile(replica: Int)
+    }
+
+    /// How the replicas after the first one start.
+    enum Start: CaseIterable { case empty, copyBeforeSharing, copyAfterSharing }
+
+    enum Rule: Hashable {
+        case counter, set
+        case merge(String)
+    }
+
+    /// The columns by which a run checks that a child row still refers to the parent that its author chose.
+    struct Link: Hashable {
+        var child: Int
+        var reference: Int
+        /// The child's copy of the parent's `marker`, negated.
+        var witness: Int
+        var parent: Int
+        var key: Int
+        /// A value that is unique to one inserted row, and is never updated.
+        var marker: Int
+    }
+
+    /// Values in this range are written at most once in a scenario, so each identifies a write.
+    static let uniqueValues: Range<Int64> = 7_000_000..<8_000_000
+
+    var replicaCount: Int = 2
+    /// Whether replicas never write concurrently, so that they must equal a plain SQLite database.
+    var hasSingleWriter: Bool = true
+    var start: Start = .empty
+    var enforcesForeignKeys: Bool = false
+    /// Whether the library collects changes without writing to the file, as in `mesh attach`.
+    var defersBookkeeping: Bool = false
+    /// Whether each row that a replica changes corresponds to the same kind of change at the writer.
+    var comparesTriggerCounts: Bool = false
+    var schema: [String] = []
+    /// Statements that fill the tables before they are shared.
+    var initialRows: [String] = []
+    var migrations: [Migration] = []
+    var steps: [Step] = []
+    /// The id of each name that a shared table or one of its columns ever has.
+    ///
+    /// Renaming keeps the id.
+    var ids: [String: Int] = [:]
+    /// The merge rules, by column id.
+    var rules: [Int: Rule] = [:]
+    var links: [Link] = []
+    /// A counter in a table with one row, to which each write adds a different power of four.
+    var tally: Int?
+}

@@ -1,0 +1,163 @@
+import MeshCore
+import MeshTables
+
+/// Accounts for the writes of concurrent writers, using only the contents of their tables.
+///
+/// A value from ``SyncScenario/uniqueValues`` identifies its write. The tables before and after a local transaction
+/// therefore show what it wrote and what it knowingly overwrote. Other values are checked only for convergence.
+struct WriteTracker {
+    typealias Tables = [Int: TableContents]
+
+    private struct Write {
+        var column: Int
+        /// The replicas whose transactions have overwritten or deleted the value.
+        var overwriters: Set<Int> = []
+        /// Whether the write may be lost without a trace, because its only copy was lost or it bypassed capture.
+        var mayBeLost: Bool = false
+        /// Whether the value may outlive its overwriting, as when a concurrent change of the key has moved it.
+        var mayReturn: Bool = false
+        /// Whether a replica has listed the value as a conflict.
+        var isListed: Bool = false
+    }
+
+    /// The marker of the parent that a child's author chose, and that of the parent which it joins instead.
+    private struct Mismatch: Hashable {
+        var chosen: Int64
+        var joined: Int64
+    }
+
+    private let scenario: SyncScenario
+    private var writes: [Int64: Write] = [:]
+    /// The mismatches that applications have made themselves, by letting SQLite reuse the id of an orphan's parent.
+    private var localMismatches: Set<Mismatch> = []
+    /// The bits that have been added to the tally, and those of them that must arrive.
+    private var increments: (all: Int64, durable: Int64) = (0, 0)
+    /// Whether the library has had the chance to see how each id was chosen.
+    private var checksIdentity: Bool = true
+
+    init(_ scenario: SyncScenario) { self.scenario = scenario }
+
+    /// The number of writes that lost to concurrent ones.
+    var listedCount: Int { writes.values.count { $0.isListed } }
+
+    // MARK: - Recording
+
+    /// Records a local transaction or migration.
+    mutating func record(
+        from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true
+    ) {
+        let (old, new) = (Self.uniqueValues(in: before), Self.uniqueValues(in: after))
+        for (value, column) in new where writes[value] == nil {
+            writes[value] = Write(column: column, mayBeLost: !isCaptured)
+        }
+        for value in old.keys {
+            if new[value] == nil { writes[value]?.overwriters.insert(replica) }
+            if changesKeys || !isCaptured { writes[value]?.mayReturn = true }
+        }
+        localMismatches.formUnion(mismatches(in: after).subtracting(mismatches(in: before)))
+        let added = tally(in: after) - tally(in: before)
+        increments.all |= added
+        if isCaptured { increments.durable |= added } else { checksIdentity = false }
+    }
+
+    /// Records the conflicts that a replica lists; a later write may remove them from its list.
+    mutating func record(_ conflicts: [Conflict]) throws {
+        let markers = scenario.links.map { $0.marker }
+        for conflict in conflicts {
+            for value in conflict.lost.compactMap(Self.uniqueValue) { writes[value]?.isListed = true }
+            if checksIdentity, let column = conflict.column.flatMap({ scenario.ids[$0] }), markers.contains(column) {
+                throw SyncFailure(.rowIdentity, "two inserted rows were merged: \(conflict)")
+            }
+        }
+    }
+
+    /// Records that a replica was replaced by a backup, and so may have lost changes that it had not sent.
+    mutating func recordRestore(of replica: Int, leaving replicas: [Tables]) {
+        let surviving = Set(replicas.flatMap { Self.uniqueValues(in: $0).keys })
+        for (value, write) in writes {
+            if !surviving.contains(value) { writes[value]?.mayBeLost = true }
+            if write.overwriters.contains(replica) { writes[value]?.mayReturn = true }
+        }
+        increments.durable &= replicas.reduce(0) { $0 | tally(in: $1) }
+    }
+
+    /// Records that a restored backup will send changes again which the original file has already sent.
+    mutating func recordRepeatedChanges() {
+        for value in writes.keys { writes[value]?.mayReturn = true }
+        increments = (all: -1, durable: 0)
+        checksIdentity = false
+    }
+
+    // MARK: - Checking
+
+    /// Checks the tables on which the replicas have converged.
+    func check(_ tables: Tables, parked: [[SQLValue]]) throws {
+        let present = Self.uniqueValues(in: tables)
+        let parkedValues = Set(parked.joined().compactMap(Self.uniqueValue))
+        let columns = Set(tables.values.flatMap { $0.columnIDs })
+        for (value, write) in writes.sorted(by: { $0.key < $1.key }) where columns.contains(write.column) {
+            if let column = present[value] {
+                guard column == write.column else { throw SyncFailure(.misplacedValue, "\(value) has moved") }
+                guard write.overwriters.isEmpty || write.mayReturn else {
+                    throw SyncFailure(.staleValue, "\(value) was overwritten or deleted, and is in the tables")
+                }
+            } else if write.overwriters.isEmpty, !write.mayBeLost, !write.isListed, !parkedValues.contains(value) {
+                throw SyncFailure(.lostWrite, "\(value) is not in the tables, the conflicts or the parked rows")
+            }
+        }
+        if checksIdentity, let mismatch = mismatches(in: tables).subtracting(localMismatches).first {
+            throw SyncFailure(.rowIdentity, "a child of the row \(mismatch.chosen) belongs to \(mismatch.joined)")
+        }
+        let total = tally(in: tables)
+        guard columns.contains(scenario.tally), total & ~increments.all != 0 || ~total & increments.durable != 0 else {
+            return
+        }
+        throw SyncFailure(.counter, "the total is \(total), and the increments add up to \(increments.all)")
+    }
+
+    private func tally(in tables: Tables) -> Int64 {
+        guard let tally = scenario.tally else { return 0 }
+        return tables.values.flatMap { $0.values(of: tally) }.first?.integer ?? 0
+    }
+
+    private func mismatches(in tables: Tables) -> Set<Mismatch> {
+        var mismatches: Set<Mismatch> = []
+        for link in scenario.links {
+            guard let child = tables[link.child], let parent = tables[link.parent] else { continue }
+            let markers = Dictionary(zip(parent.values(of: link.key), parent.values(of: link.marker))) { one, _ in one }
+            for (reference, witness) in zip(child.values(of: link.reference), child.values(of: link.witness)) {
+                guard let chosen = witness.integer, let joined = markers[reference]?.integer else { continue }
+                if -chosen != joined { mismatches.insert(Mismatch(chosen: -chosen, joined: joined)) }
+            }
+        }
+        return mismatches
+    }
+
+    /// The unique values in the tables, each with the id of its column.
+    private static func uniqueValues(in tables: Tables) -> [Int64: Int] {
+        var values: [Int64: Int] = [:]
+        for table in tables.values {
+            for row in table.rows {
+                for (cell, column) in zip(row, table.columnIDs) {
+                    if let value = uniqueValue(cell) { values[value] = column }
+                }
+            }
+        }
+        return values
+    }
+
+    /// Recognizes a unique value in any storage class, after any affinity has been applied to it.
+    private static func uniqueValue(_ value: SQLValue) -> Int64? {
+        var number: Int64?
+        switch value {
+        case .null: break
+        case .integer(let integer): number = integer
+        case .real(let real): number = Int64(exactly: real.rounded(.down))
+        case .text(let bytes), .blob(let bytes):
+            guard (7...9).contains(bytes.count) else { return nil }
+            let text = String(decoding: bytes.slice, as: UTF8.self)
+            number = Int64(text.drop { $0 == "w" }.prefix { $0 != "." })
+        }
+        return number.flatMap { SyncScenario.uniqueValues.contains($0) ? $0 : nil }
+    }
+}
