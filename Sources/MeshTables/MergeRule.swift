@@ -11,15 +11,7 @@ enum MergeRule: Equatable {
     /// An SQL expression merges two values.
     case custom(String)
 
-    /// Whether `mesh_elements` stores the state of a cell: its sum, its elements or its concurrent values.
-    var keepsElements: Bool {
-        switch self {
-        case .lastWriterWins: false
-        case .counter, .set, .custom: true
-        }
-    }
-
-    /// The rule as it is stored in `mesh_columns`.
+    /// The rule as it is stored.
     var value: SQLValue {
         switch self {
         case .lastWriterWins: 0

@@ -4,12 +4,7 @@ import MeshCore
 extension SharedDatabase {
     /// The version vector of this database, including its own changes.
     public var progress: SyncProgress {
-        get throws(TablesError) {
-            try withTransaction { () throws(TablesError) in
-                try collectLocalChanges()
-                return try readProgress()
-            }
-        }
+        get throws(TablesError) { try withCurrentState { transaction.progress } }
     }
 
     /// Returns the batches that another database lacks, in causal order.
@@ -17,67 +12,84 @@ extension SharedDatabase {
     /// - Parameter limit: The approximate number of bytes to return; at least one batch is returned if any is missing.
     /// - Throws: ``TablesError/forgotten`` if one of the batches was compacted; see ``compact(heldBy:)``.
     public func batches(after progress: SyncProgress, limit: Int = 1 << 20) throws(TablesError) -> [Batch] {
-        try withTransaction { () throws(TablesError) in
-            try collectLocalChanges()
-            var logNumbers: [Int64] = []
-            var authors: [(author: Int64, compacted: Int64)] = []
-            try connection.rows("SELECT author, forgotten FROM mesh_authors") {
-                authors.append(($0.integer(0), $0.integer(1)))
-            }
-            for (author, compacted) in authors {
-                let known = Int64(progress[NodeID(UInt64(author))].rawValue)
-                guard known >= compacted else { throw TablesError.forgotten }
-                try connection.rows(
-                    "SELECT n FROM mesh_log WHERE author = ? AND stamp > ?", [.integer(author), .integer(known)]
-                ) { logNumbers.append($0.integer(0)) }
-            }
-            logNumbers.sort()
-            var batches: [Batch] = []
-            var count = 0
-            for logNumber in logNumbers where count < limit || batches.isEmpty {
-                guard
-                    case .blob(let bytes)? = try connection.value(
-                        "SELECT batch FROM mesh_log WHERE n = ?", [.integer(logNumber)])
-                else { continue }
-                batches.append(try Batch(stored: bytes))
-                count += bytes.count
+        let batches = try withCurrentState(peer: progress) { () throws(TablesError) -> [Batch]? in
+            guard try progress.covers(compactedBatches()) else { return nil }
+            var (batches, count): ([Batch], Int) = ([], 0)
+            for entry in try logEntries(after: progress) where count < limit || batches.isEmpty {
+                let bytes = try entry.log.value("SELECT batch FROM mesh_log WHERE n = ?", [.integer(entry.number)])?
+                    .bytes
+                batches.append(try Batch(stored: bytes ?? Bytes()))
+                count += bytes?.count ?? 0
             }
             return batches
         }
+        guard let batches else { throw .forgotten }
+        return batches
     }
 
-    /// Deletes the logged batches that all of the given databases have applied.
+    /// Returns where the logged batches are that another database lacks, in the order in which they were applied.
+    func logEntries(
+        after progress: SyncProgress
+    ) throws(TablesError) -> [(log: Connection, number: Int64, stamp: HybridLogicalClock.Stamp)] {
+        var entries: [(log: Connection, number: Int64, stamp: HybridLogicalClock.Stamp)] = []
+        for case let log? in [connection, overlay] {
+            var rows: [[SQLValue]] = []
+            for (author, stamp) in transaction.progress.stamps where stamp > progress[author] {
+                let known = WriteVersion(stamp: progress[author], author: author)
+                rows += try log.all("SELECT n, stamp FROM mesh_log WHERE stamp > ? AND author = ?", known.values)
+            }
+            entries += rows.map { (log, $0[0].integer ?? 0, HybridLogicalClock.Stamp($0[1].unsigned)) }.sorted {
+                $0.1 < $1.1
+            }
+        }
+        return entries
+    }
+
+    /// Deletes the logged batches that all of the given databases have applied, and what is left of deleted rows.
     ///
     /// A database that later turns out to lack one of them must start from a snapshot or from a copy of this file; see
     /// ``resync(with:)`` and ``copy(to:)``.
     public func compact(heldBy others: [SyncProgress]) throws(TablesError) {
         guard !others.isEmpty else { return }
+        var shared: SyncProgress { others.reduce(transaction.progress) { $0.intersection(with: $1) } }
+        // A change that is concurrent with a deletion needs the rest of the row for its conflict.
+        var hasFreeableRows: Bool {
+            get throws(TablesError) {
+                guard others.allSatisfy({ transaction.progress.covers($0) }) else { return false }
+                return try connection.hasRows("SELECT 1 FROM mesh_rows WHERE \(Self.isFreeable) LIMIT 1")
+            }
+        }
+        let hasWork = try withCurrentState { () throws(TablesError) in
+            try compactedBatches().covers(shared) ? try hasFreeableRows : true
+        }
+        guard hasWork else { return }
         try withTransaction { () throws(TablesError) in
-            var shared = try readProgress()
-            for other in others { shared = shared.intersection(with: other) }
             for (author, stamp) in shared.stamps {
-                let values: [SQLValue] = [.integer(Int64(stamp.rawValue)), .integer(Int64(author.rawValue))]
+                let values = WriteVersion(stamp: stamp, author: author).values
                 try connection.run("DELETE FROM mesh_log WHERE stamp <= ? AND author = ?", values)
                 try connection.run(
                     "UPDATE mesh_authors SET forgotten = ?1 WHERE author = ?2 AND forgotten < ?1", values)
             }
+            guard try hasFreeableRows else { return }
+            for id in try readConflicts().resolved {
+                try connection.run("DELETE FROM mesh_conflicts WHERE n = ?", [id])
+            }
+            try freeDeletedRows()
         }
     }
 
     /// The batches that are not in the log, because of ``compact(heldBy:)`` or ``resync(with:)``.
     package var compacted: SyncProgress {
-        get throws(TablesError) {
-            var compacted = SyncProgress()
-            try connection.rows("SELECT author, forgotten FROM mesh_authors WHERE forgotten > 0") { row in
-                compacted[NodeID(UInt64(row.integer(0)))] = HybridLogicalClock.Stamp(UInt64(row.integer(1)))
-            }
-            return compacted
-        }
+        get throws(TablesError) { try withCurrentState { () throws(TablesError) in try compactedBatches() } }
+    }
+
+    func compactedBatches() throws(TablesError) -> SyncProgress {
+        SyncProgress(try connection.all("SELECT author, forgotten FROM mesh_authors WHERE forgotten > 0"))
     }
 
     /// Writes a copy of the database to a new file, from which another replica can start.
     public func copy(to path: String) throws(TablesError) {
-        _ = try progress
+        try flushBookkeeping()
         try connection.run("VACUUM INTO ?", [SQLValue(path)])
     }
 }

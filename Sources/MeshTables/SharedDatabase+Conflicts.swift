@@ -1,33 +1,39 @@
 import MeshCore
 
+/// Listing and recording what lost to concurrent changes.
 extension SharedDatabase {
     /// The latest 10,000 values that lost to concurrent changes, oldest first.
     ///
     /// A later write to the cell resolves its conflict on all replicas.
     public var conflicts: [Conflict] {
-        get throws(TablesError) {
-            try withTransaction { () throws(TablesError) in
-                try collectLocalChanges()
-                return try readConflicts("")
-            }
-        }
+        get throws(TablesError) { try withCurrentState { () throws(TablesError) in try readConflicts().open } }
     }
 
-    /// Replaces the winning value with the losing one.
+    /// Replaces the winning value with the losing one, or inserts a deleted row again.
     public func restore(_ conflict: Conflict) throws {
-        guard let schema = schemas.first(where: { $0.name == conflict.table }) else {
-            throw TablesError.noTable(conflict.table)
-        }
+        let found = try withCurrentState { sharedTable(named: conflict.table)?.layout }
+        guard let layout = found else { throw TablesError.noTable(conflict.table) }
         try write { database in
+            let (connection, table) = (database.connection, layout.quotedName)
             if let column = conflict.column {
-                let statement = "UPDATE \(schema.quotedName) SET \(quoted(column)) = ? WHERE \(schema.keyCondition)"
-                try database.connection.run(statement, conflict.lost + conflict.key)
-            } else {
-                let placeholders = schema.columns.map { _ in "?" }.joined(separator: ", ")
-                let statement =
-                    "INSERT OR REPLACE INTO \(schema.quotedName) (\(schema.columnList)) VALUES (\(placeholders))"
-                try database.connection.run(statement, conflict.lost)
+                try connection.run(
+                    "UPDATE OR ABORT \(table) SET \([column].assignments) WHERE \(layout.keyCondition)",
+                    conflict.lost + conflict.key)
+                guard connection.changeCount == 0 else { return }
+                throw TablesError.noRow(table: conflict.table, key: conflict.key)
             }
+            guard conflict.lost.count == layout.fields.count else {
+                throw TablesError.schemaAndRows(table: conflict.table)
+            }
+            var values = conflict.lost
+            let stored = try connection.value("SELECT k FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)])
+            if layout.hasAutomaticIDs, let stored, let shared = sharedTable(named: conflict.table),
+                try connection.row(conflict.key, layout) != nil, try row(EncodedKey(stored), of: shared).shownKey == nil
+            {
+                // SQLite has given the id to another row.
+                values[layout.key[0]] = .null
+            }
+            try connection.run("INSERT OR REPLACE \(layout.insertion)", values)
         }
         try dismiss(conflict)
     }
@@ -37,107 +43,110 @@ extension SharedDatabase {
         try connection.run("DELETE FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)])
     }
 
-    /// The reasons why remote batches are blocked, such as a table or column that does not exist locally.
-    public var blockedReasons: [String] {
-        get throws(TablesError) {
-            var reasons: [String] = []
-            try connection.rows("SELECT DISTINCT reason FROM mesh_waiting ORDER BY reason") {
-                reasons.append($0.text(0))
-            }
-            return reasons
-        }
-    }
-
-    /// The rows that are kept out of their tables because they violate a constraint, with the reasons.
-    public var parkedRows: [(table: String, row: [SQLValue], reason: String)] {
-        get throws(TablesError) {
-            try withTransaction { () throws(TablesError) in
-                var rows: [(table: String, row: [SQLValue], reason: String)] = []
-                for schema in schemas {
-                    try connection.rows("SELECT row, reason FROM mesh_parked WHERE t = ?", [schema.sqlID]) {
-                        found throws(TablesError) in
-                        rows.append((schema.name, try decodeRow(found.bytes(0), schema), found.text(1)))
-                    }
+    /// Returns the conflicts of the tables that exist, and the IDs of those that a later write has resolved.
+    func readConflicts() throws(TablesError) -> (open: [Conflict], resolved: [SQLValue]) {
+        var (open, resolved): ([Conflict], [SQLValue]) = ([], [])
+        for found in try connection.all("SELECT n, t, k, c, lost, stamp, author FROM mesh_conflicts ORDER BY n") {
+            guard let table = table(found[1].integer ?? 0), let layout = table.layout else { continue }
+            let row = try row(EncodedKey(found[2]), of: table)
+            let (id, key) = (found[0].integer ?? 0, try key(of: row))
+            let version = WriteVersion(stamp: found[5], author: found[6])
+            if let column = found[3].integer.map({ Int($0) }) {
+                guard let loser = row.state.losers.first(where: { $0.column == column && $0.version == version }),
+                    row.state.isAlive
+                else {
+                    resolved.append(found[0])
+                    continue
                 }
-                return rows
-            }
-        }
-    }
-
-    private func readConflicts(_ condition: String) throws(TablesError) -> [Conflict] {
-        var conflicts: [Conflict] = []
-        for schema in schemas {
-            let query = "SELECT n, k, c, lost FROM mesh_conflicts WHERE t = ? ORDER BY n"
-            try connection.rows(query, [schema.sqlID]) { found throws(TablesError) in
-                let id = found[2].integer
-                let column = id.flatMap { id in schema.columns.first { $0.id == Int(id) } }
-                guard id == nil || column != nil else { return }
-                let key = try EncodedKey(found[1]).key(count: schema.key.count)
+                guard table.columns[column].presence == .present else { continue }
+                let (name, lost) = (table.columns[column].names.current, try value(of: loser, in: row.state))
+                open.append(Conflict(id: id, table: table.name, key: key, column: name, lost: [lost]))
+            } else if let insertion = row.state.insertion, insertion.rank == .write,
+                insertion.version.stamp > version.stamp
+            {
+                resolved.append(found[0])
+            } else {
+                let values = try decoded { () throws(WireError) in try Self.decodeValues(found[4].bytes) }
                 var lost: [SQLValue] = []
-                do throws(WireError) {
-                    var value = WireReader(found.bytes(3))
-                    if column != nil { lost = [try SQLValue(from: &value)] }
-                } catch {
-                    throw TablesError.malformed(error)
+                for field in layout.fields {
+                    let fallback = try connection.evaluate(default: field.defaultValue)
+                    lost.append(values[field.id] ?? fallback)
                 }
-                if column == nil { lost = try decodeRow(found.bytes(3), schema) }
-                conflicts.append(
-                    Conflict(id: found.integer(0), table: schema.name, key: key, column: column?.name, lost: lost))
+                for (index, value) in zip(layout.key, key) { lost[index] = value }
+                open.append(Conflict(id: id, table: table.name, key: key, column: nil, lost: lost))
             }
         }
-        return conflicts.sorted { $0.id < $1.id }
+        return (open, resolved)
+    }
+
+    /// Decodes values that are stored with their column IDs.
+    static func decodeValues(_ bytes: Bytes) throws(WireError) -> [Int: SQLValue] {
+        var reader = WireReader(bytes)
+        var values: [Int: SQLValue] = [:]
+        while reader.remaining > 0 {
+            let id = Int(truncatingIfNeeded: try reader.number())
+            values[id] = .some(try SQLValue(from: &reader))
+        }
+        return values
     }
 
     // MARK: - Recording conflicts
 
-    /// Records a value that lost to a concurrent write.
-    func recordConflict(
-        _ schema: TableSchema, _ name: EncodedKey, _ column: Int?, _ lost: SQLValue, _ version: WriteVersion
-    ) throws(TablesError) {
-        hasConflicts = true
-        var writer = WireWriter()
-        lost.encode(into: &writer)
-        let bytes = column == nil ? lost : .blob(Bytes(writer.take()))
-        try connection.run(
-            "INSERT INTO mesh_conflicts (t, k, c, lost, stamp, author) VALUES (?, ?, ?, ?, ?, ?)",
-            [
-                schema.sqlID, name.value, column.map { SQLValue($0) } ?? .null, bytes,
-                .integer(Int64(version.stamp.rawValue)), .integer(Int64(version.author.rawValue)),
-            ])
-        try connection.run("DELETE FROM mesh_conflicts WHERE n <= (SELECT max(n) FROM mesh_conflicts) - 10000")
+    /// Records the values that lose through a join.
+    func recordConflicts(of row: Row, before: RowState, joined: [Entry]) throws(TablesError) {
+        let state = row.state
+        func isUnseenWrite(_ entry: Entry) -> Bool {
+            entry.isLive && entry.kind != .deletion && entry.kind != .number && entry.version.author != .implicitWriter
+                && (entry.rank == .write || entry.kind == .insertion) && !state.isDeleted(entry)
+        }
+        guard state.isAlive else {
+            if before.isAlive {
+                let values = try values(of: before, row.table)
+                if row.shownKey == nil { row.shown = values }
+                if before.entries.contains(where: isUnseenWrite) { try recordLostRow(values, row) }
+            }
+            guard joined.contains(where: { isUnseenWrite($0) && !before.entries.contains($0) }) else { return }
+            var update = RowState()
+            update.join(joined.filter { $0.kind != .deletion })
+            var values = try values(of: update, row.table)
+            for id in values.indices where values[id] == .none { values[id] = row[shown: id] }
+            if row.shownKey == nil { row.shown = values }
+            return try recordLostRow(values, row)
+        }
+        if joined.contains(where: { $0.kind == .deletion }),
+            before.entries.contains(where: { $0.belongsToInsertion && isUnseenWrite($0) && !state.hasSlot(of: $0) })
+        {
+            // The row was deleted and inserted again, which ends the increments and elements of the old one.
+            try recordLostRow(try values(of: before, row.table), row)
+        }
+        let losers = state.losers
+        guard !losers.isEmpty else { return }
+        let known = before.isAlive ? before.losers : []
+        for loser in losers where !known.contains(loser) {
+            if case .custom = row.table.columns[loser.column].rule, loser.rank == .write { continue }
+            try recordConflict(row, column: SQLValue(loser.column), lost: .null, loser.version)
+        }
     }
 
-    /// Records a row that was deleted by an author that had not seen its last update.
-    func recordLostRow(_ row: [SQLValue], _ schema: TableSchema, _ name: EncodedKey, _ version: WriteVersion)
+    /// Records a row that was deleted by an author that had not seen its last change.
+    func recordLostRow(_ values: [SQLValue?], _ row: Row) throws(TablesError) {
+        var writer = WireWriter()
+        for (id, value) in values.enumerated() {
+            guard let value else { continue }
+            writer.number(id)
+            value.encode(into: &writer)
+        }
+        let now = WriteVersion(stamp: transaction.latest, author: author)
+        try recordConflict(row, column: .null, lost: .blob(Bytes(writer.take())), now)
+    }
+
+    private func recordConflict(_ row: Row, column: SQLValue, lost: SQLValue, _ version: WriteVersion)
         throws(TablesError)
     {
-        try recordConflict(schema, name, nil, encodeRow(row, schema), version)
-    }
-
-    /// Records an update to a row that was concurrently deleted.
-    func recordLostRow(
-        _ change: BatchContent.Change, _ mapping: TableMapping, _ name: EncodedKey, _ version: WriteVersion
-    ) throws(TablesError) {
-        var row = try defaultRow(mapping.schema)
-        for (index, value) in zip(mapping.schema.key, change.key) { row[index] = value }
-        for (column, write) in change.cells {
-            guard let index = mapping.indices[column] else { continue }
-            switch write {
-            case .value(let value), .merged(let value): row[index] = value
-            case .sum, .elements: break
-            }
-        }
-        try recordLostRow(row, mapping.schema, name, version)
-    }
-
-    /// Removes the conflicts of a cell, or of a whole row, after a write whose author had seen them.
-    func resolveConflicts(_ schema: TableSchema, _ name: EncodedKey, column: Int?) throws(TablesError) {
-        guard hasConflicts else { return }
-        let cell: [SQLValue] = [schema.sqlID, name.value]
-        if let column {
-            try connection.run("DELETE FROM mesh_conflicts WHERE t = ? AND k = ? AND c = ?", cell + [SQLValue(column)])
-        } else {
-            try connection.run("DELETE FROM mesh_conflicts WHERE t = ? AND k = ?", cell)
-        }
+        guard !transaction.isDeferred else { return transaction.needsLock = true }
+        try connection.run(
+            "INSERT INTO mesh_conflicts (t, k, c, lost, stamp, author) VALUES (?, ?, ?, ?, ?, ?)",
+            [row.table.sqlID, row.id.value, column, lost] + version.values)
+        try connection.run("DELETE FROM mesh_conflicts WHERE n <= (SELECT max(n) FROM mesh_conflicts) - 10000")
     }
 }

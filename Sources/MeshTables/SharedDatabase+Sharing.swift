@@ -2,96 +2,85 @@ import MeshCore
 
 /// Choosing which tables are shared.
 extension SharedDatabase {
-    /// Starts sharing tables, including their existing rows.
+    /// Starts sharing tables, including their existing rows, which lose against any write that another database made.
     ///
-    /// To change the rules of a table that is already shared, first stop sharing it on all replicas.
+    /// To change the rules of a table that is already shared, first stop sharing it.
     public func share(_ tables: [SharedTable]) throws(TablesError) {
+        let hasNew = try withCurrentState { () throws(TablesError) in try !newTables(among: tables).isEmpty }
+        guard hasNew else { return }
         try withTransaction { () throws(TablesError) in
-            for table in tables {
-                let validationErrors = try connection.validationErrors(for: table)
-                if let first = validationErrors.first { throw first }
-                if let schema = schemas.first(where: { $0.name == table.name }) {
-                    let isSame = schema.valueColumns.allSatisfy {
-                        schema.columns[$0].rule == table.rule(of: schema.columns[$0].name)
-                    }
-                    guard isSame, schema.isAppendOnly == table.isAppendOnly else {
-                        throw .otherRules(table: table.name)
-                    }
-                    continue
+            var requests: [Int64: SharedTable] = [:]
+            for request in try newTables(among: tables) {
+                if let error = try connection.validationErrors(for: request).first { throw error }
+                guard let definition = try TableDefinition(request.name, connection) else {
+                    throw .noTable(request.name)
                 }
-                try connection.run(
-                    "INSERT INTO mesh_tables (name, append_only, sees_evictions) VALUES (?, ?, 1)",
-                    [SQLValue(table.name), .integer(table.isAppendOnly ? 1 : 0)])
-                let id = try connection.integer("SELECT last_insert_rowid()")
-                let names = try connection.columnNames(of: table.name)
-                for (number, name) in names.enumerated() {
-                    try connection.run(
-                        "INSERT INTO mesh_columns (t, c, name, rule) VALUES (?, ?, ?, ?)",
-                        [.integer(id), SQLValue(number), SQLValue(name), table.rule(of: name).value])
-                }
+                let table = sharedTable(named: request.name) ?? record(for: definition)
+                table.description.names.rename(to: definition.name)
+                // Other rules may give other values.
+                if table.wasCaptured { table.isBehind = true }
+                (table.isShared, table.isAppendOnly, requests[table.id]) = (true, request.isAppendOnly, request)
             }
-            try reloadSchemas(sharingChanged: true)
+            try collectLocalChanges(after: try followMigrations(requests: requests))
         }
     }
 
-    /// Returns the reasons why tables of a file cannot be shared, without changing the file.
-    public static func validationErrors(for tables: [SharedTable], in path: String) throws(TablesError) -> [TablesError]
-    {
-        let connection = try Connection(path, isReadOnly: true)
-        var validationErrors: [TablesError] = []
-        for table in tables { validationErrors += try connection.validationErrors(for: table) }
-        return validationErrors
+    /// Returns the tables that are not shared yet, and throws if another has different rules.
+    private func newTables(among requests: [SharedTable]) throws(TablesError) -> [SharedTable] {
+        var new: [SharedTable] = []
+        for request in requests {
+            guard let table = sharedTable(named: request.name),
+                table.description.presence == .present || table.isRebuilding
+            else {
+                new.append(request)
+                continue
+            }
+            // The request may be older than the last migration.
+            for name in request.counters + request.sets + request.merges.keys.sorted() {
+                guard !table.columns.contains(where: { $0.presence != .awaited && $0.names.overlaps(Names(name)) })
+                else { continue }
+                throw .noColumn(table: request.name, column: name)
+            }
+            let hasSameRules = table.presentColumns.allSatisfy { id in
+                let column = table.columns[id]
+                return table.key.contains(id)
+                    || ([column.names.current] + (column.rule == .lastWriterWins ? [] : column.names.former))
+                        .contains { request.rule(of: $0) == column.rule }
+            }
+            guard hasSameRules, table.isAppendOnly == request.isAppendOnly else {
+                throw .otherRules(table: request.name)
+            }
+        }
+        return new
     }
 
     /// The names of the tables that are shared and exist.
     public var sharedTables: [String] {
-        get throws(TablesError) { try withTransaction { () throws(TablesError) in schemas.map { $0.name } } }
+        get throws(TablesError) {
+            try withCurrentState {
+                tables.filter { $0.isShared && $0.description.presence == .present }.map { $0.name }
+            }
+        }
+    }
+
+    /// Whether no table has a name any more, because the shared table that had it was renamed or dropped.
+    package func wasShared(_ name: String) throws(TablesError) -> Bool {
+        try withCurrentState { () throws(TablesError) in
+            guard try TableDefinition(name, connection) == nil else { return false }
+            return tables.contains { $0.isShared && $0.description.names.overlaps(Names(name)) }
+        }
     }
 
     /// Stops sharing a table, and keeps its rows.
+    ///
+    /// The database goes on storing what others write to the table. If it is shared again, it catches up, and what was
+    /// written to it in the meantime is sent. For a table that only others share, this ends the report that changes wait.
     public func unshare(_ table: String) throws(TablesError) {
         try withTransaction { () throws(TablesError) in
-            try collectLocalChanges()
-            guard let schema = schemas.first(where: { $0.name == table }) else { throw .noTable(table) }
-            try connection.run(try triggers(for: schema).dropSQL)
-            for suffix in ["tables", "columns", "rows", "parked", "elements", "conflicts"] {
-                try connection.run("DELETE FROM mesh_\(suffix) WHERE t = ?", [schema.sqlID])
-            }
-            try reloadSchemas(sharingChanged: true)
+            let awaited = tables.first { $0.description.presence == .awaited && $0.name.folded == table.folded }
+            guard let found = sharedTable(named: table) ?? awaited else { throw .noTable(table) }
+            (found.isShared, found.isRebuilding, found.description.presence) = (false, false, .dropped)
+            try collectLocalChanges(after: try followMigrations())
         }
-    }
-}
-
-extension Connection {
-    func validationErrors(for table: SharedTable) throws(TablesError) -> [TablesError] {
-        let name = SQLValue(table.name)
-        guard try hasRows("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ?", [name]) else {
-            return [.noTable(table.name)]
-        }
-        var validationErrors: [TablesError] = []
-        if try !hasRows("SELECT 1 FROM pragma_table_xinfo(?) WHERE pk > 0", [name]) {
-            validationErrors.append(.noKey(table: table.name))
-        }
-        if try hasRows("SELECT 1 FROM sqlite_schema WHERE name = ? AND sql LIKE 'CREATE VIRTUAL%'", [name]) {
-            validationErrors.append(.unsupported(table: table.name, "no rows of its own"))
-        }
-        let names = try columnNames(of: table.name)
-        for column in table.counters + table.sets + table.merges.keys.sorted() where !names.contains(column) {
-            validationErrors.append(.noColumn(table: table.name, column: column))
-        }
-        for (column, expression) in table.merges.sorted(by: { $0.key < $1.key }) {
-            guard let reason = try validationError(for: expression) else { continue }
-            validationErrors.append(.noMerge(table: table.name, column: column, reason))
-        }
-        return validationErrors
-    }
-
-    /// Returns the names of a table's columns, except generated ones.
-    func columnNames(of table: String) throws(TablesError) -> [String] {
-        var names: [String] = []
-        try rows("SELECT name FROM pragma_table_xinfo(?) WHERE hidden = 0 ORDER BY cid", [SQLValue(table)]) {
-            names.append($0.text(0))
-        }
-        return names
     }
 }

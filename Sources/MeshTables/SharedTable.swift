@@ -31,8 +31,9 @@ public struct SharedTable: Hashable, Sendable, ExpressibleByStringLiteral {
     public init(stringLiteral value: String) { self.init(value) }
 
     func rule(of column: String) -> MergeRule {
-        if counters.contains(column) { return .counter }
-        if sets.contains(column) { return .set }
-        return merges[column].map { .custom($0) } ?? .lastWriterWins
+        let name = column.folded
+        if counters.contains(where: { $0.folded == name }) { return .counter }
+        if sets.contains(where: { $0.folded == name }) { return .set }
+        return merges.first { $0.key.folded == name }.map { .custom($0.value) } ?? .lastWriterWins
     }
 }

@@ -17,16 +17,24 @@ public enum TablesError: Error, Equatable, Sendable {
     case noMerge(table: String, column: String, String)
     /// A row of an append-only table was updated or deleted.
     case appendOnly(table: String)
-    /// A column was renamed or dropped in a transaction that also changed rows.
+    /// The columns of a table have changed since a conflict was read.
     case schemaAndRows(table: String)
     /// A statement ended the transaction that ``SharedDatabase/write(_:)`` started, or started one outside it.
     case ownTransaction
     /// The bytes are not a valid batch or snapshot.
     case malformed(WireError)
-    /// A snapshot needs a table, column or rule that does not exist locally yet.
+    /// A snapshot needs a table, column or rule that does not exist locally yet; no longer thrown.
     case heldBack(String)
     /// This database has compacted batches that the other one lacks; use a snapshot or a copy of the file.
     case forgotten
+    /// The file was moved, deleted or replaced while it was open; open it again.
+    case replaced
+    /// The file's bookkeeping has this format, which only a newer version can read.
+    case newerFormat(Int)
+    /// The application has a table with a name that the bookkeeping needs.
+    case nameClash(String)
+    /// A conflict cannot be restored, because its row is parked or deleted.
+    case noRow(table: String, key: [SQLValue])
 
     /// Creates an error from a connection's last error message.
     init(_ code: Int32, _ database: OpaquePointer?, _ statement: String) {
@@ -34,9 +42,11 @@ public enum TablesError: Error, Equatable, Sendable {
         self = .sqlite(code: code, text, statement: statement)
     }
 
-    /// Whether this is a constraint violation.
-    var isConstraint: Bool {
-        if case .sqlite(let code, _, _) = self { code & 0xff == SQLITE_CONSTRAINT } else { false }
+    /// SQLite's message if it refused a row because of its values, and `nil` for any other error.
+    var rejection: String? {
+        guard case .sqlite(let code, let text, _) = self else { return nil }
+        // A function in a constraint, index or generated column reports a bad argument as a generic error.
+        return [SQLITE_CONSTRAINT, SQLITE_MISMATCH, SQLITE_TOOBIG, SQLITE_ERROR].contains(code & 0xff) ? text : nil
     }
 }
 
@@ -58,15 +68,19 @@ extension TablesError: CustomStringConvertible {
         case .unsupported(let table, let what): "the table \(table) has \(what), which cannot be shared"
         case .noColumn(let table, let column): "the table \(table) has no column \(column)"
         case .otherRules(let table):
-            "the table \(table) is already shared with different rules; stop sharing it first, on all computers"
+            "the table \(table) is already shared with different rules; stop sharing it first"
         case .noMerge(let table, let column, let reason): "values of \(table).\(column) cannot be merged: \(reason)"
         case .appendOnly(let table): "rows of \(table) can only be added"
         case .schemaAndRows(let table):
-            "columns of \(table) were renamed or dropped in a transaction that changes its rows; use two transactions"
+            "the columns of \(table) have changed; list the conflicts again"
         case .ownTransaction: "write(_:) begins and ends transactions; do not use BEGIN or COMMIT"
         case .malformed(let reason): "the batch cannot be read: \(reason)"
         case .heldBack(let what): "waits for \(what)"
         case .forgotten: "the other database lacks batches that were compacted here; start from a copy of this file"
+        case .noRow(let table, let key): "the row \(key.listed) of \(table) is parked or deleted"
+        case .replaced: "the file was moved, deleted or replaced while it was open"
+        case .newerFormat(let format): "the file was written by a newer mesh, in format \(format)"
+        case .nameClash(let name): "the table \(name) has a name that Mesh needs for its bookkeeping; rename it"
         }
     }
 }

@@ -13,9 +13,9 @@ public struct Batch: Hashable, Sendable {
     /// The encoded batch, to be sent to other databases.
     public let bytes: Bytes
 
-    static let version: UInt8 = 1
+    static let version: UInt8 = 2
     /// The year 4199; later timestamps would leave too little room for their successors.
-    private static let stampLimit = HybridLogicalClock.Stamp(1 << 62)
+    static let stampLimit = HybridLogicalClock.Stamp(1 << 62)
 
     /// Decodes the header of a batch, and throws if it is invalid.
     public init(_ bytes: [UInt8]) throws(TablesError) { try self.init(stored: Bytes(bytes)) }
@@ -31,7 +31,7 @@ public struct Batch: Hashable, Sendable {
     init(_ bytes: Bytes) throws(WireError) {
         var reader = WireReader(bytes)
         let version = try reader.byte()
-        guard version == Self.version else { throw .unknownVersion(version) }
+        guard version == Self.version || version == LegacyBatch.format else { throw .unknownVersion(version) }
         self.bytes = bytes
         self.author = try reader.node()
         self.stamp = try HybridLogicalClock.Stamp(from: &reader)
@@ -41,25 +41,28 @@ public struct Batch: Hashable, Sendable {
         }
     }
 
-    init(_ content: BatchContent) {
+    init(_ version: WriteVersion, previous: HybridLogicalClock.Stamp, seen: SyncProgress, _ changes: ChangeWriter) {
         var writer = WireWriter()
         writer.byte(Self.version)
-        content.encode(into: &writer)
-        self.author = content.version.author
-        self.stamp = content.version.stamp
-        self.previous = content.previous
-        self.bytes = Bytes(writer.take())
+        writer.node(version.author)
+        writer.fields(version.stamp, previous)
+        seen.encode(into: &writer)
+        self.author = version.author
+        self.stamp = version.stamp
+        self.previous = previous
+        self.bytes = changes.encoded(after: writer)
     }
 
-    func content() throws(TablesError) -> BatchContent {
-        do {
+    var isLegacy: Bool { bytes[0] == LegacyBatch.format }
+
+    /// Returns the batches that the author had applied, including this one, and a reader of the changes.
+    func body() throws(TablesError) -> (context: SyncProgress, changes: WireReader) {
+        try decoded { () throws(WireError) in
             var reader = WireReader(bytes)
-            _ = try reader.byte()
-            let content = try BatchContent(from: &reader)
-            try reader.finish()
-            return content
-        } catch {
-            throw .malformed(error)
+            _ = (try reader.byte(), try reader.node(), try reader.number(), try reader.number())
+            var context = try SyncProgress(from: &reader)
+            context[author] = stamp
+            return (context, reader)
         }
     }
 }

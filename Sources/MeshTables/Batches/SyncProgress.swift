@@ -15,6 +15,12 @@ public struct SyncProgress: Hashable, Sendable, WireCodable {
     /// Whether this vector includes every batch that another one includes.
     public func covers(_ other: SyncProgress) -> Bool { other.stamps.allSatisfy { self[$0.key] >= $0.value } }
 
+    /// Whether this vector includes the batch of a write.
+    func includes(_ version: WriteVersion) -> Bool { self[version.author] >= version.stamp }
+
+    /// The latest timestamp of any author.
+    var latest: HybridLogicalClock.Stamp { stamps.values.max() ?? .zero }
+
     /// Advances the vector by a batch, unless an earlier batch of its author is missing.
     public mutating func add(_ batch: Batch) {
         if batch.previous <= self[batch.author] { self[batch.author] = max(batch.stamp, self[batch.author]) }

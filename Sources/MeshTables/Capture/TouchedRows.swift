@@ -1,25 +1,66 @@
 import MeshCore
 
-/// The changed rows of one table, each with its values before the first change.
-struct TouchedRows {
-    struct Row {
+/// The rows of one table that may have changed, and what their notes say about them.
+final class TouchedRows {
+    struct Touch {
         let key: [SQLValue]
-        let encodedKey: EncodedKey
-        /// The previous values; `nil` if the row did not exist or its values are unknown.
-        let previousValues: [SQLValue]?
+        /// The origin of the id, if SQLite chose it.
+        var origin: UInt64?
+        /// Identifies the insertion that gave a row this key; `nil` if none was noted.
+        var insertion: UInt64?
+        var wasDeleted: Bool = false
+        /// The key that the row had before updates changed it.
+        var formerKey: [SQLValue]?
+        /// Whether all notes are from before this file was copied or restored.
+        var isInherited: Bool = true
     }
 
-    private(set) var rows: [Row] = []
+    private(set) var touches: [Touch] = []
     private var indices: [EncodedKey: Int] = [:]
+    /// The origins of insertions that have begun; an application's trigger may insert a row within another insertion.
+    private var origins: [UInt64] = []
+    private var lastUpdatedKey: [SQLValue] = []
+    /// Whether a row was inserted or updated, which may have replaced others.
+    private(set) var mayHaveReplaced: Bool = false
 
-    /// Adds a row, unless it was already added.
+    subscript(key: [SQLValue]) -> Touch? { indices[EncodedKey(key)].map { touches[$0] } }
+
+    /// Returns the index of a row, which is added if needed.
     ///
     /// Rows with NULL in their primary key are skipped, because other replicas could not identify them.
-    mutating func add(_ key: [SQLValue], previousValues: [SQLValue]?) {
-        guard !key.contains(.null) else { return }
-        let name = EncodedKey(key)
-        guard indices[name] == nil else { return }
-        indices[name] = rows.count
-        rows.append(Row(key: key, encodedKey: name, previousValues: previousValues))
+    private func index(of key: [SQLValue]) -> Int? {
+        guard !key.contains(.null) else { return nil }
+        let id = EncodedKey(key)
+        if let index = indices[id] { return index }
+        indices[id] = touches.count
+        touches.append(Touch(key: key))
+        return touches.count - 1
+    }
+
+    /// Adds a row that differs from what was last shared, whether or not it was noted.
+    func add(_ key: [SQLValue]) {
+        let count = touches.count
+        if index(of: key) == count { touches[count].isInherited = false }
+    }
+
+    /// Adds a note.
+    ///
+    /// - Parameter tag: A number that identifies the note, also in a copy of the file.
+    func add(_ event: CaptureTriggers.Event, _ key: [SQLValue], tag: UInt64, isInherited: Bool) {
+        if event == .automaticID { return origins.append(key[0].unsigned | 1) }
+        if event == .update { lastUpdatedKey = key }
+        if event != .deletion { mayHaveReplaced = true }
+        guard let index = index(of: key) else { return }
+        if !isInherited { touches[index].isInherited = false }
+        switch event {
+        case .insertion:
+            (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (origins.popLast(), tag, nil)
+        case .keyChange:
+            let formerKey = self[lastUpdatedKey].flatMap { $0.formerKey ?? ($0.insertion == nil ? $0.key : nil) }
+            (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (nil, tag, formerKey)
+            if let old = indices[EncodedKey(lastUpdatedKey)] { touches[old].wasDeleted = true }
+        case .deletion: touches[index].wasDeleted = true
+        case .update, .automaticID: break
+        }
     }
 }

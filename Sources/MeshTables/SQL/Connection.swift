@@ -8,12 +8,13 @@ import MeshCore
     private var statements: [String: Statement] = [:]
     /// The merge expressions that have passed validation.
     var validatedRules: Set<String> = []
+    private var areTriggersEnabled: Bool = true
 
     init(_ path: String, isReadOnly: Bool = false) throws(TablesError) {
-        guard mesh_is_sqlite_supported() != 0 else {
+        guard sqlite3_libversion_number() >= MESH_OLDEST_SQLITE else {
             let advice = """
-                SQLite \(unsafe String(cString: sqlite3_libversion())) is older than 3.37 or lacks the preupdate hook; \
-                use a binary package of mesh, or a SQLite built with -DSQLITE_ENABLE_PREUPDATE_HOOK
+                SQLite \(unsafe String(cString: sqlite3_libversion())) is older than 3.37; \
+                use a binary package of mesh, or a newer SQLite
                 """
             throw .sqlite(code: SQLITE_ERROR, advice, statement: "open \(path)")
         }
@@ -29,8 +30,6 @@ import MeshCore
         unsafe self.handle = opened
         _ = unsafe sqlite3_extended_result_codes(handle, 1)
         _ = unsafe sqlite3_busy_timeout(handle, 10_000)
-        let named = unsafe mesh_name(handle)
-        invariant(named == SQLITE_OK, "a connection can replace a function")
     }
 
     deinit {
@@ -82,6 +81,32 @@ import MeshCore
         return found
     }
 
+    /// Returns all rows.
+    func all(_ text: String, _ values: [SQLValue] = []) throws(TablesError) -> [[SQLValue]] {
+        var all: [[SQLValue]] = []
+        try rows(text, values) { all.append($0.row) }
+        return all
+    }
+
+    /// Returns the first column of all rows as strings.
+    func strings(_ text: String, _ values: [SQLValue] = []) throws(TablesError) -> [String] {
+        try all(text, values).map { $0[0].string ?? "" }
+    }
+
+    /// Returns why SQLite cannot compile a statement, or `nil` if it can.
+    func compilationError(_ text: String) throws(TablesError) -> String? {
+        do throws(TablesError) {
+            _ = unsafe try Statement.prepare(text, handle)
+            return nil
+        } catch {
+            guard case .sqlite(let code, let message, _) = error, code & 0xff == SQLITE_ERROR else { throw error }
+            return message
+        }
+    }
+
+    /// The absolute path of the database; empty if it has no file.
+    var path: String { unsafe sqlite3_db_filename(handle, "main").map { unsafe String(cString: $0) } ?? "" }
+
     func integer(_ text: String, _ values: [SQLValue] = []) throws(TablesError) -> Int64 {
         try value(text, values)?.integer ?? 0
     }
@@ -97,8 +122,34 @@ import MeshCore
     /// The number of rows that the last statement changed, not counting changes made by triggers.
     var changeCount: Int { Int(unsafe sqlite3_changes(handle)) }
 
-    func enableTriggers(_ isOn: Bool) { unsafe mesh_enable_triggers(handle, isOn ? 1 : 0) }
+    /// Turns the database's triggers on or off; a change makes SQLite compile all statements again.
+    func enableTriggers(_ isOn: Bool) {
+        if isOn != areTriggersEnabled { unsafe mesh_enable_triggers(handle, isOn ? 1 : 0) }
+        areTriggersEnabled = isOn
+    }
+
+    /// Rolls back the open transaction, if any.
+    func rollBack() { if !isIdle { try? run("ROLLBACK") } }
 }
 
 /// Quotes a table or column name as an SQL identifier.
 func quoted(_ name: String) -> String { "\"" + name.replacing("\"", with: "\"\"") + "\"" }
+
+/// Returns a list of parameters for SQL.
+func placeholders(_ count: Int) -> String { repeatElement("?", count: count).joined(separator: ", ") }
+
+extension String {
+    /// The form in which SQLite compares names, which ignores the case of ASCII letters only.
+    var folded: String { String(decoding: utf8.map { (65...90).contains($0) ? $0 + 32 : $0 }, as: UTF8.self) }
+}
+
+extension [String] {
+    /// The names, quoted for SQL and separated by commas.
+    var quotedList: String { map(quoted).joined(separator: ", ") }
+
+    /// An SQL condition that compares each of these columns with a parameter.
+    var condition: String { map { "\(quoted($0)) = ?" }.joined(separator: " AND ") }
+
+    /// The SQL that assigns a parameter to each of these columns.
+    var assignments: String { map { "\(quoted($0)) = ?" }.joined(separator: ", ") }
+}

@@ -1,44 +1,42 @@
 import MeshCore
 
-/// A row's primary key encoded as one value, which identifies the row on every replica.
+/// A primary key encoded as one value.
 ///
-/// A single integer is kept as an integer, so that consecutively inserted rows are adjacent in the metadata tables.
+/// In the identity of a row, each part of the key also has an *origin*: a random number that tells apart equal ids that
+/// SQLite chose on different computers, or zero.
 struct EncodedKey: Hashable {
     let value: SQLValue
 
-    init(_ key: [SQLValue]) {
-        if key.count == 1, case .integer = key[0] {
+    init(_ key: [SQLValue], origins: [UInt64] = []) {
+        let hasOrigins = origins.contains { $0 != 0 }
+        // A single integer stays an integer, so that consecutively inserted rows are adjacent in the index.
+        if !hasOrigins, key.count == 1, case .integer = key[0] {
             self.value = key[0]
-        } else {
-            var writer = WireWriter()
-            for value in key { value.encode(into: &writer) }
-            self.value = .blob(Bytes(writer.take()))
+            return
         }
+        var writer = WireWriter(appendingTo: Array(reserving: 48))
+        for value in key { value.encode(into: &writer) }
+        if hasOrigins { for origin in origins { writer.number(origin) } }
+        self.value = .blob(Bytes(writer.take()))
     }
 
-    /// Wraps an encoded key that this database stored.
+    /// Wraps an encoded key.
     init(_ value: SQLValue) { self.value = value }
 
-    /// Decodes the values of the primary key.
-    func key(count: Int) throws(TablesError) -> [SQLValue] {
-        guard case .blob(let bytes) = value else { return [value] }
-        do throws(WireError) {
-            var reader = WireReader(bytes)
-            var key: [SQLValue] = []
-            for _ in 0..<count { key.append(try SQLValue(from: &reader)) }
-            return key
-        } catch {
-            throw .malformed(error)
-        }
+    /// Decodes the key; `origins` is empty if all are zero.
+    func parts(count: Int) throws(TablesError) -> (key: [SQLValue], origins: [UInt64]) {
+        try decoded { () throws(WireError) in try validatedParts(count: count) }
     }
 
-    /// Orders keys arbitrarily, but identically on all replicas.
-    func precedes(_ other: EncodedKey) -> Bool {
-        switch (value, other.value) {
-        case (.integer(let one), .integer(let other)): one < other
-        case (.integer, _): true
-        case (.blob(let one), .blob(let other)): one < other
-        case (_, _): false
-        }
+    func validatedParts(count: Int) throws(WireError) -> (key: [SQLValue], origins: [UInt64]) {
+        if case .integer = value, count == 1 { return ([value], []) }
+        guard case .blob(let bytes) = value else { throw .invalid("the key of a row") }
+        var reader = WireReader(bytes)
+        var (key, origins): ([SQLValue], [UInt64]) = ([], [])
+        for _ in 0..<count { key.append(try SQLValue(from: &reader)) }
+        if reader.remaining > 0 { for _ in 0..<count { origins.append(try reader.number()) } }
+        try reader.finish()
+        guard !key.contains(.null) else { throw .invalid("the key of a row") }
+        return (key, origins)
     }
 }

@@ -20,15 +20,78 @@ public enum SQLValue: Sendable {
 
     /// The integer; `nil` for values of other types.
     public var integer: Int64? { if case .integer(let value) = self { value } else { nil } }
+}
 
-    /// The value as a counter: a number truncated to an integer, or 0 for anything else.
-    var amount: Int64 {
+extension SQLValue {
+    init(unsigned value: UInt64) { self = .integer(Int64(bitPattern: value)) }
+
+    /// The bits of an integer, or 0 for any other value.
+    var unsigned: UInt64 { UInt64(bitPattern: integer ?? 0) }
+
+    /// The bytes of a string or blob, or none for any other value.
+    var bytes: Bytes {
         switch self {
-        case .integer(let value): value
-        case .real(let value): Int64(exactly: value.rounded(.towardZero)) ?? 0
-        case .null, .text, .blob: 0
+        case .text(let value), .blob(let value): value
+        case .null, .integer, .real: Bytes()
         }
     }
+
+    /// Whether this is a string that starts like a JSON array.
+    var startsArray: Bool {
+        guard case .text(let text) = self else { return false }
+        return text.slice.first { $0 > UInt8(ascii: " ") } == UInt8(ascii: "[")
+    }
+
+    /// Whether two values are equal, or are the same number in different storage classes.
+    func isEquivalent(to other: SQLValue) -> Bool {
+        switch (self, other) {
+        case (.integer, .integer), (.text, .text): self == other
+        case (_, _): self == other || number != nil && number == other.number
+        }
+    }
+
+    private var number: Double? {
+        switch self {
+        case .integer(let value): Double(value)
+        case .real(let value): value
+        case .text: string.flatMap { Double($0) }
+        case .null, .blob: nil
+        }
+    }
+
+    private var sortKey: (storageClass: UInt64, number: Int64) {
+        switch self {
+        case .null: (0, 0)
+        case .integer(let value): (1, value)
+        case .real(let value): (2, Int64(bitPattern: value.bitPattern))
+        case .text: (3, 0)
+        case .blob: (4, 0)
+        }
+    }
+
+    /// Orders values arbitrarily, but identically on all replicas.
+    func precedes(_ other: SQLValue) -> Bool {
+        sortKey == other.sortKey ? bytes < other.bytes : sortKey < other.sortKey
+    }
+
+    /// Adds the storage class and the bits to a digest.
+    func mix(into digest: inout Digest) {
+        digest.mix(sortKey.storageClass)
+        digest.mix(sortKey.number)
+        digest.mix(bytes)
+    }
+}
+
+extension [SQLValue] {
+    /// A hash that is the same in every process.
+    var digest: UInt64 {
+        var digest = Digest()
+        for value in self { value.mix(into: &digest) }
+        return digest.value
+    }
+
+    /// The values in SQL notation, separated by commas.
+    var listed: String { map { $0.description }.joined(separator: ", ") }
 }
 
 extension SQLValue: Hashable {

@@ -74,12 +74,7 @@ import MeshCore
 
     func text(_ column: Int) -> String { self[column].string ?? "" }
 
-    func bytes(_ column: Int) -> Bytes {
-        switch self[column] {
-        case .text(let value), .blob(let value): value
-        case .null, .integer, .real: Bytes()
-        }
-    }
+    func bytes(_ column: Int) -> Bytes { self[column].bytes }
 
     subscript(column: Int) -> SQLValue { unsafe SQLValue(sqlite3_column_value(handle, Int32(column))) }
 

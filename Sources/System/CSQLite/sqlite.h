@@ -1,29 +1,17 @@
-// The system's SQLite, 3.37 or later, compiled with its preupdate hook as in Debian and Ubuntu.
+// The system's SQLite, 3.37 or later.
 #ifndef MESH_SQLITE_H
 #define MESH_SQLITE_H
 #if !__has_include(<sqlite3.h>)
 #error "SQLite's headers are missing; on Debian and Ubuntu: apt-get install libsqlite3-dev"
 #endif
-#define SQLITE_ENABLE_PREUPDATE_HOOK 1
+#include <linux/stat.h>
 #include <sqlite3.h>
+#include <sys/syscall.h>
 
 #define MESH_OLDEST_SQLITE 3037000
 #if SQLITE_VERSION_NUMBER < MESH_OLDEST_SQLITE
-#error "MeshTables needs SQLite 3.37 or later, built with -DSQLITE_ENABLE_PREUPDATE_HOOK; see docs/guides/installing.md"
+#error "MeshTables needs SQLite 3.37 or later; see docs/guides/installing.md"
 #endif
-
-// The header declares the hook whether or not the library has it. Weak references let a program link without it and
-// report the problem when it opens a database.
-extern __typeof__(sqlite3_preupdate_hook) sqlite3_preupdate_hook __attribute__((weak));
-extern __typeof__(sqlite3_preupdate_count) sqlite3_preupdate_count __attribute__((weak));
-extern __typeof__(sqlite3_preupdate_depth) sqlite3_preupdate_depth __attribute__((weak));
-extern __typeof__(sqlite3_preupdate_new) sqlite3_preupdate_new __attribute__((weak));
-extern __typeof__(sqlite3_preupdate_old) sqlite3_preupdate_old __attribute__((weak));
-
-// Checks the library that was loaded, which may differ from the header.
-static inline int mesh_is_sqlite_supported(void) {
-    return sqlite3_libversion_number() >= MESH_OLDEST_SQLITE && sqlite3_preupdate_hook != 0;
-}
 
 // Swift imports neither macros that compute something nor functions with a variable number of arguments.
 
@@ -50,16 +38,12 @@ static inline void mesh_enable_triggers(sqlite3 *database, int isOn) {
     sqlite3_db_config(database, SQLITE_DBCONFIG_ENABLE_TRIGGER, isOn, (int *)0);
 }
 
-static inline void mesh_name_connection(sqlite3_context *context, int count, sqlite3_value **values) {
-    (void)count;
-    (void)values;
-    sqlite3_result_text(context, "mesh", 4, SQLITE_STATIC);
-}
+extern long syscall(long number, ...);
 
-// Triggers that note the writes of other programs ask for the name of the library, which is "mesh" here.
-static inline int mesh_name(sqlite3 *database) {
-    return sqlite3_create_function(
-        database, "sqlite_source_id", 0, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS, 0,
-        mesh_name_connection, 0, 0);
+// The Unix time in milliseconds at which the file at an absolute path was created, or 0 if that is unknown.
+static inline long long mesh_creation_time(const char *path) {
+    struct statx status;
+    if (syscall(SYS_statx, -1, path, 0, STATX_BTIME, &status) != 0 || !(status.stx_mask & STATX_BTIME)) return 0;
+    return status.stx_btime.tv_sec * 1000 + status.stx_btime.tv_nsec / 1000000;
 }
 #endif

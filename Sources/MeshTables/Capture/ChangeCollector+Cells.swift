@@ -1,0 +1,99 @@
+import MeshCore
+
+/// The entries that stand for a local change of one cell.
+///
+/// Merge rules only choose among the kinds of entries. Any value can be written under any rule, and a value that does
+/// not fit a counter or set is an ordinary write, so the application's values are never normalized.
+extension ChangeCollector {
+    /// Returns the entry for a value, which identifies the row that the value refers to.
+    func entry(_ value: SQLValue, _ field: TableLayout.Field, rank: Entry.Rank = .write) throws(TablesError) -> Entry {
+        let shared = try sharedID(value, in: field)
+        return Entry(column: field.id, kind: .value, rank: rank, version: version, tag: shared.origin, value: shared.id)
+    }
+
+    private func overwrite(_ column: Int, in state: RowState, _ entries: inout [Entry]) {
+        for entry in state[column] where entry.kind == .value && entry.isLive && entry.version.author != version.author
+        {
+            entries.append(entry.overwritten)
+        }
+    }
+
+    /// Adds the entries for a cell of an inserted row.
+    func addInsertion(
+        of value: SQLValue, _ field: TableLayout.Field, over seen: RowState, tag: UInt64, to entries: inout [Entry]
+    ) throws(TablesError) {
+        overwrite(field.id, in: seen, &entries)
+        if field.rule == .counter, case .integer = value {
+            // The counter starts at zero, unless it was shared earlier with another value. A row that is shared later
+            // may be a copy of this one, and so must not add to it.
+            entries.append(Entry(column: field.id, kind: .value, rank: .preexisting, version: version, value: 0))
+            return entries.append(Entry(column: field.id, kind: .count, version: version, tag: tag, value: value))
+        }
+        entries.append(try entry(value, field))
+        guard field.rule == .set else { return }
+        for element in try database.connection.elements(of: value) ?? [] {
+            entries.append(Entry(column: field.id, kind: .element, version: version, tag: tag, value: .text(element)))
+        }
+    }
+
+    /// Adds the entries for the value that a new column has.
+    func addFill(
+        _ value: SQLValue, _ fill: (declared: SQLValue, frequent: SQLValue), _ field: TableLayout.Field, _ row: Row,
+        to entries: inout [Entry]
+    ) throws(TablesError) {
+        let winner = row.state.winner(.value, field.id)
+        let dropTime = row.table.records[field.id].dropTime
+        if let winner, dropTime > .zero, winner.version.stamp <= dropTime || winner.rank == .declaredDefault {
+            // Dropping a column and adding it again resets it, whether or not the drop was seen separately.
+            row[shown: field.id] = try database.value(of: field.id, rule: field.rule, in: row.state)
+            if row[shown: field.id] != .some(value) { try addWrite(of: value, field, row, to: &entries) }
+        } else if value.isEquivalent(to: fill.declared) {
+            if winner == nil { entries.append(try entry(value, field, rank: .declaredDefault)) }
+        } else if !row.state.has(.count, field.id), winner?.version.author != version.author {
+            entries.append(try entry(value, field, rank: value == fill.frequent ? .preexisting : .backfill))
+        }
+    }
+
+    /// Adds the entries for a changed cell.
+    func addWrite(
+        of value: SQLValue, _ field: TableLayout.Field, _ row: Row, to entries: inout [Entry]
+    ) throws(TablesError) {
+        let (state, old) = (row.state, row[shown: field.id] ?? .null)
+        let tag = state.insertion?.tag ?? 0
+        var entry = try entry(value, field)
+        if case .integer(let new) = value {
+            let hasBase = state.winner(.value, field.id)?.value.integer != nil
+            if field.rule == .counter, old == .null || hasBase && old.integer != nil {
+                let own = state[field.id].first {
+                    $0.kind == .count && $0.version.author == version.author && $0.tag == tag
+                }
+                let total = (own?.value.integer ?? 0) &+ new &- (old.integer ?? 0)
+                entries.append(
+                    Entry(column: field.id, kind: .count, version: version, tag: tag, value: .integer(total)))
+                guard old == .null else { return }
+                entry.value = 0
+            }
+            // The increments stay, and are added to whatever integer wins.
+            entry.value = .integer((entry.value.integer ?? 0) &- state.sum(field.id))
+        }
+        overwrite(field.id, in: state, &entries)
+        entries.append(entry)
+        guard field.rule == .set || state.has(.element, field.id) else { return }
+        let before = Set(try database.connection.elements(of: old) ?? [])
+        let after = Set(try database.connection.elements(of: value) ?? [])
+        var known = state[field.id].filter { $0.kind == .element && $0.isLive }
+        if !state.has(.element, field.id) {
+            known = before.sorted().map {
+                Entry(column: field.id, kind: .element, version: .implicit, tag: tag, value: .text($0))
+            }
+            entries += known
+        }
+        entries += known.filter {
+            !after.contains($0.value.bytes) && (before.contains($0.value.bytes) || !old.startsArray)
+        }
+        .map { $0.overwritten }
+        for element in after.subtracting(before).sorted() {
+            entries.append(Entry(column: field.id, kind: .element, version: version, tag: tag, value: .text(element)))
+        }
+    }
+}

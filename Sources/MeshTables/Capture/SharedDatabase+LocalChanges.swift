@@ -1,0 +1,148 @@
+import MeshCore
+
+/// Turning local changes into batches.
+extension SharedDatabase {
+    /// Whether triggers have noted rows that were not collected yet.
+    func hasNotes() throws(TablesError) -> Bool {
+        try connection.hasRows("SELECT 1 FROM mesh_notes WHERE n > ? LIMIT 1", [.integer(journal?.lastNote ?? 0)])
+    }
+
+    /// Creates a batch of everything that any application has written to this database since the last batch.
+    ///
+    /// - Parameter migrations: The tables that may have changed without notes, by ID.
+    func collectLocalChanges(after migrations: [Int64: ChangeCollector.Migration] = [:]) throws(TablesError) {
+        if migrations.isEmpty, try !hasNotes() { return }
+        let collector = ChangeCollector(self)
+        collector.migrations = migrations
+        try takeNotes(into: collector)
+        for table in tables where migrations[table.id] != nil {
+            let touched = collector.rows(of: table)
+            let hasNewColumns = migrations[table.id]?.newColumns.isEmpty == false
+            for key in try differingKeys(of: table, includesAll: hasNewColumns) { touched.add(key) }
+        }
+        try collector.collect()
+        let replaced = ChangeCollector(self)
+        for table in tables {
+            let (touched, isMigrated) = (collector.rows(of: table), migrations[table.id] != nil)
+            if !touched.touches.isEmpty { transaction.touchedTables.insert(table.id) }
+            guard table.layout?.needsCount == true, isMigrated || touched.mayHaveReplaced else { continue }
+            let count = try rowCount(of: table)
+            if !isMigrated, try count != expectedRowCount(of: table) {
+                for key in try differingKeys(of: table) { replaced.rows(of: table).add(key) }
+            }
+            transaction.measuredCounts[table.id] = count
+        }
+        try replaced.collect()
+        try saveRowCounts()
+        try publish()
+    }
+
+    private func takeNotes(into collector: ChangeCollector) throws(TablesError) {
+        var last: (number: Int64, time: SQLValue)?
+        var current: (id: Int64, rows: TouchedRows, keyCount: Int)?
+        let inheritedUntil = transaction.inheritance?.until ?? .min
+        try connection.rows("SELECT * FROM mesh_notes WHERE n > ?", [.integer(journal?.lastNote ?? 0)]) { note in
+            let (number, id, time) = (note.integer(0), note.integer(1), note[3])
+            last = (number, time)
+            if current?.id != id { current = table(id).map { (id, collector.rows(of: $0), $0.key.count) } }
+            guard let current, let event = CaptureTriggers.Event(rawValue: note.integer(2)),
+                note.columnCount >= 4 + current.keyCount
+            else { return }
+            let milliseconds = Self.unixMilliseconds(time)
+            current.rows.add(
+                event, (0..<current.keyCount).map { note[4 + $0] },
+                tag: UInt64(truncatingIfNeeded: milliseconds) << 12 | UInt64(number & 0xfff),
+                isInherited: milliseconds <= inheritedUntil)
+        }
+        guard let last else { return }
+        transaction.lastNoteTime = Self.unixMilliseconds(last.time)
+        if transaction.isDeferred {
+            try journal?.record(note: last.number, time: last.time)
+        } else {
+            try connection.run("DELETE FROM mesh_notes")
+        }
+    }
+
+    private static func unixMilliseconds(_ julianDay: SQLValue) -> Int64 {
+        guard case .real(let day) = julianDay else { return 0 }
+        return Int64(exactly: ((day - 2_440_587.5) * 86_400_000).rounded()) ?? 0
+    }
+
+    /// Compares a whole table with what was last shared, and returns the keys of the rows that differ.
+    ///
+    /// - Complexity: O(rows).
+    func differingKeys(of table: Table, includesAll: Bool = false) throws(TablesError) -> [[SQLValue]] {
+        guard let layout = table.layout else { return [] }
+        var keys: [[SQLValue]] = []
+        var found: Int64 = 0
+        try forEachRow(of: table) { row throws(TablesError) in
+            guard let key = row.shownKey else { return }
+            guard let values = try connection.row(key, layout) else { return keys.append(key) }
+            found += 1
+            if includesAll || layout.cells.contains(where: { row[shown: layout.fields[$0].id] != .some(values[$0]) }) {
+                keys.append(key)
+            }
+        }
+        guard try found != rowCount(of: table) else { return keys }
+        let query = "SELECT \(layout.definition.keyNames.quotedList) FROM \(layout.quotedName) NOT INDEXED"
+        try connection.rows(query) { row throws(TablesError) in
+            let key = row.row
+            if found > 0, try shownRow(key, of: table) != nil { return }
+            if !key.contains(.null) { keys.append(key) }
+        }
+        return keys
+    }
+
+    // MARK: - Counting rows
+
+    private func rowCount(of table: Table) throws(TablesError) -> Int64 {
+        // An index may need a collation that this connection lacks.
+        try connection.integer(
+            "SELECT count(*) FROM main.\(quoted(table.name))\(table.obstacle == nil ? "" : " NOT INDEXED")")
+    }
+
+    private func expectedRowCount(of table: Table) throws(TablesError) -> Int64 {
+        (try setting("rows \(table.id)").integer ?? 0) + transaction.countChanges[table.id, default: 0]
+    }
+
+    /// Stores how many rows the tables have in which `OR REPLACE` can delete rows unnoticed.
+    func saveRowCounts() throws(TablesError) {
+        for table in tables where table.layout?.needsCount == true {
+            let measured = transaction.measuredCounts[table.id]
+            guard measured != nil || transaction.countChanges[table.id] != nil else { continue }
+            let expected = try expectedRowCount(of: table)
+            try set("rows \(table.id)", to: .integer(measured ?? expected))
+        }
+        (transaction.measuredCounts, transaction.countChanges) = ([:], [:])
+    }
+
+    // MARK: - The next batch
+
+    /// Returns the version of local writes until the next batch is published.
+    ///
+    /// A change that a copied or restored file inherited may also have been sent by the original. It gets the original's
+    /// author and a timestamp just before any that the original can have used, so that it counts once.
+    func version(isInherited: Bool = false) -> WriteVersion {
+        if isInherited, let inheritance = transaction.inheritance { return inheritance.version }
+        if let version = transaction.version { return version }
+        let next = HybridLogicalClock.Stamp(transaction.latest.rawValue + 2)
+        let version = WriteVersion(stamp: max(HybridLogicalClock.Stamp(wall: wallClock()), next), author: author)
+        (transaction.version, transaction.latest) = (version, version.stamp)
+        return version
+    }
+
+    /// Joins entries into a row and adds them to the next batch; the caller saves the row.
+    func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey? = nil) throws(TablesError) {
+        _ = version()
+        transaction.draft.add(entries, to: row, predecessor: predecessor)
+        try join(entries, into: row)
+    }
+
+    /// Logs the writes since the last batch as a new one.
+    func publish() throws(TablesError) {
+        defer { (transaction.draft, transaction.version) = (ChangeWriter(), nil) }
+        guard !transaction.draft.isEmpty else { return }
+        let progress = transaction.progress
+        try log(Batch(version(), previous: progress[author], seen: progress.without(author), transaction.draft))
+    }
+}

@@ -1,0 +1,96 @@
+import MeshCore
+
+/// Running the application's triggers for remote changes.
+///
+/// They fire once per changed row, so that they can maintain a full-text index or a history. What they write to shared
+/// tables is skipped, because the author's triggers already wrote it and the batch contains the result.
+extension SharedDatabase {
+    private static let events: [String] = ["INSERT", "UPDATE", "DELETE"]
+    /// The number of rollbacks by the triggers of one table after which a transaction does without them.
+    private static let rollbackLimit: Int = 8
+
+    private var triggerTargets: [Table] { tables.filter { $0.layout?.isTriggerTarget == true } }
+
+    /// Creates the temporary triggers that skip nested writes. SQLite runs them before those of the file.
+    func startApplying() throws(TablesError) {
+        hooks.isApplying = true
+        for table in triggerTargets {
+            for event in Self.events {
+                try connection.run(
+                    """
+                    CREATE TEMP TRIGGER mesh_\(table.id)_skip_\(event) BEFORE \(event) ON main.\(quoted(table.name))
+                    WHEN mesh_skips_write() BEGIN SELECT RAISE(IGNORE); END
+                    """)
+            }
+        }
+    }
+
+    /// Drops the temporary triggers, which SQLite would not keep in step with the migrations of other connections.
+    func stopApplying() throws(TablesError) {
+        hooks.isApplying = false
+        for table in triggerTargets {
+            for event in Self.events { try connection.run("DROP TRIGGER temp.mesh_\(table.id)_skip_\(event)") }
+        }
+    }
+
+    /// A statement that changes one row.
+    struct RowStatement {
+        /// The SQL with `OR ABORT`, which overrides the table's conflict clauses, but also those in its triggers.
+        let strict: String
+        /// The SQL without it.
+        let plain: String
+
+        init(_ verb: String, _ rest: String) {
+            self.plain = "\(verb) \(rest)"
+            self.strict = verb == "DELETE" ? plain : "\(verb) OR ABORT \(rest)"
+        }
+    }
+
+    /// Runs a statement without any triggers, and returns whether it found its row.
+    @discardableResult
+    func runSilently(_ statement: RowStatement, _ values: [SQLValue]) throws(TablesError) -> Bool {
+        connection.enableTriggers(false)
+        try connection.run(statement.strict, values)
+        return connection.changeCount > 0
+    }
+
+    /// Runs a statement with the triggers, and returns whether it found its row.
+    ///
+    /// If a trigger refuses what the author's database accepted, the statement runs without triggers. It throws if the
+    /// table's own constraints refuse it.
+    @discardableResult
+    func runWithTriggers(
+        _ statement: RowStatement, _ values: [SQLValue], on table: TableDefinition, isTarget: Bool
+    ) throws(TablesError) -> Bool {
+        func attempt(_ sql: String) throws(TablesError) -> Bool {
+            let rollbacks = transaction.rollbacks.filter { $0.table == table.name }
+            guard rollbacks.count < Self.rollbackLimit, !rollbacks.contains(where: { $0.values == values }) else {
+                return false
+            }
+            connection.enableTriggers(true)
+            hooks.filter = isTarget ? .next : .none
+            defer { hooks.filter = .all }
+            do throws(TablesError) {
+                try connection.run(sql, values)
+                if connection.changeCount > 0 { return true }
+            } catch {
+                guard error.rejection != nil else { throw error }
+                if connection.isIdle {
+                    transaction.rollbacks.append((table.name, values))
+                    throw .ownTransaction
+                }
+            }
+            // `RAISE(FAIL)` and `RAISE(IGNORE)` keep what happened before them.
+            try connection.run("ROLLBACK TO mesh_row")
+            return false
+        }
+        try connection.run("SAVEPOINT mesh_row")
+        defer { if !connection.isIdle { try? connection.run("RELEASE mesh_row") } }
+        if try attempt(table.hasConflictClause ? statement.strict : statement.plain) { return true }
+        guard try runSilently(statement, values) else { return false }
+        guard table.hasConflictClause else { return true }
+        // The row meets the table's constraints, so their clauses do not matter and the triggers can keep theirs.
+        try connection.run("ROLLBACK TO mesh_row")
+        return try attempt(statement.plain) ? true : try runSilently(statement, values)
+    }
+}

@@ -1,0 +1,202 @@
+import MeshCore
+
+/// A deletion or update of a row that foreign keys may refer to.
+struct ParentChange {
+    let table: TableDefinition
+    let old: [SQLValue]
+    /// The new values; `nil` if the row was deleted.
+    let new: [SQLValue]?
+    /// What the author of the change had seen; `nil` if that is unknown.
+    let context: SyncProgress?
+    /// Whether this database made the change, so that it concerns all children.
+    var isLocal: Bool = false
+    /// Whether the row only got another automatic id, which references follow whatever their action.
+    var isRenumbering: Bool = false
+    /// The origin of a deleted row's automatic id, or zero.
+    var origin: UInt64 = 0
+
+    init(_ table: TableDefinition, old: [SQLValue], new: [SQLValue]?, context: SyncProgress?) {
+        (self.table, self.old, self.new, self.context) = (table, old, new, context)
+    }
+}
+
+/// Running the actions of foreign keys for remote changes.
+///
+/// Tables that are not shared get every action. In shared tables, the batch already has what the author's actions did,
+/// so only children that the author had not seen are left.
+extension SharedDatabase {
+    /// A child row and what happens to it.
+    private struct Action {
+        let cause: ParentChange
+        let values: [SQLValue]
+        /// The values of the columns that locate the row.
+        let locator: [SQLValue]
+        /// The new values of the foreign key; `nil` to delete the row.
+        let reference: [SQLValue]?
+    }
+
+    /// Returns the given changes and all that they cause.
+    func runActionsOnLocalTables(_ changes: [ParentChange]) throws(TablesError) -> [ParentChange] {
+        var (all, pending) = (changes, changes)
+        while !pending.isEmpty {
+            pending = try runActions(pending, onSharedTables: false)
+            all += pending
+        }
+        return all
+    }
+
+    func runActionsOnSharedTables(_ changes: [ParentChange]) throws(TablesError) {
+        var pending = changes
+        while !pending.isEmpty {
+            let concurrent = pending.filter {
+                $0.isLocal || !$0.isRenumbering && $0.context?.covers(transaction.earlierProgress) == false
+            }
+            pending = try runActionsOnLocalTables(try runActions(concurrent, onSharedTables: true))
+        }
+    }
+
+    private func runActions(_ changes: [ParentChange], onSharedTables: Bool) throws(TablesError) -> [ParentChange] {
+        let byTable = Dictionary(grouping: changes) { $0.table.name.folded }
+        var caused: [ParentChange] = []
+        for key in foreignKeys {
+            guard let changes = byTable[key.parent] else { continue }
+            let shared = sharedTable(named: key.child).flatMap { $0.layout == nil ? nil : $0 }
+            guard (shared != nil) == onSharedTables, shared?.isAppendOnly != true else { continue }
+            let parentIndices = key.parentColumns.compactMap { changes[0].table.index(of: $0) }
+            let relevant = changes.filter { change in parentIndices.contains { change.old[$0] != change.new?[$0] } }
+            guard parentIndices.count == key.parentColumns.count, !relevant.isEmpty,
+                let child = try TableDefinition(key.child, connection)
+            else { continue }
+            var actions: [Action] = []
+            for change in relevant { actions += try self.actions(for: change, parentIndices, key, child, shared) }
+            caused += try perform(actions, key, child, shared)
+        }
+        return caused
+    }
+
+    private func locator(of child: TableDefinition) -> [String] { child.hiddenRowid.map { [$0] } ?? child.keyNames }
+
+    private func actions(
+        for change: ParentChange, _ parentIndices: [Int], _ key: ForeignKey, _ child: TableDefinition, _ shared: Table?
+    ) throws(TablesError) -> [Action] {
+        let old = parentIndices.map { change.old[$0] }
+        let action = change.isRenumbering ? .cascade : change.new == nil ? key.onDelete : key.onUpdate
+        var isTaken = false
+        if shared != nil {
+            isTaken = try connection.hasRows(
+                "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", old)
+            if isTaken, change.origin == 0 { return [] }
+        }
+        var reference: [SQLValue]?
+        switch action {
+        case .cascade: reference = change.new.map { new in parentIndices.map { new[$0] } }
+        case .setNull: reference = old.map { _ in .null }
+        case .setDefault:
+            reference = []
+            for name in key.childColumns {
+                reference?.append(
+                    try connection.evaluate(default: child.index(of: name).flatMap { child.columns[$0].defaultValue }))
+            }
+        case .none:
+            // SQLite has given the id of the deleted row to another, which must not inherit its children.
+            guard isTaken, old.count == 1, let id = old[0].integer, id > 0 else { return [] }
+            reference = [.integer(-id)]
+        }
+        let names = child.columns.map { $0.name }
+        let query =
+            "SELECT \((names + locator(of: child)).quotedList) FROM main.\(quoted(child.name)) WHERE \(key.childColumns.condition)"
+        guard reference != old, !locator(of: child).isEmpty else { return [] }
+        let rows: [[SQLValue]]
+        do throws(TablesError) {
+            rows = try connection.all(query, old)
+        } catch {
+            guard let rejection = error.rejection else { throw error }
+            notify("the foreign key of \(child.name) could not follow \(key.parent): \(rejection)")
+            return []
+        }
+        var actions: [Action] = []
+        for found in rows {
+            let values = Array(found[..<names.count])
+            if let shared, try !isConcerned(values, of: shared, by: change, key, isTaken: isTaken) { continue }
+            actions.append(
+                Action(cause: change, values: values, locator: Array(found[names.count...]), reference: reference))
+        }
+        return actions
+    }
+
+    /// Whether a shared child came to refer to its parent concurrently with the parent's change.
+    private func isConcerned(
+        _ values: [SQLValue], of table: Table, by change: ParentChange, _ key: ForeignKey, isTaken: Bool
+    ) throws(TablesError) -> Bool {
+        guard let layout = table.layout, let row = try shownRow(layout.key(of: values), of: table) else { return false }
+        let columns = key.childColumns.compactMap { table.description.column(named: $0) }
+        let origins = try row.id.parts(count: table.key.count).origins
+        let writes = columns.flatMap { column in
+            table.key.contains(column)
+                ? row.state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }
+                : row.state.winner(.value, column).map { [$0] } ?? []
+        }
+        if isTaken, !origins.contains(change.origin), !writes.contains(where: { $0.tag == change.origin }) {
+            return false
+        }
+        guard !change.isLocal, let context = change.context else { return true }
+        return writes.contains { !context.includes($0.version) && transaction.earlierProgress.includes($0.version) }
+    }
+
+    private func perform(
+        _ actions: [Action], _ key: ForeignKey, _ child: TableDefinition, _ shared: Table?
+    ) throws(TablesError) -> [ParentChange] {
+        let row = "WHERE \(locator(of: child).condition)"
+        let deletion = RowStatement("DELETE", "FROM main.\(quoted(child.name)) \(row)")
+        let update = RowStatement("UPDATE", "main.\(quoted(child.name)) SET \(key.childColumns.assignments) \(row)")
+        var (caused, pending): ([ParentChange], [Action]) = ([], actions)
+        // A unique reference can only take an id after another row has given it up.
+        while !pending.isEmpty {
+            var refused: [(action: Action, reason: String)] = []
+            for action in pending {
+                do throws(TablesError) {
+                    let isDone = try runWithTriggers(
+                        action.reference == nil ? deletion : update, (action.reference ?? []) + action.locator,
+                        on: child,
+                        isTarget: shared?.layout?.isTriggerTarget == true)
+                    if isDone { caused.append(try didPerform(action, key, child, shared)) }
+                } catch {
+                    guard let reason = error.rejection else { throw error }
+                    refused.append((action, reason))
+                }
+            }
+            if refused.count == pending.count {
+                for (_, reason) in refused {
+                    notify("a row of \(child.name) could not follow \(key.parent): \(reason)")
+                }
+                break
+            }
+            pending = refused.map { $0.action }.reversed()
+        }
+        return caused
+    }
+
+    private func didPerform(
+        _ action: Action, _ key: ForeignKey, _ child: TableDefinition, _ shared: Table?
+    ) throws(TablesError) -> ParentChange {
+        var new = action.reference.map { _ in action.values }
+        for (name, value) in zip(key.childColumns, action.reference ?? []) {
+            if let index = child.index(of: name) { new?[index] = value }
+        }
+        var change = ParentChange(child, old: action.values, new: new, context: action.cause.context)
+        (change.isRenumbering, change.isLocal) = (action.cause.isRenumbering, action.cause.isLocal || shared != nil)
+        guard let shared, let layout = shared.layout else { return change }
+        let childKey = layout.key(of: action.values)
+        // The statement may have run without the capture triggers.
+        for key in [childKey] + (new.map { [layout.key(of: $0)] } ?? []) {
+            let columns = key.indices.map { "k\($0)" }.joined(separator: ", ")
+            try connection.run(
+                "INSERT INTO mesh_notes (t, event, time, \(columns)) VALUES (?, ?, julianday(), \(placeholders(key.count)))",
+                [shared.sqlID, .integer(CaptureTriggers.Event.update.rawValue)] + key)
+        }
+        if new == nil, let row = try shownRow(childKey, of: shared) { try recordLostRow(row.shown, row) }
+        let outcome = action.reference.map { "now refers to \($0.listed)" } ?? "is deleted"
+        notify("\(child.name) \(childKey.listed) \(outcome), because another computer removed its row of \(key.parent)")
+        return change
+    }
+}

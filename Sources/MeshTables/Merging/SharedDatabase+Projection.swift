@@ -1,0 +1,73 @@
+import MeshCore
+
+/// Writing changed rows to the application's tables.
+///
+/// A table's content is a function of the stored rows and the schema, so it does not depend on the order of arrival.
+extension SharedDatabase {
+    /// Makes the tables show the transaction's changed rows.
+    func project() throws(TablesError) {
+        while true {
+            try publish()
+            try addRowsOfBehindTables()
+            try addParkedRows()
+            guard !transaction.changedRows.isEmpty || !transaction.formerNumbers.isEmpty else { return }
+            try resolveNumberCollisions()
+            try addChildrenOfRenumberedRows()
+            try addParkedRows()
+            try writeChangedRows()
+        }
+    }
+
+    private func addRowsOfBehindTables() throws(TablesError) {
+        for table in tables where table.isBehind {
+            guard let layout = table.writableLayout else { continue }
+            table.isBehind = false
+            let writer = TableWriter(self, table, layout)
+            try forEachRow(of: table) { row throws(TablesError) in
+                if try !writer.isCurrent(row) { transaction.markChanged(row) }
+            }
+        }
+    }
+
+    private func addParkedRows() throws(TablesError) {
+        for row in transaction.changedRows { transaction.touchedTables.insert(row.table.id) }
+        for table in tables where transaction.touchedTables.contains(table.id) && table.writableLayout != nil {
+            for found in try connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]) {
+                transaction.markChanged(try row(EncodedKey(found[0]), of: table))
+            }
+        }
+        transaction.touchedTables = []
+    }
+
+    private func writeChangedRows() throws(TablesError) {
+        let rows = Dictionary(grouping: transaction.changedRows) { $0.table.id }
+        var writers: [TableWriter] = []
+        for table in tables {
+            guard let rows = rows[table.id] else { continue }
+            if let layout = table.writableLayout {
+                writers.append(TableWriter(self, table, layout))
+                try writers.last?.prepare(rows)
+            } else {
+                table.isBehind = true
+                for row in rows { try save(row) }
+            }
+        }
+        try startApplying()
+        var changes: [ParentChange] = []
+        for writer in writers {
+            try writer.deleteRows()
+            changes += try runActionsOnLocalTables(writer.takeParentChanges())
+        }
+        for writer in writers {
+            try writer.placeRows()
+            changes += try runActionsOnLocalTables(writer.takeParentChanges())
+        }
+        transaction.takeChangedRows { _ in true }
+        try publish()
+        // The triggers have noted the writes above, whereas the following ones are local changes.
+        try connection.run("DELETE FROM mesh_notes")
+        try runActionsOnSharedTables(changes)
+        try stopApplying()
+        try collectLocalChanges()
+    }
+}

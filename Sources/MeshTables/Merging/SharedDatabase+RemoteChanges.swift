@@ -1,0 +1,144 @@
+import MeshCore
+
+/// Joining remote batches into the stored rows.
+extension SharedDatabase {
+    /// Applies batches from other databases, each atomically.
+    ///
+    /// Batches may arrive in any order and more than once. A batch is buffered until its dependencies have been applied.
+    /// Values for a table or column that does not exist locally are kept until it does. ``blockedReasons`` lists what is
+    /// missing. Applying may create a local batch, for example to renumber a row.
+    public func apply(_ batches: [Batch]) throws(TablesError) {
+        var peer = SyncProgress()
+        for batch in batches { peer[batch.author] = max(peer[batch.author], batch.stamp) }
+        if transaction.progress.covers(peer) {
+            let hasNew = try withCurrentState(peer: peer) { () throws(TablesError) in
+                for batch in batches where try !isApplied(batch) { return true }
+                return false
+            }
+            guard hasNew else { return }
+        }
+        try withTransaction(peer: peer) { () throws(TablesError) in
+            for batch in batches where try !tryApply(batch) { try buffer(batch) }
+            try applyBuffered()
+        }
+    }
+
+    /// Whether a batch was applied before.
+    ///
+    /// If two files wrote under one author ID, the version vector covers batches that were not.
+    private func isApplied(_ batch: Batch) throws(TablesError) -> Bool {
+        guard batch.stamp <= transaction.progress[batch.author] else { return false }
+        let version = WriteVersion(stamp: batch.stamp, author: batch.author).values
+        let logged = "SELECT 1 FROM mesh_log WHERE stamp = ? AND author = ?"
+        if batch.isLegacy { return true }
+        for case let log? in [connection, overlay] where try log.hasRows(logged, version) { return true }
+        return try connection.hasRows("SELECT 1 FROM mesh_authors WHERE forgotten >= ? AND author = ?", version)
+    }
+
+    /// Returns what a batch has to wait for, or `nil` if it can be applied.
+    private func missingDependency(of batch: Batch) throws(TablesError) -> String? {
+        guard batch.previous <= transaction.progress[batch.author] else { return "an earlier batch of \(batch.author)" }
+        let seen = try batch.body().context.without(batch.author)
+        return transaction.progress.covers(seen) ? nil : "a batch that \(batch.author) had seen"
+    }
+
+    /// Applies a batch if needed, or returns false if it has to wait.
+    private func tryApply(_ batch: Batch) throws(TablesError) -> Bool {
+        if try isApplied(batch) { return true }
+        guard try missingDependency(of: batch) == nil else { return false }
+        var (context, reader) = try batch.body()
+        transaction.latest = max(transaction.latest, batch.stamp)
+        if batch.isLegacy {
+            let content = try decoded { () throws(WireError) in try LegacyBatch(from: &reader) }
+            try merge(content, version: WriteVersion(stamp: batch.stamp, author: batch.author), context: context)
+        } else {
+            try merge(try decoded { () throws(WireError) in try Changes(from: &reader) }, context: context)
+        }
+        try log(batch)
+        try publish()
+        return true
+    }
+
+    func buffer(_ batch: Batch) throws(TablesError) {
+        // A malformed batch must fail now, and not in every later transaction.
+        var reader = try batch.body().changes
+        try decoded { () throws(WireError) in
+            if batch.isLegacy { _ = try LegacyBatch(from: &reader) } else { _ = try Changes(from: &reader) }
+        }
+        let reason = try missingDependency(of: batch) ?? ""
+        try connection.run(
+            "INSERT OR REPLACE INTO mesh_waiting (stamp, author, previous, reason, batch) VALUES (?, ?, ?, ?, ?)",
+            WriteVersion(stamp: batch.stamp, author: batch.author).values
+                + [SQLValue(unsigned: batch.previous.rawValue), SQLValue(reason), .blob(batch.bytes)])
+    }
+
+    /// Retries the buffered batches until no more can be applied.
+    func applyBuffered() throws(TablesError) {
+        let next = """
+            SELECT batch, w.stamp, author FROM mesh_waiting AS w LEFT JOIN mesh_authors AS a USING (author)
+            WHERE w.previous <= coalesce(a.stamp, 0) ORDER BY w.stamp
+            """
+        var isChanged = true
+        while isChanged {
+            isChanged = false
+            for row in try connection.all(next) {
+                let batch = try Batch(stored: row[0].bytes)
+                if try tryApply(batch) {
+                    isChanged = true
+                    try connection.run("DELETE FROM mesh_waiting WHERE stamp = ? AND author = ?", [row[1], row[2]])
+                } else {
+                    try connection.run(
+                        "UPDATE mesh_waiting SET reason = ?1 WHERE stamp = ?2 AND author = ?3 AND reason <> ?1",
+                        [SQLValue(try missingDependency(of: batch) ?? ""), row[1], row[2]])
+                }
+            }
+        }
+    }
+
+    /// Joins the rows of a batch or snapshot.
+    ///
+    /// - Parameter context: The batches that the sender had applied.
+    /// - Returns: The local counterparts of the sender's tables.
+    @discardableResult
+    func merge(_ changes: Changes, context: SyncProgress) throws(TablesError) -> [Int64: TableMapping] {
+        var mappings: [Int64: TableMapping] = [:]
+        for (id, remote) in changes.tables.sorted(by: { $0.key < $1.key }) { mappings[id] = try mapping(for: remote) }
+        // A sender that lacks compacted batches may still have rows that were deleted and freed here.
+        let freed = try context.covers(compactedBatches()) ? nil : try freed
+        for change in changes.rows {
+            guard let mapping = mappings[change.table] else { continue }
+            let row = try row(change.id, of: mapping.table)
+            if let freed, row.state.entries.isEmpty,
+                Self.wasFreed(change.entries, freed: freed, progress: transaction.progress)
+            {
+                continue
+            }
+            let entries = mapping.local(change.entries)
+            try merge(entries, into: row, context: context)
+            if let id = change.predecessor {
+                let moved = transaction.changedRow(id, of: mapping.table)
+                row.predecessor = moved?.shownKey == nil ? moved?.predecessor ?? id : id
+            }
+            guard changes.isRepair else { continue }
+            var theirs = RowState()
+            theirs.join(entries)
+            if theirs != row.state { try write(row.state.entries, to: row) }
+        }
+        return mappings
+    }
+
+    func merge(_ entries: [Entry], into row: Row, context: SyncProgress) throws(TablesError) {
+        try join(entries, into: row)
+        if row.remoteContext == nil || entries.first?.kind == .deletion { row.remoteContext = context }
+        transaction.markChanged(row)
+        if entries.first?.rank == .preexisting { try deleteIfDeletedBefore(row) }
+    }
+
+    /// Joins entries into a row, and records what loses.
+    func join(_ entries: [Entry], into row: Row) throws(TablesError) {
+        let before = row.state
+        row.state.join(entries)
+        if entries.contains(where: { $0.kind == .number }) { try recordNumber(of: row) }
+        try recordConflicts(of: row, before: before, joined: entries)
+    }
+}

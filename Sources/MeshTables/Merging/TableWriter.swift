@@ -1,0 +1,227 @@
+import MeshCore
+
+/// Makes one table show the state of changed rows, with one statement per row where its constraints allow.
+final class TableWriter {
+    typealias RowStatement = SharedDatabase.RowStatement
+
+    /// A live row and what its table should hold.
+    struct Target {
+        let row: Row
+        var values: [SQLValue]
+        /// The indices of the fields that differ from the table; all of them if the row is not there.
+        var changed: [Int] = []
+        /// The indices of the fields that nobody has written, and that get their default.
+        var defaulted: [Int] = []
+    }
+
+    let database: SharedDatabase
+    let table: Table
+    let layout: TableLayout
+    let insertion: RowStatement
+    let deletion: RowStatement
+    var connection: Connection { database.connection }
+
+    private var deleted: [Row] = []
+    private var alive: [Row] = []
+    /// The reasons of the parked rows.
+    private var parked: [EncodedKey: String] = [:]
+    /// The rows that took over the place of another row, and so have a new key without being renumbered.
+    private var successors: Set<EncodedKey> = []
+    private let isParent: Bool
+    private var parentChanges: [ParentChange] = []
+
+    init(_ database: SharedDatabase, _ table: Table, _ layout: TableLayout) {
+        self.database = database
+        self.table = table
+        self.layout = layout
+        self.insertion = RowStatement("INSERT", layout.insertion)
+        self.deletion = RowStatement("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)")
+        let name = table.name.folded
+        self.isParent = database.foreignKeys.contains { $0.parent == name }
+    }
+
+    // MARK: - What the table should hold
+
+    /// Returns the values that the table last held for a row that is in it.
+    func shownValues(of row: Row) -> [SQLValue] {
+        var values = layout.fields.map { row[shown: $0.id] ?? .null }
+        for (index, value) in zip(layout.key, row.shownKey ?? []) { values[index] = value }
+        return values
+    }
+
+    func target(of row: Row) throws(TablesError) -> Target {
+        let isShown = row.shownKey != nil
+        let shown = shownValues(of: row)
+        var target = Target(row: row, values: shown)
+        for (index, value) in zip(layout.key, try database.key(of: row)) { target.values[index] = value }
+        for index in layout.cells {
+            let field = layout.fields[index]
+            if let value = try database.value(of: field.id, rule: field.rule, in: row.state) {
+                target.values[index] = value
+            } else if !isShown {
+                target.values[index] = try connection.evaluate(default: field.defaultValue)
+                target.defaulted.append(index)
+            }
+        }
+        target.changed = shown.indices.filter { index in
+            let value = target.values[index]
+            guard isShown, value != shown[index] else { return !isShown }
+            return layout.fields[index].affinity.preserves(value) || !value.isEquivalent(to: shown[index])
+        }
+        return target
+    }
+
+    /// Whether the table shows a row as it should.
+    func isCurrent(_ row: Row) throws(TablesError) -> Bool {
+        guard row.state.isAlive, row.shownKey != nil else { return !row.state.isAlive && row.shownKey == nil }
+        return try target(of: row).changed.isEmpty
+    }
+
+    // MARK: - Writing
+
+    /// Takes the changed rows, and pairs deletions with insertions that continue the same row of the table.
+    func prepare(_ rows: [Row]) throws(TablesError) {
+        for found in try connection.all("SELECT k, reason FROM mesh_parked WHERE t = ?", [table.sqlID]) {
+            parked[EncodedKey(found[0])] = found[1].string
+        }
+        var leaving: [EncodedKey: Row] = [:]
+        for row in rows {
+            if row.state.isAlive { alive.append(row) } else { deleted.append(row) }
+            if let key = row.shownKey, !row.state.isAlive { leaving[EncodedKey(key)] = row }
+        }
+        for row in alive where row.shownKey == nil && !leaving.isEmpty {
+            var source = row.predecessor.flatMap { database.transaction.changedRow($0, of: table) }
+            if source == nil, let other = leaving[EncodedKey(try database.key(of: row))], other.wasDuplicate {
+                source = other
+            }
+            guard let source, source.shownKey != nil, !source.state.isAlive else { continue }
+            (row.shownKey, row.shown, source.shownKey) = (source.shownKey, source.shown, nil)
+            successors.insert(row.id)
+        }
+    }
+
+    func deleteRows() throws(TablesError) {
+        for row in deleted {
+            if let key = row.shownKey {
+                try run(deletion, key)
+                recordParentChange(of: row, to: nil)
+                row.shownKey = nil
+            }
+            try unpark(row)
+            try database.save(row)
+        }
+    }
+
+    func placeRows() throws(TablesError) {
+        var refused: [Target] = []
+        // Updates come first, because they may free unique values.
+        for row in alive.filter({ $0.shownKey != nil }) + alive.filter({ $0.shownKey == nil }) {
+            let target = try target(of: row)
+            if try place(target) != nil { refused.append(target) }
+        }
+        if !refused.isEmpty { try resolveConflicts(refused) }
+    }
+
+    @discardableResult
+    func run(_ statement: RowStatement, _ values: [SQLValue]) throws(TablesError) -> Bool {
+        guard layout.hasTriggers else { return try database.runSilently(statement, values) }
+        return try database.runWithTriggers(statement, values, on: layout.definition, isTarget: layout.isTriggerTarget)
+    }
+
+    /// Writes a row and saves it, or returns why the table refuses it.
+    func place(_ target: Target) throws(TablesError) -> String? {
+        let row = target.row
+        do throws(TablesError) {
+            if row.shownKey == nil {
+                try run(insertion, target.values)
+            } else if let key = row.shownKey, !target.changed.isEmpty {
+                let assignments = target.changed.map { layout.fields[$0].name }.assignments
+                let update = RowStatement(
+                    "UPDATE", "\(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)")
+                // A row whose deletion was not captured is left to the next comparison of the whole table.
+                guard try run(update, target.changed.map { target.values[$0] } + key) else {
+                    try database.save(row)
+                    return nil
+                }
+                recordParentChange(of: row, to: target.values)
+            }
+        } catch {
+            guard let rejection = error.rejection else { throw error }
+            return rejection
+        }
+        try didPlace(target)
+        return nil
+    }
+
+    /// Records what the table holds after a write, which SQLite may have converted.
+    func didPlace(_ target: Target) throws(TablesError) {
+        let row = target.row
+        var values = target.values
+        if !layout.isUTF8 || !values.indices.allSatisfy({ layout.fields[$0].affinity.preserves(values[$0]) }) {
+            values = try connection.row(matching: layout.key(of: values), layout) ?? values
+        }
+        if row.shownKey == nil { row.shown = [SQLValue?](repeating: .none, count: table.columns.count) }
+        row.shownKey = layout.key(of: values)
+        for index in target.changed where !layout.key.contains(index) {
+            row[shown: layout.fields[index].id] = .some(values[index])
+        }
+        if !target.defaulted.isEmpty {
+            // A default may differ between computers or over time, so it is shared like any other value.
+            let version = database.version()
+            let entries = target.defaulted.map {
+                Entry(
+                    column: layout.fields[$0].id, kind: .value, rank: .declaredDefault, version: version,
+                    value: values[$0])
+            }
+            try database.write(entries, to: row)
+        }
+        if try unpark(row) { database.notify("\(table.name) \(layout.key(of: values).listed) is no longer parked") }
+        try database.save(row)
+    }
+
+    // MARK: - Parked rows
+
+    func park(_ target: Target, _ reason: String) throws(TablesError) {
+        let row = target.row
+        if let key = row.shownKey { try run(deletion, key) }
+        (row.shownKey, row.shown) = (nil, [])
+        try database.save(row)
+        let earlier = parked.updateValue(reason, forKey: row.id)
+        guard earlier != reason else { return }
+        try connection.run(
+            "INSERT OR REPLACE INTO mesh_parked VALUES (?, ?, ?)", [table.sqlID, row.id.value, SQLValue(reason)])
+        if earlier == nil {
+            database.notify("\(table.name) \(layout.key(of: target.values).listed) is parked: \(reason)")
+        }
+    }
+
+    @discardableResult
+    private func unpark(_ row: Row) throws(TablesError) -> Bool {
+        guard !parked.isEmpty, parked.removeValue(forKey: row.id) != nil else { return false }
+        try connection.run("DELETE FROM mesh_parked WHERE t = ? AND k = ?", [table.sqlID, row.id.value])
+        return true
+    }
+
+    // MARK: - Foreign keys
+
+    private func recordParentChange(of row: Row, to values: [SQLValue]?) {
+        guard isParent else { return }
+        let old = shownValues(of: row)
+        var change = ParentChange(layout.definition, old: old, new: values, context: row.remoteContext)
+        change.isRenumbering = values.map { layout.key(of: $0) != row.shownKey } == true && !successors.contains(row.id)
+        if layout.hasAutomaticIDs, values == nil { change.origin = (try? row.id.parts(count: 1))?.origins.first ?? 0 }
+        parentChanges.append(change)
+    }
+
+    func takeParentChanges() -> [ParentChange] {
+        defer { parentChanges = [] }
+        return parentChanges
+    }
+}
+
+extension Row {
+    /// Whether a deleted row was only a copy of the row that takes its key.
+    fileprivate var wasDuplicate: Bool {
+        state[Entry.wholeRow].contains { $0.kind == .deletion && $0.value == Entry.duplicate }
+    }
+}

@@ -1,0 +1,125 @@
+import MeshCore
+
+/// Recognizing the columns of a table after a migration.
+extension SharedDatabase {
+    /// Returns the ID that each column had before, or `nil` if the primary key has changed.
+    ///
+    /// - Parameter tracked: The current names of the former columns; `nil` if the table has lost its triggers.
+    func matchColumns(_ table: Table, _ definition: TableDefinition, tracked: [String]?) throws(TablesError) -> [Int?]?
+    {
+        let old = table.presentColumns
+        var ids = [Int?](repeating: nil, count: definition.columns.count)
+        guard !old.isEmpty else {
+            for (index, id) in zip(definition.key, table.key) { ids[index] = id }
+            return definition.key.count == table.key.count ? ids : nil
+        }
+        let recorded = old.map { table.columns[$0].names.current }
+        let current = tracked?.count == old.count ? tracked ?? recorded : recorded
+        // A renamed column may have taken the name of a dropped one.
+        for isRenamed in [true, false] {
+            for position in old.indices where (current[position] != recorded[position]) == isRenamed {
+                if let index = definition.index(of: current[position]), ids[index] == nil { ids[index] = old[position] }
+            }
+        }
+        guard definition.key.count == table.key.count else { return nil }
+        var isKeyRenamed = false
+        for (index, id) in zip(definition.key, table.key) where ids[index] != id {
+            guard ids[index] == nil, !ids.contains(id) else { return nil }
+            (ids[index], isKeyRenamed) = (id, true)
+        }
+        let vanished = old.filter { !ids.contains($0) }
+        guard tracked == nil, isKeyRenamed || !vanished.isEmpty && ids.contains(nil),
+            try definition.readError(connection) == nil
+        else { return ids }
+        // A rebuild leaves no trace of a rename but the values.
+        let layout = TableLayout(definition, ids: ids.map { $0 ?? 0 }, rules: ids.map { _ in .lastWriterWins })
+        let rows = try sampleRows(of: table)
+        var sample: [(before: Row, after: [SQLValue])] = []
+        for row in rows {
+            if let values = try connection.row(row.shownKey ?? [], layout) { sample.append((row, values)) }
+        }
+        if isKeyRenamed, sample.isEmpty, !rows.isEmpty { return nil }
+        for id in vanished {
+            let matches = ids.indices.filter { index in
+                let isInPlace =
+                    old.count == ids.count && table.records[id].position == index
+                    && table.records[id].affinity == definition.columns[index].affinity
+                let pairs = sample.map { (before: $0.before[shown: id] ?? .null, after: $0.after[index]) }
+                    .filter { $0.before != .null || $0.after != .null }
+                let equal = pairs.filter { $0.before.isEquivalent(to: $0.after) }.map { $0.after }
+                return ids[index] == nil && equal.count * 2 >= pairs.count && (isInPlace || Set(equal).count > 1)
+            }
+            if let index = matches.first(where: { $0 == table.records[id].position }) ?? matches.first {
+                ids[index] = id
+            }
+        }
+        return ids
+    }
+
+    /// Returns some of the rows that a table last held.
+    func sampleRows(of table: Table) throws(TablesError) -> [Row] {
+        var rows: [Row] = []
+        let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ? AND deleted IS NULL LIMIT 200"
+        try connection.rows(query, [table.sqlID]) { found throws(TablesError) in
+            rows.append(try Row(table, stored: found))
+        }
+        return rows.filter { $0.shownKey != nil }
+    }
+
+    /// Makes a record describe the application's table.
+    ///
+    /// - Parameter ids: The ID that each column had before.
+    func adopt(_ definition: TableDefinition, ids: [Int?], in table: Table) throws(TablesError)
+        -> ChangeCollector.Migration
+    {
+        var (ids, migration) = (ids, ChangeCollector.Migration())
+        for (index, id) in zip(definition.key, table.key) { ids[index] = id }
+        table.description.names.rename(to: definition.name)
+        table.description.presence = .present
+        for id in table.presentColumns where !ids.contains(id) {
+            table.columns[id].presence = .dropped
+            table.records[id].dropTime = max(transaction.latest, HybridLogicalClock.Stamp(1))
+        }
+        for (index, column) in definition.columns.enumerated() {
+            let names = Names(column.name)
+            let absent = table.columns.indices.filter {
+                [.awaited, .dropped].contains(table.columns[$0].presence) && !ids.contains($0)
+            }
+            let namesakes = absent.filter { table.columns[$0].names.folded == names.folded }
+            if let id = ids[index] {
+                if table.records[id].affinity != column.affinity { migration.convertedColumns.append(id) }
+            } else {
+                let known =
+                    namesakes.first { table.columns[$0].presence == .awaited } ?? namesakes.first
+                    ?? absent.first {
+                        table.columns[$0].presence == .awaited && table.columns[$0].names.follows(names)
+                            && definition.index(of: table.columns[$0].names.current) == nil
+                    }
+                let id = known ?? table.add(TableDescription.Column(names: names, presence: .present))
+                ids[index] = id
+                if table.wasCaptured { migration.newColumns[id] = try fill(of: column, in: definition) }
+                if table.wasCaptured, known != nil { table.isBehind = true }
+            }
+            guard let id = ids[index] else { continue }
+            table.columns[id].names.rename(to: column.name)
+            table.columns[id].presence = .present
+            (table.records[id].position, table.records[id].affinity) = (index, column.affinity)
+            for other in namesakes where other != id {
+                if table.columns[other].presence == .awaited { try absorb(column: other, into: id, of: table) }
+                table.columns[other].presence = .retired
+            }
+        }
+        return migration
+    }
+
+    private func fill(
+        of column: TableDefinition.Column, in table: TableDefinition
+    ) throws(TablesError) -> (declared: SQLValue, frequent: SQLValue) {
+        let query = """
+            SELECT value FROM (SELECT \(quoted(column.name)) COLLATE BINARY AS value FROM main.\(quoted(table.name)) NOT INDEXED
+            LIMIT 1000) GROUP BY 1 ORDER BY count(*) DESC LIMIT 1
+            """
+        let frequent = try connection.compilationError(query) == nil ? try connection.value(query) : .none
+        return (try connection.evaluate(default: column.defaultValue), frequent ?? .null)
+    }
+}

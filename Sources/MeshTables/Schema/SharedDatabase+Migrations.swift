@@ -1,0 +1,192 @@
+import MeshCore
+
+/// Following what the application did to the schema of shared tables.
+extension SharedDatabase {
+    /// Updates the records and triggers of the shared tables.
+    ///
+    /// - Parameter requests: The rules of the tables that are about to be shared, by ID.
+    /// - Returns: The tables whose rows may have changed without notes, by ID.
+    func followMigrations(
+        requests: [Int64: SharedTable] = [:]
+    ) throws(TablesError) -> [Int64: ChangeCollector.Migration] {
+        loadedSchema = nil
+        let triggers = try connection.triggers().filter { $0.owner != nil }
+        let descriptions = Dictionary(uniqueKeysWithValues: tables.map { ($0.id, $0.description) })
+        var migrations: [Int64: ChangeCollector.Migration] = [:]
+        for (table, definition) in try findTables(triggers) {
+            guard let definition else {
+                setAbsent(table, "the table \(table.name) no longer exists; it is shared again if it returns")
+                continue
+            }
+            let tracker = triggers.first { $0.name == CaptureTriggers.name("columns", of: table.id) }
+            let (found, migration) = try follow(
+                table, definition, tracked: tracker.map { CaptureTriggers.trackedColumns(in: $0.sql) })
+            migrations[found.id] = migration
+            guard let request = requests[table.id] else { continue }
+            for id in found.presentColumns where !found.key.contains(id) {
+                found.columns[id].rule = request.rule(of: found.columns[id].names.current)
+                found.records[id].hasOtherRule = false
+            }
+        }
+        for table in tables {
+            table.description.namesakes = tables.filter {
+                $0.description.presence == .present && $0.description.names.follows(table.description.names)
+            }.map { $0.name }
+            // Peers learn of a rename or a drop even if no row changes.
+            if table.wasCaptured, table.description != descriptions[table.id] { transaction.draft.describe(table) }
+        }
+        try widenNotes(to: tables.filter { $0.isShared }.map { $0.key.count }.max() ?? 1)
+        try loadLayouts()
+        let changed = try replaceTriggers(triggers)
+        for table in changed {
+            migrations[table.id, default: ChangeCollector.Migration()].isFirstShare = !table.wasCaptured
+            table.wasCaptured = true
+            transaction.touchedTables.insert(table.id)
+            if let obstacle = table.obstacle { notify("remote changes will wait for \(obstacle)") }
+        }
+        return migrations.filter { id, _ in changed.contains { $0.id == id } }
+    }
+
+    /// Returns the application's table for each shared table.
+    ///
+    /// Triggers stay with a table that is renamed. A table without them is found by its name, or else by a former one,
+    /// to which a rebuild returns after it has renamed the original.
+    private func findTables(_ triggers: [Connection.Trigger]) throws(TablesError) -> [(Table, TableDefinition?)] {
+        let shared = tables.filter { $0.isShared }
+        var found: [Int64: TableDefinition] = [:]
+        let sources: [(Table) -> [String]] = [
+            { table in triggers.filter { $0.owner == table.id }.prefix(1).map { $0.table } },
+            { [$0.name] }, { $0.description.names.former.reversed() },
+        ]
+        for source in sources {
+            for table in shared {
+                for name in source(table) where found[table.id] == nil {
+                    guard !found.values.contains(where: { $0.name.folded == name.folded }) else { continue }
+                    if let definition = try TableDefinition(name, connection), !definition.key.isEmpty {
+                        found[table.id] = definition
+                    }
+                }
+            }
+        }
+        for table in shared { table.isRebuilding = false }
+        return shared.map { ($0, found[$0.id]) }
+    }
+
+    private func setAbsent(_ table: Table, _ notice: String) {
+        if table.description.presence == .present { notify(notice) }
+        (table.description.presence, table.signature) = (.dropped, 0)
+    }
+
+    /// Updates the record of a table, or returns another record if its primary key has changed.
+    private func follow(
+        _ table: Table, _ definition: TableDefinition, tracked: [String]?
+    ) throws(TablesError) -> (Table, ChangeCollector.Migration) {
+        if tracked == nil, try isBeingRebuilt(table, definition) {
+            setAbsent(
+                table, "the table \(table.name) is empty while a copy of it exists; waiting for its rebuild to end")
+            table.isRebuilding = true
+            return (table, ChangeCollector.Migration())
+        }
+        guard let ids = try matchColumns(table, definition, tracked: tracked) else {
+            setAbsent(
+                table, "the primary key of \(table.name) has changed; its rows are shared as those of a new table")
+            table.isShared = false
+            let successor = record(for: definition)
+            (successor.isShared, successor.isAppendOnly) = (true, table.isAppendOnly)
+            let ids = definition.columns.map { successor.description.column(named: $0.name) }
+            let migration = try adopt(definition, ids: ids, in: successor)
+            for id in successor.presentColumns where !successor.key.contains(id) {
+                let old = table.description.column(named: successor.columns[id].names.current)
+                successor.columns[id].rule = old.map { table.columns[$0].rule } ?? .lastWriterWins
+            }
+            return (successor, migration)
+        }
+        let isRenamed = definition.name.folded != table.name.folded
+        if isRenamed, table.wasCaptured { notify("the table \(table.name) is now shared as \(definition.name)") }
+        let migration = try adopt(definition, ids: ids, in: table)
+        for other in tables where other.description.presence == .awaited && isRenamed {
+            guard other.name.folded == table.name.folded, other.description.hasSameKey(as: table.description) else {
+                continue
+            }
+            try absorb(other, into: table)
+        }
+        return (table, migration)
+    }
+
+    /// Whether a table was created again, and its rows are still in another table.
+    ///
+    /// Taking it as it is would delete all rows everywhere, together with concurrent changes to them.
+    private func isBeingRebuilt(_ table: Table, _ definition: TableDefinition) throws(TablesError) -> Bool {
+        guard table.wasCaptured, try !connection.hasRows("SELECT 1 FROM main.\(quoted(definition.name)) LIMIT 1") else {
+            return false
+        }
+        let keys = try sampleRows(of: table).compactMap { $0.shownKey }
+        let names = table.presentColumns.map { table.columns[$0].names.current }
+        let keyNames = table.key.map { table.columns[$0].names.current }
+        for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'") where !keys.isEmpty {
+            guard sharedTable(named: name) == nil, let copy = try TableDefinition(name, connection),
+                (keyNames.allSatisfy { copy.index(of: $0) != nil }),
+                names.count(where: { copy.index(of: $0) != nil }) >= min(names.count, definition.columns.count)
+            else { continue }
+            let query = "SELECT 1 FROM main.\(quoted(name)) WHERE \(keyNames.condition) LIMIT 1"
+            for key in keys.prefix(3) where try connection.hasRows(query, key) {
+                table.description.names.rename(to: definition.name)
+                return true
+            }
+        }
+        return false
+    }
+
+    /// Returns the record for a table that is about to be shared, which may already have rows.
+    func record(for definition: TableDefinition) -> Table {
+        var description = TableDescription(names: Names(definition.name), presence: .awaited)
+        description.columns = definition.columns.map {
+            TableDescription.Column(names: Names($0.name), presence: .awaited)
+        }
+        description.key = definition.key
+        let candidates = tables.filter {
+            !$0.isShared && $0.description.presence != .retired && $0.description.hasSameKey(as: description)
+        }
+        return candidates.first { $0.name.folded == definition.name.folded }
+            ?? candidates.first {
+                $0.description.presence == .awaited && $0.description.names.follows(description.names)
+            }
+            ?? addTable(description)
+    }
+
+    // MARK: - Triggers
+
+    private func widenNotes(to keyCount: Int) throws(TablesError) {
+        let count = Int(try connection.integer("SELECT count(*) FROM pragma_table_info('mesh_notes')")) - 4
+        for index in count..<max(count, keyCount) { try connection.run("ALTER TABLE mesh_notes ADD COLUMN k\(index)") }
+    }
+
+    /// Creates the triggers of each table whose definition has changed, and returns those tables.
+    ///
+    /// Being the youngest, they run before a trigger of the application can end the statement with `RAISE`.
+    private func replaceTriggers(_ triggers: [Connection.Trigger]) throws(TablesError) -> [Table] {
+        var changed: [Table] = []
+        for table in tables {
+            if table.layout == nil {
+                table.signature = 0
+            } else if try table.signature != signature(of: table) {
+                changed.append(table)
+            }
+        }
+        for trigger in triggers {
+            let owner = trigger.owner.flatMap { table($0) }
+            guard owner?.layout == nil || changed.contains(where: { $0 === owner }) else { continue }
+            try connection.run("DROP TRIGGER IF EXISTS main.\(quoted(trigger.name))")
+        }
+        for table in changed {
+            guard let layout = table.layout else { continue }
+            for statement in CaptureTriggers(table: table, layout: layout).statements { try connection.run(statement) }
+            table.signature = try signature(of: table)
+        }
+        return changed
+    }
+
+    private func signature(of table: Table) throws(TablesError) -> UInt64 {
+        try connection.schemaDigest(of: table.name) | 1
+    }
+}

@@ -1,0 +1,186 @@
+import MeshCore
+
+/// Matching another database's tables and columns with the local ones.
+///
+/// Databases with equal schemas match by current names. Former names bridge the time in which only some have migrated.
+/// What matches nothing is stored as awaited, so no change ever has to wait as a whole.
+extension SharedDatabase {
+    struct TableMapping {
+        let table: Table
+        /// The local ID of each remote column; `nil` if its values are no longer needed.
+        let columns: [Int?]
+        private let isIdentity: Bool
+
+        init(table: Table, columns: [Int?]) {
+            self.table = table
+            self.columns = columns
+            self.isIdentity = columns.indices.allSatisfy { columns[$0] == $0 }
+        }
+
+        /// Returns entries with local column IDs.
+        func local(_ entries: [Entry]) -> [Entry] {
+            guard !isIdentity else { return entries }
+            return entries.compactMap { entry in
+                guard let column = entry.column == Entry.wholeRow ? entry.column : columns[entry.column] else {
+                    return nil
+                }
+                var local = entry
+                local.column = column
+                return local
+            }
+        }
+    }
+
+    func mapping(for remote: TableDescription) throws(TablesError) -> TableMapping {
+        var candidates = tables.filter {
+            $0.description.presence != .retired && $0.description.names.overlaps(remote.names)
+                && $0.description.hasSameKey(as: remote)
+        }
+        func hasName(_ table: Table) -> Bool { table.description.names.folded == remote.names.folded }
+        func isPresent(_ table: Table) -> Bool { table.description.presence == .present }
+        if remote.namesakes.isEmpty {
+            // Here a new table has taken the name of one that the sender has not renamed yet.
+            let renamed = candidates.filter {
+                isPresent($0) && $0.description.names.follows(remote.names)
+                    && !remote.names.follows($0.description.names)
+            }
+            if !renamed.isEmpty { candidates = renamed }
+        } else if !remote.namesakes.contains(where: { sharedTable(named: $0) != nil }) {
+            // The sender's table has taken the name of one that is not renamed here yet.
+            candidates.removeAll { $0.description.presence != .awaited || !hasName($0) }
+        }
+        let found =
+            candidates.first { isPresent($0) && hasName($0) } ?? candidates.first { $0.isShared && hasName($0) }
+            ?? candidates.first { $0.isShared } ?? candidates.first(where: hasName) ?? candidates.first
+        let table = found ?? addTable(awaited(remote))
+        if table.description.presence == .awaited {
+            if remote.names.follows(table.description.names) {
+                table.description.names.rename(to: remote.names.current)
+            }
+            if remote.presence == .dropped { table.description.presence = .dropped }
+        }
+        if hasName(table) {
+            table.description.names.addFormer(remote.names.former.filter { sharedTable(named: $0) == nil })
+        }
+        for other in candidates
+        where other !== table && !other.isShared && remote.names.follows(other.description.names) {
+            if !other.description.namesakes.isEmpty { continue }
+            try absorb(other, into: table)
+        }
+        return TableMapping(table: table, columns: try columns(of: table, for: remote))
+    }
+
+    private func awaited(_ remote: TableDescription) -> TableDescription {
+        var description = remote
+        description.presence = .awaited
+        for id in remote.columns.indices {
+            if remote.columns[id].presence == .present { description.columns[id].presence = .awaited }
+            description.columns[id].rule = .lastWriterWins
+        }
+        return description
+    }
+
+    private func columns(of table: Table, for remote: TableDescription) throws(TablesError) -> [Int?] {
+        var ids = [Int?](repeating: nil, count: remote.columns.count)
+        for (remoteID, id) in zip(remote.key, table.key) { ids[remoteID] = id }
+        let open = remote.columns.indices.filter { ids[$0] == nil && remote.columns[$0].presence != .retired }
+        let local = table.columns.indices.filter { !table.key.contains($0) && table.columns[$0].presence != .retired }
+        let tests: [(_ local: TableDescription.Column, _ remote: TableDescription.Column) -> Bool] = [
+            { Self.isRenamed($0, in: table.description, to: $1, in: remote) },
+            { $0.presence == .present && $0.names.follows($1.names) && remote.column(named: $0.names.current) == nil },
+            { $0.presence == .present && $0.names.folded == $1.names.folded },
+            { $0.names.folded == $1.names.folded },
+            { $0.presence == .present && $0.names.overlaps($1.names) },
+            { $0.names.overlaps($1.names) },
+        ]
+        // Only a column that the sender does not have may share its counterpart with another.
+        var taken: Set<Int> = []
+        for test in tests {
+            for remoteID in open where ids[remoteID] == nil {
+                let column = remote.columns[remoteID]
+                let isExclusive = column.presence != .awaited
+                ids[remoteID] = local.first { !(isExclusive && taken.contains($0)) && test(table.columns[$0], column) }
+                if let id = ids[remoteID], column.presence == .present { taken.insert(id) }
+            }
+        }
+        for remoteID in open {
+            let column = remote.columns[remoteID]
+            let id = ids[remoteID] ?? table.add(TableDescription.Column(names: column.names, presence: .awaited))
+            ids[remoteID] = id
+            learn(column, of: remote, as: id, in: table)
+        }
+        for remoteID in open {
+            guard let id = ids[remoteID] else { continue }
+            let names = remote.columns[remoteID].names
+            for other in local where !ids.contains(other) && table.columns[other].presence == .awaited {
+                if table.columns[other].names.overlaps(names) { try absorb(column: other, into: id, of: table) }
+            }
+        }
+        return ids
+    }
+
+    /// Whether the sender has renamed a column that still has its old name here.
+    private static func isRenamed(
+        _ column: TableDescription.Column, in local: TableDescription, to new: TableDescription.Column,
+        in remote: TableDescription
+    ) -> Bool {
+        guard column.presence == .present, new.presence == .present, new.names.follows(column.names) else {
+            return false
+        }
+        guard let namesake = local.column(named: new.names.current) else { return true }
+        return !local.columns[namesake].names.follows(column.names) && remote.column(named: column.names.current) == nil
+    }
+
+    /// Updates a local column with what the sender knows about it.
+    private func learn(_ column: TableDescription.Column, of remote: TableDescription, as id: Int, in table: Table) {
+        if table.columns[id].presence == .awaited {
+            if column.names.follows(table.columns[id].names) {
+                table.columns[id].names.rename(to: column.names.current)
+            }
+            if column.presence == .dropped { table.columns[id].presence = .dropped }
+        }
+        if table.columns[id].names.folded == column.names.folded, !column.names.former.isEmpty {
+            table.columns[id].names.addFormer(column.names.former)
+        }
+        if column.presence == .present, remote.presence == .present, table.columns[id].presence == .present {
+            table.records[id].hasOtherRule = column.rule != table.columns[id].rule
+        }
+    }
+
+    // MARK: - Joining what turns out to be the same
+
+    /// Returns all rows of a table, after saving those that the transaction has changed.
+    private func allRows(of table: Table) throws(TablesError) -> [Row] {
+        for row in transaction.takeChangedRows(where: { $0.table === table }) { try save(row) }
+        var rows: [Row] = []
+        try forEachRow(of: table) { rows.append($0) }
+        return rows
+    }
+
+    func absorb(_ source: Table, into table: Table) throws(TablesError) {
+        let rows = try allRows(of: source)
+        let mapping = TableMapping(table: table, columns: try columns(of: table, for: source.description))
+        source.description.presence = .retired
+        for old in rows {
+            let row = try row(old.id, of: table)
+            try join(mapping.local(old.state.entries), into: row)
+            try save(row)
+        }
+        for name in ["rows", "parked", "conflicts"] {
+            try connection.run("DELETE FROM mesh_\(name) WHERE t = ?", [source.sqlID])
+        }
+        table.isBehind = true
+    }
+
+    func absorb(column source: Int, into id: Int, of table: Table) throws(TablesError) {
+        let mapping = TableMapping(table: table, columns: table.columns.indices.map { $0 == source ? id : nil })
+        for row in try allRows(of: table) where !row.state[source].isEmpty {
+            let moved = mapping.local(Array(row.state[source]))
+            row.state = RowState(stored: row.state.entries.filter { $0.column != source })
+            try join(moved, into: row)
+            try save(row)
+        }
+        table.columns[source].presence = .retired
+        table.isBehind = true
+    }
+}

@@ -1,0 +1,143 @@
+import MeshCore
+
+/// Loading and saving the records of `mesh_tables`.
+extension SharedDatabase {
+    func table(_ id: Int64) -> Table? { tables.first { $0.id == id } }
+
+    /// Returns the shared table with a name, whether or not it exists.
+    func sharedTable(named name: String) -> Table? {
+        let folded = name.folded
+        let named = tables.filter { $0.isShared && $0.description.names.folded == folded }
+        return named.first { $0.layout != nil } ?? named.first
+    }
+
+    func addTable(_ description: TableDescription) -> Table {
+        let table = Table(id: (tables.map { $0.id }.max() ?? 0) + 1, description)
+        tables.append(table)
+        return table
+    }
+
+    /// Brings `tables` up to date, or returns false if the schema has changed since the bookkeeping was last written.
+    func loadTables() throws(TablesError) -> Bool {
+        let version = try connection.integer("PRAGMA schema_version")
+        let isLoaded =
+            version == loadedSchema?.version ? try connection.setting("revision") == loadedSchema?.revision : false
+        if !isLoaded {
+            loadedSchema = nil
+            guard try connection.bookkeepingTables().count == Bookkeeping.columns.count,
+                try connection.setting("schema") == SQLValue(unsigned: connection.schemaDigest())
+            else { return false }
+            try readTables()
+            try loadLayouts()
+            loadedSchema = (version, try connection.setting("revision"))
+        }
+        // The rows of a rebuilt table may have been copied back; it has no triggers yet that would say so.
+        for table in tables where table.isRebuilding {
+            if try connection.hasRows("SELECT 1 FROM main.\(quoted(table.name)) LIMIT 1") { return false }
+        }
+        return true
+    }
+
+    func readTables() throws(TablesError) {
+        (tables, storedTables) = ([], [:])
+        for row in try connection.all("SELECT t, definition FROM mesh_tables ORDER BY t") {
+            let id = row[0].integer ?? 0
+            tables.append(try decoded { () throws(WireError) in try Table(id: id, stored: row[1].bytes) })
+            storedTables[id] = row[1].bytes
+        }
+    }
+
+    func saveTables() throws(TablesError) {
+        var isChanged = false
+        for table in tables {
+            let bytes = table.encoded
+            guard storedTables[table.id] != bytes else { continue }
+            (storedTables[table.id], isChanged) = (bytes, true)
+            try connection.run(
+                "INSERT OR REPLACE INTO mesh_tables VALUES (?, ?, ?)",
+                [table.sqlID, SQLValue(table.name), .blob(bytes)])
+        }
+        guard isChanged || loadedSchema == nil else { return }
+        let revision = SQLValue.integer(.random(in: .min ... .max))
+        try connection.set("revision", to: revision)
+        try connection.set("schema", to: SQLValue(unsigned: try connection.schemaDigest()))
+        loadedSchema = (try connection.integer("PRAGMA schema_version"), revision)
+    }
+
+    /// Finds out how to access each shared table, and what prevents this connection from writing it.
+    func loadLayouts() throws(TablesError) {
+        foreignKeys = try ForeignKey.all(connection)
+        let triggers = try connection.triggers().filter { $0.owner == nil }
+        let isUTF8 = try connection.value("PRAGMA encoding") == "UTF-8"
+        for table in tables {
+            (table.layout, table.obstacle) = (nil, nil)
+            guard table.isShared, table.description.presence == .present,
+                let definition = try TableDefinition(table.name, connection)
+            else { continue }
+            if let error = try definition.readError(connection) {
+                table.obstacle = "a way to read \(table.name): \(error)"
+                continue
+            }
+            let ids = table.presentColumns
+            let layout = TableLayout(definition, ids: ids, rules: ids.map { table.columns[$0].rule })
+            let name = table.name.folded
+            layout.isUTF8 = isUTF8
+            layout.hasAutomaticIDs = foreignKeys.hasAutomaticIDs(definition)
+            layout.hasTriggers = triggers.contains { $0.table.folded == name }
+            // A name with a quotation mark is spelled differently in SQL.
+            let word = name.prefix { !"\"'`".contains($0) }
+            layout.isTriggerTarget = triggers.contains { word.isEmpty || $0.sql.folded.contains(word) }
+            table.layout = layout
+            table.obstacle = try definition.writeError(connection).map { "a way to write \(table.name): \($0)" }
+            for field in layout.fields {
+                guard case .custom(let expression) = field.rule,
+                    let error = try connection.validationError(for: expression)
+                else { continue }
+                table.obstacle = "the rule of \(table.name).\(field.name): \(error)"
+            }
+        }
+        for table in tables { if let layout = table.layout { findIDSources(layout) } }
+    }
+
+    private func findIDSources(_ layout: TableLayout) {
+        for index in layout.fields.indices where layout.fields[index].rule == .lastWriterWins {
+            let source = foreignKeys.source(of: layout.fields[index].name, in: layout.definition.name)
+            // A parent that is missing for the moment, as in a rebuild, still has its stored rows.
+            guard let parent = sharedTable(named: source.table), parent.key.count == 1,
+                parent.layout?.hasAutomaticIDs != false,
+                [parent.columns[parent.key[0]].names.folded, ""].contains(source.column)
+            else { continue }
+            layout.fields[index].idSource = parent.id
+        }
+    }
+}
+
+extension Connection {
+    struct Trigger {
+        let name: String
+        let table: String
+        let sql: String
+        /// The ID of the shared table whose changes the trigger captures; `nil` for a trigger of the application.
+        let owner: Int64?
+    }
+
+    func triggers() throws(TablesError) -> [Trigger] {
+        try all("SELECT name, tbl_name, sql FROM sqlite_schema WHERE type = 'trigger'").map { row in
+            let name = row[0].string ?? ""
+            return Trigger(
+                name: name, table: row[1].string ?? "", sql: row[2].string ?? "", owner: CaptureTriggers.table(of: name)
+            )
+        }
+    }
+
+    /// Returns a digest of the schema, or of one table with its indices and triggers.
+    ///
+    /// It includes root pages, which tell a rebuilt table from the original even if the triggers were copied.
+    func schemaDigest(of table: String? = nil) throws(TablesError) -> UInt64 {
+        let query = """
+            SELECT name, rootpage, sql FROM sqlite_schema
+            WHERE (?1 IS NULL OR tbl_name = ?1 COLLATE NOCASE) AND name NOT LIKE 'sqlite_stat_' ORDER BY name, type
+            """
+        return try all(query, [table.map { SQLValue($0) } ?? .null]).flatMap { $0 }.digest
+    }
+}

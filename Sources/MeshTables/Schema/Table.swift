@@ -1,0 +1,102 @@
+import MeshCore
+
+/// A table for which a database stores rows, as `mesh_tables` records it.
+///
+/// The record outlives the application's table, so that a table that is dropped, unshared or not yet created never
+/// blocks a batch.
+final class Table {
+    /// What the last look at the application's table showed of a column.
+    struct ColumnRecord {
+        var position: Int = 0
+        var affinity: Affinity = .blob
+        /// The latest timestamp at which the column was dropped here, or zero.
+        var dropTime: HybridLogicalClock.Stamp = .zero
+        /// Whether the last remote description had another merge rule.
+        var hasOtherRule: Bool = false
+    }
+
+    /// The ID of the table in this database.
+    let id: Int64
+    var description: TableDescription
+    /// The local facts about each column, by ID.
+    var records: [ColumnRecord]
+    /// Whether the application wants the table shared, even if it does not exist at the moment.
+    var isShared: Bool = false
+    /// Whether the table's rows were ever captured here; until then they are rows from before the sharing.
+    var wasCaptured: Bool = false
+    var isAppendOnly: Bool = false
+    /// Whether stored rows may differ from the table, because it could not be written when they changed.
+    var isBehind: Bool = false
+    /// Whether the table was created again, and its rows have yet to be copied back.
+    var isRebuilding: Bool = false
+    /// A digest of the table's definition when its triggers were installed, or zero.
+    var signature: UInt64 = 0
+
+    /// How to access the application's table; `nil` unless it is shared, exists and can be read.
+    var layout: TableLayout?
+    /// Why this connection cannot write the table.
+    var obstacle: String?
+
+    init(id: Int64, _ description: TableDescription) {
+        self.id = id
+        self.description = description
+        self.records = description.columns.map { _ in ColumnRecord() }
+    }
+
+    var name: String { description.names.current }
+    var key: [Int] { description.key }
+    var sqlID: SQLValue { .integer(id) }
+
+    var columns: [TableDescription.Column] {
+        get { description.columns }
+        set { description.columns = newValue }
+    }
+
+    /// The layout, if remote changes can be written to the table.
+    var writableLayout: TableLayout? { obstacle == nil ? layout : nil }
+
+    /// The IDs of the present columns, in the order of the application's table.
+    var presentColumns: [Int] {
+        columns.indices.filter { columns[$0].presence == .present }.sorted {
+            records[$0].position < records[$1].position
+        }
+    }
+
+    /// Adds a column and returns its ID.
+    func add(_ column: TableDescription.Column) -> Int {
+        columns.append(column)
+        records.append(ColumnRecord())
+        return records.count - 1
+    }
+
+    // MARK: - Stored form
+
+    var encoded: Bytes {
+        var writer = WireWriter()
+        description.encode(into: &writer)
+        for flag in [isShared, wasCaptured, isAppendOnly, isBehind, isRebuilding] { writer.flag(flag) }
+        writer.number(signature)
+        for record in records {
+            writer.number(record.position)
+            writer.byte(record.affinity.rawValue)
+            writer.number(record.dropTime.rawValue)
+            writer.flag(record.hasOtherRule)
+        }
+        return Bytes(writer.take())
+    }
+
+    convenience init(id: Int64, stored bytes: Bytes) throws(WireError) {
+        var reader = WireReader(bytes)
+        self.init(id: id, try TableDescription(from: &reader))
+        (isShared, wasCaptured) = (try reader.flag(), try reader.flag())
+        (isAppendOnly, isBehind) = (try reader.flag(), try reader.flag())
+        isRebuilding = try reader.flag()
+        signature = try reader.number()
+        for id in records.indices {
+            records[id] = ColumnRecord(
+                position: Int(truncatingIfNeeded: try reader.number()),
+                affinity: Affinity(rawValue: try reader.byte()) ?? .blob,
+                dropTime: try HybridLogicalClock.Stamp(from: &reader), hasOtherRule: try reader.flag())
+        }
+    }
+}

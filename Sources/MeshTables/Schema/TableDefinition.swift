@@ -1,0 +1,134 @@
+import MeshCore
+
+/// The storage class that SQLite prefers for a column.
+enum Affinity: UInt8 {
+    case blob, text, numeric, real
+
+    /// Source: "Datatypes In SQLite", section 3.1.
+    init(type: String, isStrict: Bool) {
+        let type = type.folded
+        func has(_ words: String...) -> Bool { words.contains { type.contains($0) } }
+        if has("int") {
+            self = .numeric
+        } else if has("char", "clob", "text") {
+            self = .text
+        } else if has("blob") || type.isEmpty || isStrict && type == "any" {
+            self = .blob
+        } else {
+            self = has("real", "floa", "doub") ? .real : .numeric
+        }
+    }
+
+    /// Whether SQLite certainly stores a value unchanged.
+    func preserves(_ value: SQLValue) -> Bool {
+        switch value {
+        case .null, .blob: true
+        case .integer: self == .blob || self == .numeric
+        case .real(let number): !number.isNaN && (self == .blob || self == .real && number != 0)
+        case .text: self == .blob || self == .text
+        }
+    }
+}
+
+/// An application's table as SQLite describes it.
+struct TableDefinition {
+    struct Column {
+        let name: String
+        let affinity: Affinity
+        let isNotNull: Bool
+        /// The default value as SQL.
+        let defaultValue: String?
+    }
+
+    let name: String
+    let isVirtual: Bool
+    /// The columns that are not generated.
+    private(set) var columns: [Column] = []
+    /// The indices of the primary key columns, in key order.
+    private(set) var key: [Int] = []
+    /// Whether the key is the rowid.
+    private(set) var hasRowidKey: Bool = false
+    /// A name of the rowid, if the table has one besides its key.
+    private(set) var hiddenRowid: String?
+    /// Whether a constraint may have an `ON CONFLICT` clause.
+    let hasConflictClause: Bool
+    /// The columns and collations of the constraints through which `OR REPLACE` can delete a row with another key.
+    private(set) var uniqueConstraints: [[(name: String, collation: String)]] = []
+    /// Whether `OR REPLACE` can also delete rows through an index whose columns a trigger must not name, because that
+    /// would make `DROP COLUMN` fail.
+    private(set) var hasOtherUniqueIndex: Bool = false
+
+    /// Reads the definition of a table, or returns `nil` if there is none.
+    init?(_ table: String, _ connection: Connection) throws(TablesError) {
+        let query = "SELECT name, sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE"
+        guard let found = try connection.all(query, [SQLValue(table)]).first else { return nil }
+        let sql = (found[1].string ?? "").folded
+        self.name = found[0].string ?? table
+        self.isVirtual = sql.hasPrefix("create virtual")
+        self.hasConflictClause = sql.contains("conflict")
+        guard !isVirtual else { return }
+        let options = try connection.all(
+            "SELECT wr, strict FROM pragma_table_list(?) WHERE schema = 'main'", [found[0]])
+        let all = try connection.all(
+            "SELECT name, type, \"notnull\", dflt_value, pk, hidden FROM pragma_table_xinfo(?, 'main')", [found[0]])
+        let stored = all.filter { $0[5] == 0 }
+        columns = stored.map { row in
+            let affinity = Affinity(type: row[1].string ?? "", isStrict: options.first?[1] == 1)
+            return Column(
+                name: row[0].string ?? "", affinity: affinity, isNotNull: row[2] != 0, defaultValue: row[3].string)
+        }
+        key = stored.indices.filter { stored[$0][4] != 0 }.sorted { stored[$0][4].unsigned < stored[$1][4].unsigned }
+        hasRowidKey = key.count == 1
+        try readIndices(connection)
+        if options.first?[0] == 0, !hasRowidKey {
+            hiddenRowid = ["rowid", "_rowid_", "oid"].first { name in !all.contains { $0[0].string?.folded == name } }
+        }
+    }
+
+    private mutating func readIndices(_ connection: Connection) throws(TablesError) {
+        let query = "SELECT name, origin FROM pragma_index_list(?, 'main') WHERE \"unique\""
+        for index in try connection.all(query, [SQLValue(name)]) {
+            let parts = try connection.all("SELECT name, coll FROM pragma_index_xinfo(?, 'main') WHERE key", [index[0]])
+                .map { (name: $0[0].string ?? "", collation: $0[1].string ?? "") }
+            if index[1] == "pk" {
+                hasRowidKey = false
+                // Replacing a row with an identical key is an update. Keys such as 1 and 1.0 are only equal.
+                let isBinary = parts.allSatisfy { $0.collation.folded == "binary" }
+                if isBinary, !key.contains(where: { columns[$0].affinity == .blob }) { continue }
+            }
+            if index[1] != "c", parts.allSatisfy({ self.index(of: $0.name) != nil }) {
+                uniqueConstraints.append(parts)
+            } else {
+                hasOtherUniqueIndex = true
+            }
+        }
+    }
+
+    var keyNames: [String] { key.map { columns[$0].name } }
+
+    func index(of column: String) -> Int? {
+        let folded = column.folded
+        return columns.firstIndex { $0.name.folded == folded }
+    }
+
+    /// Returns why a connection cannot read rows by their key, such as a missing collation.
+    func readError(_ connection: Connection) throws(TablesError) -> String? {
+        let list = columns.map { $0.name }.quotedList
+        return try connection.compilationError("SELECT \(list) FROM main.\(quoted(name)) WHERE \(keyNames.condition)")
+    }
+
+    /// Returns why a connection cannot write rows, such as a missing function in a trigger, index or constraint.
+    func writeError(_ connection: Connection) throws(TablesError) -> String? {
+        let (table, names) = ("main.\(quoted(name))", columns.map { $0.name })
+        let statements = [
+            "INSERT INTO \(table) (\(names.quotedList)) VALUES (\(placeholders(names.count)))",
+            "UPDATE \(table) SET \(names.assignments) WHERE \(keyNames.condition)",
+            "DELETE FROM \(table) WHERE \(keyNames.condition)",
+        ]
+        for statement in statements {
+            // The table that the capture triggers write to is created again when it is missing.
+            if let error = try connection.compilationError(statement), !error.contains("mesh_notes") { return error }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,133 @@
+import MeshCore
+
+/// The current name of a table or column, and those that it had before.
+struct Names: Equatable {
+    private(set) var current: String
+    /// The former names, folded.
+    private(set) var former: [String] = []
+
+    init(_ name: String) { self.current = name }
+
+    var folded: String { current.folded }
+
+    /// Whether this had the name that another has now.
+    func follows(_ other: Names) -> Bool { former.contains(other.folded) }
+
+    /// Whether both have or had a common name.
+    func overlaps(_ other: Names) -> Bool {
+        (former + [folded]).contains { $0 == other.folded || other.former.contains($0) }
+    }
+
+    mutating func rename(to name: String) {
+        let old = folded
+        current = name
+        former.removeAll { $0 == name.folded }
+        addFormer([old])
+    }
+
+    mutating func addFormer(_ names: [String]) {
+        for name in names where name != folded && !former.contains(name) { former.append(name) }
+    }
+}
+
+/// Whether the application has a table or column for which a database stores values.
+enum Presence: UInt8 {
+    case present
+    /// Other databases have it, and this one has never had it.
+    case awaited
+    /// It was dropped or is no longer shared; its values continue to merge.
+    case dropped
+    /// Another one has taken over its name or its values.
+    case retired
+}
+
+/// What databases tell each other about a table, so that they can match their tables and columns.
+struct TableDescription: Equatable {
+    struct Column: Equatable {
+        var names: Names
+        var presence: Presence
+        var rule: MergeRule = .lastWriterWins
+    }
+
+    var names: Names
+    var presence: Presence
+    /// The current names of other tables that had this table's name before it.
+    var namesakes: [String] = []
+    /// The columns by ID, including those of the key.
+    var columns: [Column] = []
+    /// The column IDs of the primary key.
+    var key: [Int] = []
+
+    /// Whether both tables have the same key columns, under any of their names.
+    func hasSameKey(as other: TableDescription) -> Bool {
+        key.count == other.key.count
+            && zip(key, other.key).allSatisfy { columns[$0].names.overlaps(other.columns[$1].names) }
+    }
+
+    /// Returns the ID of the present column with a name.
+    func column(named name: String) -> Int? {
+        let folded = name.folded
+        return columns.firstIndex { $0.presence == .present && $0.names.folded == folded }
+    }
+}
+
+extension Names: WireCodable {
+    func encode(into writer: inout WireWriter) { writer.strings([current] + former) }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        let names = try reader.strings()
+        guard let first = names.first else { throw .invalid("a table or column without a name") }
+        (current, former) = (first, Array(names.dropFirst()))
+    }
+}
+
+extension Presence: WireCodable {
+    func encode(into writer: inout WireWriter) { writer.byte(rawValue) }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        let tag = try reader.byte()
+        guard let presence = Presence(rawValue: tag) else { throw .unknownTag(UInt64(tag)) }
+        self = presence
+    }
+}
+
+extension TableDescription: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        names.encode(into: &writer)
+        presence.encode(into: &writer)
+        writer.strings(namesakes)
+        writer.number(columns.count)
+        for column in columns {
+            column.names.encode(into: &writer)
+            column.presence.encode(into: &writer)
+            column.rule.encode(into: &writer)
+        }
+        writer.number(key.count)
+        for id in key { writer.number(id) }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(names: try Names(from: &reader), presence: try Presence(from: &reader))
+        namesakes = try reader.strings()
+        for _ in 0..<(try reader.count(each: 4, limit: 32_768)) {
+            let (names, presence) = (try Names(from: &reader), try Presence(from: &reader))
+            columns.append(Column(names: names, presence: presence, rule: try MergeRule(from: &reader)))
+        }
+        for _ in 0..<(try reader.count(limit: columns.count)) {
+            let id = try reader.number()
+            guard id < columns.count, !key.contains(Int(id)) else { throw .invalid("the key of a table") }
+            key.append(Int(id))
+        }
+        guard !key.isEmpty else { throw .invalid("a table without a key") }
+    }
+}
+
+extension WireWriter {
+    mutating func strings(_ strings: [String]) { field(strings.map { Bytes($0) }) }
+}
+
+extension WireReader {
+    mutating func strings() throws(WireError) -> [String] {
+        try sharedByteStrings(limit: 65_536).map { String(decoding: $0.slice, as: UTF8.self) }
+    }
+}

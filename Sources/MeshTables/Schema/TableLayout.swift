@@ -1,0 +1,90 @@
+import MeshCore
+
+/// How to read and write the application's table of a ``Table``.
+///
+/// Arrays of values are in the order of `fields`.
+final class TableLayout {
+    /// A column of the application's table that is not generated.
+    struct Field {
+        let id: Int
+        let name: String
+        let affinity: Affinity
+        let rule: MergeRule
+        let defaultValue: String?
+        /// The shared table whose automatic ids the column holds.
+        var idSource: Int64?
+    }
+
+    let definition: TableDefinition
+    var fields: [Field]
+    /// The indices of the key fields, in key order.
+    let key: [Int]
+    /// The indices of the other fields.
+    let cells: [Int]
+    /// Whether SQLite may choose the ids of new rows.
+    var hasAutomaticIDs: Bool = false
+    /// Whether the application has triggers on the table.
+    var hasTriggers: Bool = false
+    /// Whether a trigger of the application may write to the table.
+    var isTriggerTarget: Bool = false
+    /// Whether the database stores text as UTF-8, and so byte for byte.
+    var isUTF8: Bool = true
+
+    let quotedName: String
+    let keyCondition: String
+    let selectAll: String
+    let selectRow: String
+    /// An `INSERT` of all fields, without its first word.
+    let insertion: String
+
+    /// - Parameter ids: The column ID of each column of the definition.
+    init(_ definition: TableDefinition, ids: [Int], rules: [MergeRule]) {
+        let names = definition.columns.map { $0.name }
+        self.definition = definition
+        self.fields = zip(definition.columns, zip(ids, rules)).map {
+            Field(id: $1.0, name: $0.name, affinity: $0.affinity, rule: $1.1, defaultValue: $0.defaultValue)
+        }
+        self.key = definition.key
+        self.cells = names.indices.filter { !definition.key.contains($0) }
+        self.quotedName = "main.\(quoted(definition.name))"
+        self.keyCondition = definition.keyNames.condition
+        self.selectAll = "SELECT \(names.quotedList) FROM \(quotedName)"
+        self.selectRow = "\(selectAll) WHERE \(keyCondition)"
+        self.insertion = "INTO \(quotedName) (\(names.quotedList)) VALUES (\(placeholders(names.count)))"
+    }
+
+    /// Whether `OR REPLACE` can delete rows without a trigger noticing, so that the rows have to be counted.
+    var needsCount: Bool { definition.hasOtherUniqueIndex || definition.hasConflictClause }
+
+    func key(of values: [SQLValue]) -> [SQLValue] { key.map { values[$0] } }
+}
+
+extension Connection {
+    /// Returns the row whose key is equal to this one under the table's affinities and collations.
+    func row(matching key: [SQLValue], _ layout: TableLayout) throws(TablesError) -> [SQLValue]? {
+        var found: [SQLValue]?
+        try rows(layout.selectRow, key) { found = $0.row }
+        return found
+    }
+
+    /// Returns the row with exactly this key.
+    func row(_ key: [SQLValue], _ layout: TableLayout) throws(TablesError) -> [SQLValue]? {
+        guard let found = try row(matching: key, layout) else { return nil }
+        return zip(layout.key, key).allSatisfy { found[$0] == $1 } ? found : nil
+    }
+
+    /// Evaluates the default value of a column.
+    func evaluate(default sql: String?) throws(TablesError) -> SQLValue {
+        guard let sql else { return .null }
+        do throws(TablesError) {
+            return try value("SELECT (\(sql)\n)") ?? .null
+        } catch {
+            guard let message = error.rejection else { throw error }
+            if message.contains("function") { return .null }
+            // SQLite takes an identifier as a string.
+            guard let first = sql.first, "\"`[".contains(first) else { return SQLValue(sql) }
+            let inner = String(sql.dropFirst().dropLast())
+            return SQLValue(first == "[" ? inner : inner.replacing("\(first)\(first)", with: "\(first)"))
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package import MeshCore
+
+/// Remote changes that the tables do not show yet.
+package struct WaitingChanges: Hashable, Sendable {
+    /// What the changes wait for, such as `the column notes.colour`.
+    package let reason: String
+    /// The number of batches; zero if the changes wait for the schema, because their batches are already merged.
+    package let count: Int
+    /// Whether the changes wait for a migration, as opposed to other batches.
+    package let isForSchema: Bool
+}
+
+/// A row whose foreign key refers to no row.
+package struct Orphan: Hashable, Sendable, CustomStringConvertible {
+    package let table: String
+    /// The primary key, or the rowid if the table has none.
+    package let key: [SQLValue]
+    package let parent: String
+
+    package var description: String { "\(table) \(key.listed) refers to a row of \(parent) that does not exist" }
+}
+
+/// What an operator needs to know about a database.
+extension SharedDatabase {
+    /// The reasons why remote changes wait, such as a table or column that does not exist locally.
+    public var blockedReasons: [String] {
+        get throws(TablesError) { try waitingChanges.map { $0.reason } }
+    }
+
+    /// The remote changes that wait, in the order of their reasons.
+    package var waitingChanges: [WaitingChanges] {
+        get throws(TablesError) {
+            try withCurrentState { () throws(TablesError) in
+                let batches = try connection.all("SELECT reason, count(*) FROM mesh_waiting GROUP BY reason").map {
+                    WaitingChanges(reason: $0[0].string ?? "", count: Int($0[1].integer ?? 0), isForSchema: false)
+                }
+                let schema = Set(tables.flatMap(missingSchema)).map {
+                    WaitingChanges(reason: $0, count: 0, isForSchema: true)
+                }
+                return (batches + schema).sorted { $0.reason < $1.reason }
+            }
+        }
+    }
+
+    private func missingSchema(of table: Table) -> [String] {
+        if table.description.presence == .awaited {
+            return [
+                sharedTable(named: table.name) == nil ? "the table \(table.name)" : "the primary key of \(table.name)"
+            ]
+        }
+        if table.isRebuilding { return ["the rebuild of \(table.name)"] }
+        guard table.description.presence == .present else { return [] }
+        var reasons = table.isBehind || table.layout == nil ? table.obstacle.map { [$0] } ?? [] : []
+        for (column, record) in zip(table.columns, table.records) {
+            let name = "\(table.name).\(column.names.current)"
+            if column.presence == .awaited { reasons.append("the column \(name)") }
+            if column.presence == .present, record.hasOtherRule { reasons.append("the same rules for \(name)") }
+        }
+        return reasons
+    }
+
+    /// Returns how many logged batches a peer lacks, and the timestamp of the oldest.
+    package func backlog(for peer: SyncProgress) throws(TablesError) -> (
+        batches: Int, oldest: HybridLogicalClock.Stamp?
+    ) {
+        try withCurrentState { () throws(TablesError) in
+            let entries = try logEntries(after: peer)
+            return (entries.count, entries.map { $0.stamp }.min())
+        }
+    }
+
+    /// The rows that are kept out of their tables because they violate a constraint, with the reasons.
+    public var parkedRows: [(table: String, row: [SQLValue], reason: String)] {
+        get throws(TablesError) {
+            try withCurrentState { () throws(TablesError) in
+                var rows: [(table: String, row: [SQLValue], reason: String)] = []
+                for found in try connection.all("SELECT t, k, reason FROM mesh_parked") {
+                    guard let table = table(found[0].integer ?? 0), let layout = table.layout else { continue }
+                    let target = try TableWriter(self, table, layout).target(
+                        of: try row(EncodedKey(found[1]), of: table))
+                    rows.append((table.name, target.values, found[2].string ?? ""))
+                }
+                return rows
+            }
+        }
+    }
+
+    /// The rows that violate a foreign key from or to a shared table.
+    ///
+    /// - Complexity: O(rows of the referring tables).
+    package var orphans: [Orphan] {
+        get throws(TablesError) {
+            try withCurrentState { () throws(TablesError) in
+                var orphans: [Orphan] = []
+                for key in foreignKeys
+                where sharedTable(named: key.child) != nil || sharedTable(named: key.parent) != nil {
+                    guard let child = try TableDefinition(key.child, connection) else { continue }
+                    let parent = try TableDefinition(key.parent, connection)
+                    var conditions = key.childColumns.map { "child.\(quoted($0)) IS NOT NULL" }
+                    // The unary plus makes the parent's affinity decide, as it does for SQLite.
+                    let matches = zip(key.parentColumns, key.childColumns).map {
+                        "parent.\(quoted($0)) = +child.\(quoted($1))"
+                    }
+                    if parent != nil {
+                        let match = matches.joined(separator: " AND ")
+                        conditions.append(
+                            "NOT EXISTS (SELECT 1 FROM main.\(quoted(key.parent)) AS parent WHERE \(match))")
+                    }
+                    let list = child.key.isEmpty ? child.hiddenRowid ?? "NULL" : child.keyNames.quotedList
+                    let query =
+                        "SELECT \(list) FROM main.\(quoted(child.name)) AS child WHERE \(conditions.joined(separator: " AND "))"
+                    // SQLite cannot check a foreign key either that names a missing column or collation.
+                    guard try connection.compilationError(query) == nil else { continue }
+                    orphans += try connection.all(query).map {
+                        Orphan(table: child.name, key: $0, parent: parent?.name ?? key.parent)
+                    }
+                }
+                return orphans
+            }
+        }
+    }
+}

@@ -1,0 +1,145 @@
+import MeshCore
+
+/// Checking tables before they are shared.
+extension SharedDatabase {
+    /// Returns the reasons why tables of a file cannot be shared, without changing the file.
+    public static func validationErrors(for tables: [SharedTable], in path: String) throws(TablesError) -> [TablesError]
+    {
+        let connection = try Connection(path, isReadOnly: true)
+        var errors: [TablesError] = []
+        do throws(TablesError) {
+            _ = try connection.bookkeepingTables()
+        } catch {
+            if case .sqlite = error { throw error }
+            errors.append(error)
+        }
+        for table in tables { errors += try connection.validationErrors(for: table) }
+        return errors
+    }
+
+    /// Returns what the application should know about tables that can be shared, without changing the file.
+    package static func warnings(for tables: [SharedTable], in path: String) throws(TablesError) -> [String] {
+        let connection = try Connection(path, isReadOnly: true)
+        let keys = try ForeignKey.all(connection)
+        var all: [TableDefinition] = []
+        for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name") {
+            if !name.hasPrefix("mesh_"), let definition = try TableDefinition(name, connection) {
+                all.append(definition)
+            }
+        }
+        let shared = all.filter { table in tables.contains { $0.name.folded == table.name.folded } && !table.key.isEmpty
+        }
+        var (warnings, hasRows): ([String], Bool) = ([], false)
+        for table in shared where try table.readError(connection) == nil {
+            let name = "main.\(quoted(table.name))"
+            if keys.hasAutomaticIDs(table) {
+                warnings += renumberingWarnings(table, all, keys)
+                if try connection.hasRows("SELECT 1 FROM \(name) LIMIT 1") { hasRows = true }
+            }
+            let isNull = table.keyNames.map { "\(quoted($0)) IS NULL" }.joined(separator: " OR ")
+            let count = try connection.integer("SELECT count(*) FROM \(name) WHERE \(isNull)")
+            if count > 0 {
+                warnings.append("\(table.name): rows with NULL in their key are not shared; it has \(count)")
+            }
+            for key in keys
+            where key.child == table.name.folded && !shared.contains(where: { $0.name.folded == key.parent }) {
+                warnings.append(
+                    "\(table.name).\(key.childColumns.joined(separator: ", ")) refers to \(key.parent), which is not shared: "
+                        + "on another computer it may refer to another row, or to none")
+            }
+        }
+        guard hasRows else { return warnings }
+        return warnings + [
+            "rows that exist before the sharing are not renumbered: those with equal ids on two computers become one row, "
+                + "so start from empty tables or from copies of one file"
+        ]
+    }
+
+    private static func renumberingWarnings(_ table: TableDefinition, _ all: [TableDefinition], _ keys: [ForeignKey])
+        -> [String]
+    {
+        let id = (table: table.name.folded, column: table.keyNames[0].folded)
+        let word = id.table.split(separator: "_").last.map(String.init) ?? id.table
+        let stems = [id.table, word].flatMap { [$0, $0.hasSuffix("s") ? String($0.dropLast()) : $0] }
+        var (followers, suspects): ([String], [String]) = ([], [])
+        for other in all {
+            for column in other.columns where (other.name.folded, column.name.folded) != id {
+                let (source, name) = (keys.source(of: column.name, in: other.name), column.name.folded)
+                if source == id {
+                    followers.append("\(other.name).\(column.name)")
+                } else if source == (other.name.folded, name),
+                    stems.contains(where: { name == $0 + "_id" || name == $0 + "id" })
+                {
+                    suspects.append("\(other.name).\(column.name)")
+                }
+            }
+        }
+        let outcome =
+            followers.isEmpty ? "no foreign key refers to it" : "these follow: \(followers.joined(separator: ", "))"
+        return [
+            "\(table.name): if SQLite chooses the same \(table.keyNames[0]) on two computers, one row is renumbered; \(outcome)"
+        ]
+            + suspects.map {
+                "\($0) is not declared as a foreign key, so it does not follow a renumbered row of \(table.name)"
+            }
+    }
+}
+
+extension Connection {
+    func validationErrors(for table: SharedTable) throws(TablesError) -> [TablesError] {
+        guard let definition = try TableDefinition(table.name, self) else { return [.noTable(table.name)] }
+        if Bookkeeping.columns.contains(where: { $0.table == table.name.folded }) { return [.nameClash(table.name)] }
+        if definition.isVirtual { return [.unsupported(table: table.name, "no rows of its own")] }
+        guard !definition.key.isEmpty else { return [.noKey(table: table.name)] }
+        var errors: [TablesError] = []
+        let readError = try definition.readError(self)
+        if let error = readError == nil ? try definition.writeError(self) : readError {
+            errors.append(
+                .unsupported(
+                    table: table.name, "a constraint, index or trigger that only its application can run (\(error))"))
+        }
+        let names = table.counters + table.sets + table.merges.keys.sorted()
+        for name in names {
+            guard let index = definition.index(of: name) else {
+                errors.append(.noColumn(table: table.name, column: name))
+                continue
+            }
+            var reason: String?
+            if definition.key.contains(index) {
+                reason = "it is part of the primary key"
+            } else if names.count(where: { $0.folded == name.folded }) > 1,
+                table.merges[name] != nil || table.sets.contains(name)
+            {
+                reason = "it has more than one rule"
+            } else if readError == nil {
+                reason = try validationError(for: table.rule(of: name), definition.columns[index], definition)
+            }
+            if let reason { errors.append(.noMerge(table: table.name, column: name, reason)) }
+        }
+        return errors
+    }
+
+    /// Returns why a rule does not suit a column or its values.
+    private func validationError(
+        for rule: MergeRule, _ column: TableDefinition.Column, _ table: TableDefinition
+    ) throws(TablesError) -> String? {
+        let name = quoted(column.name)
+        let query = "SELECT \(name) FROM main.\(quoted(table.name)) NOT INDEXED WHERE \(name) IS NOT NULL AND"
+        switch rule {
+        case .lastWriterWins: return nil
+        case .custom(let expression): return try validationError(for: expression)
+        case .counter:
+            if let value = try value("\(query) typeof(\(name)) <> 'integer' LIMIT 1") {
+                return "a counter must hold integers, but it holds \(value)"
+            }
+            return column.affinity == .real || column.affinity == .text
+                ? "a counter needs a column of an integer type" : nil
+        case .set:
+            let isArray =
+                "CASE WHEN typeof(\(name)) = 'text' AND json_valid(\(name)) THEN json_type(\(name)) END IS 'array'"
+            return try value("\(query) NOT (\(isArray)) LIMIT 1").map {
+                "a set must hold JSON arrays, but it holds \($0)"
+            }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+import MeshCore
+
+/// A shared row as `mesh_rows` stores it: its replicated state, and what the local table last held.
+///
+/// A local change is a difference between the table and `shown`. A remote change is a difference between `state` and
+/// `shown`.
+final class Row {
+    /// Identifies a row within a database.
+    struct Reference: Hashable {
+        let table: Int64
+        let id: EncodedKey
+    }
+
+    let table: Table
+    /// The identity of the row on all replicas.
+    let id: EncodedKey
+    var state: RowState = RowState()
+    /// The key under which the row is in the local table; `nil` if it is not there.
+    var shownKey: [SQLValue]?
+    /// The values that the local table last held, by column ID. A deleted row keeps them for its conflicts.
+    var shown: [SQLValue?] = []
+    /// Whether the stored form says that the row is in the local table.
+    var wasShown: Bool = false
+
+    /// The row that this one continues, because a remote update changed its key.
+    var predecessor: EncodedKey?
+    /// What the author of the latest remote change had seen.
+    var remoteContext: SyncProgress?
+
+    init(_ table: Table, _ id: EncodedKey) {
+        self.table = table
+        self.id = id
+    }
+
+    /// Decodes the columns `k`, `alias` and `state` of `mesh_rows`.
+    convenience init(_ table: Table, stored: Statement) throws(TablesError) {
+        self.init(table, EncodedKey(stored[0]))
+        var reader = WireReader(stored.bytes(2))
+        try decoded { () throws(WireError) in
+            state = RowState(stored: try [Entry](entriesFrom: &reader, columnCount: table.columns.count))
+            wasShown = try reader.flag()
+            shown = writtenValues(count: try reader.count(each: 1, limit: table.columns.count))
+            for column in shown.indices {
+                switch try reader.byte() {
+                case 0: shown[column] = .none
+                case 1: break
+                case _: shown[column] = .some(try SQLValue(from: &reader))
+                }
+            }
+        }
+        let alias = stored[1]
+        if wasShown { shownKey = try (alias == .null ? id : EncodedKey(alias)).parts(count: table.key.count).key }
+    }
+
+    var reference: Reference { Reference(table: table.id, id: id) }
+
+    subscript(shown column: Int) -> SQLValue? {
+        get { column < shown.count ? shown[column] : .none }
+        set {
+            while shown.count <= column { shown.append(.none) }
+            shown[column] = newValue
+        }
+    }
+
+    /// The key in the local table, if it differs from the identity.
+    var alias: SQLValue {
+        guard let shownKey else { return .null }
+        let local = EncodedKey(shownKey)
+        return local == id ? .null : local.value
+    }
+
+    /// The stored form, which does not repeat shown values that an entry has.
+    var encoded: SQLValue {
+        var writer = WireWriter(appendingTo: Array(reserving: 256))
+        state.entries.encodeEntries(into: &writer)
+        writer.flag(shownKey != nil)
+        writer.number(shown.count)
+        for (value, written) in zip(shown, writtenValues(count: shown.count)) {
+            guard let value else {
+                writer.byte(0)
+                continue
+            }
+            writer.byte(written == .some(value) ? 1 : 2)
+            if written != .some(value) { value.encode(into: &writer) }
+        }
+        return .blob(Bytes(writer.take()))
+    }
+
+    private func writtenValues(count: Int) -> [SQLValue?] {
+        var values = [SQLValue?](repeating: .none, count: count)
+        for entry in state.entries where entry.kind == .value && entry.isLive && entry.column < count {
+            values[entry.column] = .some(entry.value)
+        }
+        return values
+    }
+}
+
+extension Array {
+    init(reserving capacity: Int) {
+        self.init()
+        reserveCapacity(capacity)
+    }
+}

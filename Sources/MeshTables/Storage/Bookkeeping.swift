@@ -1,0 +1,136 @@
+import MeshCore
+
+/// The tables that this module keeps in the application's file.
+enum Bookkeeping {
+    /// The value of `format` in `mesh_state`; format 1 has none.
+    static let format: Int64 = 2
+
+    /// The tables that a ``Journal`` also has.
+    static let overlaidTables: String = """
+        CREATE TABLE IF NOT EXISTS mesh_state (name TEXT PRIMARY KEY, value) WITHOUT ROWID;
+        CREATE TABLE IF NOT EXISTS mesh_log (n INTEGER PRIMARY KEY, author, stamp, batch BLOB);
+        CREATE UNIQUE INDEX IF NOT EXISTS mesh_log_stamps ON mesh_log (author, stamp);
+        CREATE TABLE IF NOT EXISTS mesh_rows (t, k, alias, deleted, state BLOB);
+        CREATE UNIQUE INDEX IF NOT EXISTS mesh_rows_keys ON mesh_rows (t, k);
+        CREATE INDEX IF NOT EXISTS mesh_rows_deleted ON mesh_rows (deleted) WHERE deleted IS NOT NULL;
+        CREATE INDEX IF NOT EXISTS mesh_rows_aliases ON mesh_rows (t, alias) WHERE alias IS NOT NULL;
+        """
+
+    static let allTables: String = """
+        \(overlaidTables)
+        CREATE TABLE IF NOT EXISTS mesh_tables (t INTEGER PRIMARY KEY, name TEXT, definition BLOB);
+        CREATE TABLE IF NOT EXISTS mesh_authors (author INTEGER PRIMARY KEY, stamp, forgotten DEFAULT 0);
+        CREATE TABLE IF NOT EXISTS mesh_waiting (
+            author, stamp, previous, reason TEXT, batch BLOB, PRIMARY KEY (author, stamp)) WITHOUT ROWID;
+        CREATE TABLE IF NOT EXISTS mesh_notes (n INTEGER PRIMARY KEY, t, event, time, k0);
+        CREATE TABLE IF NOT EXISTS mesh_parked (t, k, reason TEXT, PRIMARY KEY (t, k)) WITHOUT ROWID;
+        CREATE TABLE IF NOT EXISTS mesh_numbers (origin INTEGER PRIMARY KEY, number);
+        CREATE TABLE IF NOT EXISTS mesh_deleted (hash INTEGER PRIMARY KEY, day);
+        CREATE TABLE IF NOT EXISTS mesh_conflicts (n INTEGER PRIMARY KEY, t, k, c, lost BLOB, stamp, author);
+        """
+
+    /// Each table with the columns that it has in every format.
+    static let columns: [(table: String, columns: String)] = [
+        ("mesh_state", "name, value"), ("mesh_log", "author, stamp, batch"), ("mesh_rows", "t, k"),
+        ("mesh_tables", "t, name"), ("mesh_authors", "author, stamp, forgotten"), ("mesh_waiting", "previous, batch"),
+        ("mesh_notes", "t, event, k0"), ("mesh_parked", "t, k, reason"), ("mesh_numbers", "origin, number"),
+        ("mesh_deleted", "hash, day"), ("mesh_conflicts", "t, k, c, lost"),
+    ]
+
+    static let saveRow: String = """
+        INSERT INTO mesh_rows (t, k, alias, deleted, state) VALUES (?1, ?2, ?3, ?4, ?5)
+        ON CONFLICT DO UPDATE SET alias = ?3, deleted = ?4, state = ?5
+        """
+}
+
+extension Connection {
+    func setting(_ name: String) throws(TablesError) -> SQLValue {
+        try value("SELECT value FROM mesh_state WHERE name = ?", [SQLValue(name)]) ?? .null
+    }
+
+    func set(_ name: String, to value: SQLValue) throws(TablesError) {
+        try run("INSERT OR REPLACE INTO mesh_state (name, value) VALUES (?, ?)", [SQLValue(name), value])
+    }
+
+    /// Returns the bookkeeping tables that exist, and throws if this version cannot use them.
+    func bookkeepingTables() throws(TablesError) -> Set<String> {
+        let names = Set(try strings("SELECT lower(name) FROM sqlite_schema WHERE type IN ('table', 'view')"))
+        var found: Set<String> = []
+        for (table, columns) in Bookkeeping.columns where names.contains(table) {
+            guard try compilationError("SELECT \(columns) FROM \(table)") == nil else { throw .nameClash(table) }
+            if table == "mesh_state", let format = try setting("format").integer, format > Bookkeeping.format {
+                throw .newerFormat(Int(format))
+            }
+            found.insert(table)
+        }
+        return found
+    }
+}
+
+extension SharedDatabase {
+    func setting(_ name: String) throws(TablesError) -> SQLValue {
+        if let value = try overlay?.setting(name), value != .null { return value }
+        return try connection.setting(name)
+    }
+
+    func set(_ name: String, to value: SQLValue) throws(TablesError) { try store.set(name, to: value) }
+
+    /// Creates, upgrades or repairs the bookkeeping tables, and reads the records of the shared tables.
+    ///
+    /// - Returns: Whether `mesh_notes` was missing.
+    func prepareBookkeeping() throws(TablesError) -> Bool {
+        let found = try connection.bookkeepingTables()
+        if found.contains("mesh_tables"), try connection.compilationError("SELECT noted FROM mesh_tables") == nil {
+            try upgradeFromFormat1()
+            return true
+        }
+        if found.contains("mesh_tables") { try readTables() }
+        let isUsable = found.isSuperset(of: ["mesh_state", "mesh_tables", "mesh_authors", "mesh_rows"])
+        if !isUsable { for table in found { try connection.run("DROP TABLE \(table)") } }
+        try connection.run(Bookkeeping.allTables)
+        try connection.set("format", to: .integer(Bookkeeping.format))
+        let missing = Bookkeeping.columns.map { $0.table }.filter { !found.contains($0) }
+        if !isUsable {
+            // What was last shared is unknown, so the rows count as rows from before the sharing.
+            (tables, storedTables) = (tables.filter { $0.isShared }, [:])
+            for table in tables { (table.wasCaptured, table.signature) = (false, 0) }
+        } else if !missing.isEmpty {
+            for table in tables { (table.isBehind, table.signature) = (true, 0) }
+            if !found.contains("mesh_log") { try connection.run("UPDATE mesh_authors SET forgotten = stamp") }
+            if !found.contains("mesh_numbers") { try restoreNumbers() }
+        }
+        if !missing.isEmpty, !tables.isEmpty {
+            notify("created again, after a drop: \(missing.joined(separator: ", "))")
+        }
+        return !found.contains("mesh_notes")
+    }
+
+    // MARK: - The log
+
+    func loadProgress() throws(TablesError) {
+        var rows = try connection.all("SELECT author, stamp FROM mesh_authors")
+        rows += try overlay?.all("SELECT author, stamp FROM mesh_log ORDER BY n DESC LIMIT 1") ?? []
+        transaction.progress = SyncProgress(rows)
+        transaction.latest = transaction.progress.latest
+    }
+
+    /// Appends a batch to the log.
+    func log(_ batch: Batch) throws(TablesError) {
+        let (author, stamp) = (SQLValue(unsigned: batch.author.rawValue), SQLValue(unsigned: batch.stamp.rawValue))
+        try store.run(
+            "INSERT INTO mesh_log (author, stamp, batch) VALUES (?, ?, ?)", [author, stamp, .blob(batch.bytes)])
+        transaction.progress[batch.author] = max(batch.stamp, transaction.progress[batch.author])
+        guard !transaction.isDeferred else { return }
+        try connection.run(
+            "INSERT INTO mesh_authors (author, stamp) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET stamp = max(stamp, ?2)",
+            [author, stamp])
+    }
+}
+
+extension SyncProgress {
+    /// Creates a vector from rows of an author and a timestamp.
+    init(_ rows: [[SQLValue]]) {
+        self.init()
+        for row in rows { self[NodeID(row[0].unsigned)] = HybridLogicalClock.Stamp(row[1].unsigned) }
+    }
+}

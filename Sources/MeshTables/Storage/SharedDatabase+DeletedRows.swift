@@ -1,0 +1,68 @@
+import MeshCore
+
+/// Freeing the bookkeeping of deleted rows, without letting a backup or an old copy bring them back.
+extension SharedDatabase {
+    /// The days for which the hash of a deleted row from before the sharing is kept.
+    private static let retentionDays: Int64 = 90
+
+    /// For each author, the latest write that belonged to a freed row.
+    var freed: SyncProgress {
+        get throws(TablesError) {
+            guard case .blob(let bytes) = try connection.setting("freed") else { return SyncProgress() }
+            var reader = WireReader(bytes)
+            return try decoded { () throws(WireError) in try SyncProgress(from: &reader) }
+        }
+    }
+
+    func addFreed(_ more: SyncProgress) throws(TablesError) {
+        var writer = WireWriter()
+        try freed.union(with: more).encode(into: &writer)
+        try connection.set("freed", to: .blob(Bytes(writer.take())))
+    }
+
+    /// Whether a database that does not have a row must have deleted and freed it.
+    static func wasFreed(_ entries: some Sequence<Entry>, freed: SyncProgress, progress: SyncProgress) -> Bool {
+        entries.contains { entry in
+            guard entry.kind == .insertion, entry.version.author != .legacyWriter else { return false }
+            // A row of format 1 has its real insertion in an entry that is not live.
+            return entry.isLive
+                ? freed.includes(entry.version) : freed[.legacyWriter] > .zero && progress.includes(entry.version)
+        }
+    }
+
+    /// An SQL condition for the rows whose deletion is no longer in the log, so that all peers have it.
+    static let isFreeable: String =
+        "deleted IS NOT NULL AND deleted < (SELECT coalesce(min(stamp), 9223372036854775807) FROM mesh_log)"
+
+    func freeDeletedRows() throws(TablesError) {
+        let today = wallClock().nanoseconds / 86_400_000_000_000
+        var writes = SyncProgress()
+        try connection.rows("SELECT k, alias, state, t FROM mesh_rows WHERE \(Self.isFreeable)") {
+            found throws(TablesError) in
+            guard let table = table(found.integer(3)) else { return }
+            let row = try Row(table, stored: found)
+            let deletions = row.state[Entry.wholeRow].filter { $0.kind == .deletion }
+            for entry in deletions {
+                writes[entry.version.author] = max(writes[entry.version.author], entry.version.stamp)
+            }
+            guard deletions.contains(where: { $0.tag == 1 }) else { return }
+            try connection.run("INSERT OR REPLACE INTO mesh_deleted VALUES (?, ?)", [hash(of: row), .integer(today)])
+        }
+        try connection.run("DELETE FROM mesh_rows WHERE \(Self.isFreeable)")
+        guard !writes.stamps.isEmpty else { return }
+        try addFreed(writes)
+        try connection.run("DELETE FROM mesh_deleted WHERE day < ?", [.integer(today - Self.retentionDays)])
+    }
+
+    private func hash(of row: Row) -> SQLValue { SQLValue(unsigned: [row.table.sqlID, row.id.value].digest) }
+
+    /// Deletes a row from before the sharing again, if an earlier copy of it was deleted and freed.
+    func deleteIfDeletedBefore(_ row: Row) throws(TablesError) {
+        guard let insertion = row.state.insertion, insertion.rank < .write,
+            try connection.hasRows("SELECT 1 FROM mesh_deleted WHERE hash = ?", [hash(of: row)])
+        else { return }
+        try recordLostRow(try values(of: row.state, row.table), row)
+        try write(row.state.deletion(), to: row)
+        transaction.markChanged(row)
+    }
+}

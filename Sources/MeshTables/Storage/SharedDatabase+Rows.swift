@@ -1,0 +1,116 @@
+import MeshCore
+
+/// Loading and saving the rows of `mesh_rows`, and computing their values.
+///
+/// A changed row of the transaction takes precedence over the journal, and the journal over the file.
+extension SharedDatabase {
+    private static let selectByID: String = "SELECT k, alias, state FROM mesh_rows WHERE t = ?1 AND k = ?2"
+    private static let selectByKey: String =
+        "\(selectByID) UNION ALL SELECT k, alias, state FROM mesh_rows WHERE t = ?1 AND alias = ?2"
+
+    private func rows(
+        _ query: String, _ key: EncodedKey, of table: Table, in connection: Connection
+    ) throws(TablesError) -> [Row] {
+        var rows: [Row] = []
+        try connection.rows(query, [table.sqlID, key.value]) { found throws(TablesError) in
+            rows.append(try Row(table, stored: found))
+        }
+        return rows
+    }
+
+    /// Returns the version of a row that takes precedence over the file's, if any.
+    private func newerRow(_ id: EncodedKey, of table: Table) throws(TablesError) -> Row? {
+        if let row = transaction.changedRow(id, of: table) { return row }
+        guard let overlay else { return nil }
+        return try rows(Self.selectByID, id, of: table, in: overlay).first
+    }
+
+    /// Returns the row with an identity, which is empty if it is unknown.
+    func row(_ id: EncodedKey, of table: Table) throws(TablesError) -> Row {
+        if let row = try newerRow(id, of: table) { return row }
+        return try rows(Self.selectByID, id, of: table, in: connection).first ?? Row(table, id)
+    }
+
+    /// Returns the row that the table last held under a key, and any other row whose identity is that key.
+    func storedRows(at key: [SQLValue], of table: Table) throws(TablesError) -> (shown: Row?, other: Row?) {
+        let id = EncodedKey(key)
+        var candidates = try rows(Self.selectByKey, id, of: table, in: connection)
+        if let overlay { candidates += try rows(Self.selectByKey, id, of: table, in: overlay) }
+        var found: (shown: Row?, other: Row?)
+        for candidate in candidates {
+            let row = try newerRow(candidate.id, of: table) ?? candidate
+            if row.shownKey == key { found.shown = row } else if row.id == id { found.other = row }
+        }
+        return found
+    }
+
+    func shownRow(_ key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
+        try storedRows(at: key, of: table).shown
+    }
+
+    /// Visits the stored rows of a table; the closure must not save any.
+    func forEachRow(of table: Table, _ body: (Row) throws(TablesError) -> Void) throws(TablesError) {
+        let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ?"
+        var overlaid: Set<EncodedKey> = []
+        for source in [overlay, connection] {
+            try source?.rows(query, [table.sqlID]) { found throws(TablesError) in
+                let id = EncodedKey(found[0])
+                if source !== connection { overlaid.insert(id) } else if overlaid.contains(id) { return }
+                if let row = transaction.changedRow(id, of: table) { return try body(row) }
+                try body(try Row(table, stored: found))
+            }
+        }
+    }
+
+    func save(_ row: Row) throws(TablesError) {
+        let isShown = row.shownKey != nil
+        if isShown != row.wasShown { transaction.countChanges[row.table.id, default: 0] += isShown ? 1 : -1 }
+        row.wasShown = isShown
+        let deleted = isShown || row.state.isAlive ? .null : SQLValue(unsigned: transaction.latest.rawValue)
+        try store.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, row.alias, deleted, row.encoded])
+    }
+
+    // MARK: - Values
+
+    /// Returns the key that a row should have in its table.
+    func key(of row: Row) throws(TablesError) -> [SQLValue] {
+        var (key, origins) = try row.id.parts(count: row.table.key.count)
+        for index in origins.indices { key[index] = try number(of: origins[index]) ?? key[index] }
+        return key
+    }
+
+    /// Returns the value that a cell should have in its table, or `nil` if nobody has written it.
+    func value(of column: Int, rule: MergeRule, in state: RowState) throws(TablesError) -> SQLValue? {
+        let entries = state[column]
+        guard var winner = entries.first else { return .none }
+        if entries.count == 1, winner.kind == .value, winner.isLive { return try value(of: winner, in: state) }
+        let isCounter = state.has(.count, column)
+        guard let found = state.winner(.value, column) else { return isCounter ? .integer(state.sum(column)) : .none }
+        winner = found
+        if state.has(.element, column), let written = try connection.elements(of: winner.value) {
+            let merged = Set(entries.filter { $0.kind == .element && $0.isLive }.map { $0.value.bytes }).sorted()
+            // The application's spelling and order stay, unless concurrent changes were merged.
+            guard merged != written else { return winner.value }
+            return .text(Bytes(Array("[".utf8) + merged.map { $0.storage }.joined(separator: ",".utf8) + "]".utf8))
+        }
+        if case .custom(let expression) = rule, winner.rank == .write, !isCounter {
+            let values = entries.filter { $0.kind == .value && $0.isLive && $0.rank == .write }
+                .sorted { $0.version < $1.version }.map { $0.value }
+            return values.dropFirst().reduce(values[0]) { connection.merge($0, $1, by: expression) }
+        }
+        return try value(of: winner, in: state)
+    }
+
+    /// Returns the value that a cell has if an entry wins.
+    func value(of entry: Entry, in state: RowState) throws(TablesError) -> SQLValue {
+        guard case .integer(let base) = entry.value else { return entry.value }
+        return try number(of: entry.tag) ?? .integer(base &+ state.sum(entry.column))
+    }
+
+    /// Returns the values of all columns of a row by ID.
+    func values(of state: RowState, _ table: Table) throws(TablesError) -> [SQLValue?] {
+        var values: [SQLValue?] = []
+        for id in table.columns.indices { values.append(try value(of: id, rule: table.columns[id].rule, in: state)) }
+        return values
+    }
+}

@@ -1,0 +1,134 @@
+import MeshCore
+
+/// The transactions in which this module works. Each begins by catching up with what applications did to the file.
+extension SharedDatabase {
+    /// Runs a closure that only reads, after all local changes are collected.
+    ///
+    /// This takes the write lock only if there is something to write.
+    ///
+    /// - Parameter peer: The batches that a peer has, which may show that this file was restored.
+    func withCurrentState<Result>(
+        peer: SyncProgress = SyncProgress(), _ body: () throws(TablesError) -> Result
+    ) throws(TablesError) -> Result {
+        if let result = try withReadTransaction(peer: peer, body) { return result }
+        try withTransaction(peer: peer) {}
+        // Applications need not wait for a long read, unless they have written again already.
+        if let result = try withReadTransaction(peer: peer, body) { return result }
+        return try withTransaction(peer: peer, body)
+    }
+
+    /// Runs a closure without the write lock, or returns `nil` if the file has to be written first.
+    func withReadTransaction<Result>(
+        peer: SyncProgress = SyncProgress(), collects: Bool = true, _ body: () throws(TablesError) -> Result
+    ) throws(TablesError) -> Result? {
+        try begin("BEGIN", Transaction())
+        defer { end() }
+        transaction.isDeferred = true
+        guard try loadTables(), try journal?.matches(connection) != false else { return nil }
+        try loadProgress()
+        guard try isOriginal(peer: peer) else { return nil }
+        guard collects else { return try body() }
+        guard !tables.contains(where: { $0.isBehind && $0.writableLayout != nil }) else { return nil }
+        if try hasNotes() {
+            guard defersBookkeeping, let journal else { return nil }
+            try journal.start(author: author, after: transaction.progress[author])
+            try collectLocalChanges()
+            guard !transaction.needsLock, transaction.changedRows.isEmpty else { return nil }
+            try finish()
+        }
+        return try body()
+    }
+
+    /// Runs a closure with the write lock, and then writes the rows that it changed to their tables.
+    func withTransaction<Result>(
+        peer: SyncProgress = SyncProgress(), _ body: () throws(TablesError) -> Result
+    ) throws(TablesError) -> Result {
+        // SQLite would refuse to commit an orphan, so this module runs the actions of foreign keys itself.
+        let checksKeys = try connection.integer("PRAGMA foreign_keys") != 0
+        if checksKeys { try connection.run("PRAGMA foreign_keys = OFF") }
+        defer { if checksKeys { try? connection.run("PRAGMA foreign_keys = ON") } }
+        var next = Transaction()
+        while true {
+            let attempts = next.rollbacks.count
+            try begin("BEGIN IMMEDIATE", next)
+            defer { end() }
+            do throws(TablesError) {
+                try catchUp(peer: peer)
+                let result = try body()
+                try project()
+                try publish()
+                try saveRowCounts()
+                try saveTables()
+                try connection.run("COMMIT")
+                try finish()
+                return result
+            } catch {
+                loadedSchema = nil
+                guard transaction.rollbacks.count > attempts else { throw error }
+                next = Transaction()
+                next.rollbacks = transaction.rollbacks
+            }
+        }
+    }
+
+    private func begin(_ statement: String, _ next: Transaction) throws(TablesError) {
+        guard connection.isIdle else { throw .ownTransaction }
+        try sidecar.checkDatabase()
+        transaction = next
+        do throws(TablesError) {
+            try lockJournal(creates: false)
+            try connection.run(statement)
+        } catch {
+            end()
+            throw error
+        }
+    }
+
+    private func catchUp(peer: SyncProgress) throws(TablesError) {
+        // The journal is only created under the write lock, so no other writer overlooks it.
+        try lockJournal(creates: defersBookkeeping)
+        let isLoaded = try loadTables()
+        let hasLostNotes = isLoaded ? false : try prepareBookkeeping()
+        try takeJournal(hasLostNotes: hasLostNotes)
+        try loadProgress()
+        if try !isOriginal(peer: peer) { try renewAuthor() }
+        try collectLocalChanges(after: isLoaded ? [:] : try followMigrations())
+        transaction.earlierProgress = transaction.progress
+        try applyBuffered()
+        try project()
+    }
+
+    /// Makes durable what is kept outside the file, which must happen before a new batch leaves this process.
+    private func finish() throws(TablesError) {
+        try journal?.commit()
+        sidecar.advance(to: transaction.progress[author], noteTime: transaction.lastNoteTime)
+        notices = Array((notices + transaction.notices).suffix(Self.noticeLimit))
+        transaction.notices = []
+    }
+
+    private func end() {
+        connection.rollBack()
+        journal?.connection.rollBack()
+        (hooks.isApplying, hooks.filter) = (false, .all)
+        connection.enableTriggers(true)
+    }
+
+    // MARK: - Notices
+
+    private static let noticeLimit: Int = 1_000
+
+    /// Records an event for ``takeNotices()``, unless the transaction is rolled back.
+    func notify(_ text: @autoclosure () -> String) {
+        if transaction.notices.count < Self.noticeLimit - 1 {
+            transaction.notices.append(text())
+        } else if transaction.notices.count < Self.noticeLimit {
+            transaction.notices.append("further events of this transaction are not listed")
+        }
+    }
+
+    /// Returns the latest events since the last call, such as renumbered or parked rows, as lines for a log.
+    package func takeNotices() -> [String] {
+        defer { notices = [] }
+        return notices
+    }
+}

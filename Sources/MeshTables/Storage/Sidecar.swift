@@ -1,0 +1,112 @@
+import CSQLite
+import Glibc
+import MeshCore
+
+/// The file `app.db-mesh`, which tells a database from its copies and backups.
+///
+/// Two files that write under one author ID would mistake each other's batches for their own.
+struct Sidecar {
+    struct Content: Equatable {
+        /// A random number that the database also holds, and that changes with its author ID.
+        var token: Int64
+        var inode: UInt64
+        /// The timestamp of the author's last batch; a database that lacks it was restored.
+        var stamp: HybridLogicalClock.Stamp = .zero
+        /// The Unix time in milliseconds of the last note that was collected here.
+        var noteTime: Int64 = 0
+    }
+
+    /// The absolute path of the database; empty if it has no file.
+    let database: String
+    /// The inode of the database when it was opened.
+    let inode: UInt64
+    /// The content as it was last read or written.
+    private(set) var content: Content?
+    /// Whether the last write failed, which only causes a harmless new author ID at the next open.
+    private var isStale: Bool = false
+
+    init(database: String) {
+        self.database = database
+        self.inode = Self.inode(of: database)
+    }
+
+    private static func inode(of path: String) -> UInt64 {
+        var status = stat()
+        return unsafe stat(path, &status) == 0 ? UInt64(status.st_ino) : 0
+    }
+
+    /// Throws if the path no longer leads to the open database.
+    func checkDatabase() throws(TablesError) {
+        guard database.isEmpty || Self.inode(of: database) == inode else { throw .replaced }
+    }
+
+    /// The Unix time in milliseconds up to which the notes of a copied or restored database were made in its original.
+    var inheritedUntil: Int64 { max(content?.noteTime ?? 0, Int64(unsafe mesh_creation_time(database)) - 1) }
+
+    /// Reads the content, which another process may have changed.
+    mutating func reload() {
+        guard !database.isEmpty, !isStale else { return }
+        let file = unsafe open(database + "-mesh", O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return }
+        defer { _ = close(file) }
+        var text = [UInt8](repeating: 0, count: 128)
+        let count = unsafe read(file, &text, text.count)
+        // Format 1 has only the first two numbers.
+        let numbers = text[..<max(0, count)].split(separator: UInt8(ascii: " ")).compactMap {
+            UInt64(String(decoding: $0, as: UTF8.self))
+        }
+        guard numbers.count >= 2 else { return }
+        content = Content(token: Int64(truncatingIfNeeded: numbers[0]), inode: numbers[1])
+        guard numbers.count >= 4 else { return }
+        content?.stamp = HybridLogicalClock.Stamp(numbers[2])
+        content?.noteTime = Int64(truncatingIfNeeded: numbers[3])
+    }
+
+    mutating func advance(to stamp: HybridLogicalClock.Stamp, noteTime: Int64?) {
+        guard var new = content else { return }
+        (new.stamp, new.noteTime) = (stamp, noteTime ?? new.noteTime)
+        if new != content { save(new) }
+    }
+
+    /// Overwrites the file in place and with a fixed length, so that a reader never finds it empty.
+    mutating func save(_ new: Content) {
+        content = new
+        guard !database.isEmpty else { return }
+        var text = Array("\(new.token) \(new.inode) \(new.stamp.rawValue) \(new.noteTime)".utf8)
+        text += repeatElement(UInt8(ascii: " "), count: 84 - text.count)
+        let file = unsafe open(database + "-mesh", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
+        isStale = unsafe file < 0 || write(file, text, text.count) != text.count
+        if file >= 0 { _ = close(file) }
+    }
+}
+
+/// The author ID of the file.
+extension SharedDatabase {
+    /// Loads the author ID, and returns whether the file may go on using it.
+    func isOriginal(peer: SyncProgress) throws(TablesError) -> Bool {
+        author = NodeID(try connection.setting("author").unsigned)
+        sidecar.reload()
+        guard author.rawValue > 0, let content = sidecar.content, content.inode == sidecar.inode else { return false }
+        let stamp = transaction.progress[author]
+        return try connection.setting("opening") == .integer(content.token) && max(content.stamp, peer[author]) <= stamp
+    }
+
+    func renewAuthor() throws(TablesError) {
+        let former = author
+        author = NodeID(randomNumber() % ((1 << 48) - 16) + 16)
+        if former.rawValue > 0 {
+            let stamp = HybridLogicalClock.Stamp(transaction.latest.rawValue + 1)
+            transaction.inheritance = (sidecar.inheritedUntil, WriteVersion(stamp: stamp, author: former))
+            notify("the file was copied, moved or restored, and now writes as \(author) instead of \(former)")
+        }
+        let token = Int64.random(in: 1..<(1 << 62))
+        try connection.set("author", to: SQLValue(unsigned: author.rawValue))
+        try connection.set("opening", to: .integer(token))
+        sidecar.save(Sidecar.Content(token: token, inode: sidecar.inode, noteTime: sidecar.content?.noteTime ?? 0))
+    }
+
+    /// Takes a new author ID if a peer has batches of the current one that this file lacks.
+    package func noteProgress(ofPeer peer: SyncProgress) throws(TablesError) {
+        if peer[author] > transaction.progress[author] { try withCurrentState(peer: peer) {} }
+    }
+}

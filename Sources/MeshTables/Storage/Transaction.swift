@@ -1,0 +1,63 @@
+import MeshCore
+
+/// What a ``SharedDatabase`` knows and has yet to do within one transaction.
+final class Transaction {
+    /// Whether the transaction only reads the file, and writes its bookkeeping to the ``Journal``.
+    var isDeferred: Bool = false
+    /// Whether a deferred transaction has met work that needs the write lock.
+    var needsLock: Bool = false
+
+    var progress: SyncProgress = SyncProgress()
+    /// The progress before any remote change of this transaction.
+    var earlierProgress: SyncProgress = SyncProgress()
+    /// The latest timestamp that the database has seen or used.
+    var latest: HybridLogicalClock.Stamp = .zero
+
+    /// The next batch and its version.
+    var draft: ChangeWriter = ChangeWriter()
+    var version: WriteVersion?
+    /// If the file turned out to be a copy or a backup: the Unix time in milliseconds up to which its notes are the
+    /// original's, and the version that their changes get.
+    var inheritance: (until: Int64, version: WriteVersion)?
+    /// The Unix time in milliseconds of the last collected note.
+    var lastNoteTime: Int64?
+
+    /// The rows whose state may differ from their table, and which are not saved yet.
+    private(set) var changedRows: [Row] = []
+    private var changedByReference: [Row.Reference: Row] = [:]
+    /// The IDs of the tables whose parked rows may fit now.
+    var touchedTables: Set<Int64> = []
+    /// The ids that renumbered rows had before.
+    var formerNumbers: [(table: Table, number: SQLValue)] = []
+    /// Whether any row was ever renumbered; `nil` until it is needed.
+    var hasNumbers: Bool?
+
+    /// By table ID: how many rows were added since the row count was stored, and how many were just counted.
+    var countChanges: [Int64: Int64] = [:]
+    var measuredCounts: [Int64: Int64] = [:]
+
+    /// The writes for which an application's trigger rolled back an earlier attempt at this transaction.
+    var rollbacks: [(table: String, values: [SQLValue])] = []
+    var notices: [String] = []
+
+    func changedRow(_ id: EncodedKey, of table: Table) -> Row? {
+        changedRows.isEmpty ? nil : changedByReference[Row.Reference(table: table.id, id: id)]
+    }
+
+    func markChanged(_ row: Row) {
+        if changedByReference.updateValue(row, forKey: row.reference) == nil { changedRows.append(row) }
+    }
+
+    /// Returns the changed rows that meet a condition, which no longer count as changed.
+    @discardableResult
+    func takeChangedRows(where condition: (Row) -> Bool) -> [Row] {
+        let taken = changedRows.filter(condition)
+        if taken.count == changedRows.count {
+            (changedRows, changedByReference) = ([], [:])
+        } else if !taken.isEmpty {
+            changedRows.removeAll(where: condition)
+            for row in taken { changedByReference[row.reference] = nil }
+        }
+        return taken
+    }
+}
