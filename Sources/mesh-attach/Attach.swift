@@ -1,102 +1,90 @@
 import FoundationEssentials
 import Glibc
+import MeshCore
 import MeshTables
 
 /// The part of `mesh attach` that needs SQLite.
 @main
 enum Attach {
+    private typealias UsageError = AttachOptions.UsageError
+
     /// The usage text is minimal, because `mesh attach` validates and documents the options.
     private static let usage = "mesh-attach does the work of \"mesh attach\", see \"mesh attach --help\""
 
-    /// The options, and whether each takes a value.
-    private static let options: [String: Bool] = [
-        "--tables": true, "--counters": true, "--sets": true, "--merges": true, "--append-only": true, "--name": true,
-        "--dry-run": false, "--conflicts": false, "--restore": true, "--dismiss": true, "--unshare": true,
-    ]
-
     static func main() {
-        // A database that this program creates is private to its owner; an existing one keeps its mode.
+        // The files that this program creates are private to their owner; an existing one keeps its mode.
         _ = umask(0o077)
-        var operands: [String] = []
-        var options: [String: String] = [:]
-        var rest = CommandLine.arguments.dropFirst()
-        while let next = rest.popFirst() {
-            if next == "--help" || next == "-h" { return Console.print(usage) }
-            guard next.hasPrefix("--") else {
-                operands.append(next)
-                continue
-            }
-            guard let hasValue = Self.options[next], let value = hasValue ? rest.popFirst() : "" else {
-                failWithUsage("\(next) is not an option, or its value is missing")
-            }
-            options[next] = value
-        }
-        guard operands.count == 2 else { failWithUsage("expected the folder of a node and a database") }
-        let path = operands[1]
-        guard FileManager.default.fileExists(atPath: path) else { failWithUsage("\(path): there is no such file") }
+        let arguments = CommandLine.arguments.dropFirst()
+        if arguments.contains("--help") || arguments.contains("-h") { return Console.print(usage) }
+        var path = ""
         do {
-            try run(operands[0], path, options)
+            let options = try AttachOptions(arguments)
+            path = options.path
+            guard FileManager.default.fileExists(atPath: path) else {
+                throw UsageError("\(path): there is no such file")
+            }
+            exit(try run(options) ? 0 : 1)
+        } catch let error as UsageError {
+            fail("\(error.reason)\n\"mesh attach --help\" lists the options.")
         } catch {
-            fail("\(path): \(error)", status: 2)
+            fail("\(path): \(error)")
         }
     }
 
-    private static func run(_ folder: String, _ path: String, _ options: [String: String]) throws {
-        let tables = tables(options)
-        if options["--dry-run"] != nil {
-            let errors = try SharedDatabase.validationErrors(for: tables, in: path)
-            for problem in errors { Console.print(problem) }
-            if !errors.isEmpty { exit(1) }
-            return Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")
-        }
-        let database = try SharedDatabase(path)
-        if options["--conflicts"] != nil { return try show(database) }
-        for option in ["--restore", "--dismiss"] {
-            guard let number = options[option] else { continue }
+    /// Performs the action of a command line, and returns whether its result is positive.
+    private static func run(_ options: AttachOptions) throws -> Bool {
+        switch options.action {
+        case "--dry-run": return try dryRun(options)
+        case "--status": return try showStatus(options["--json"] == nil ? .text : .json, options)
+        case "--metrics": return try showStatus(.metrics, options)
+        case "--verify": return try verify(options)
+        case "--conflicts": try showConflicts(openForReading(options.path))
+        case "--restore", "--dismiss":
+            let database = try SharedDatabase(options.path)
+            let number = options["--restore"] ?? options["--dismiss"] ?? ""
             guard let conflict = try database.conflicts.first(where: { "\($0.id)" == number }) else {
-                failWithUsage("there is no conflict \(number)")
+                throw UsageError("there is no conflict \(number)")
             }
-            return option == "--restore" ? try database.restore(conflict) : try database.dismiss(conflict)
+            if options.action == "--restore" { try database.restore(conflict) } else { try database.dismiss(conflict) }
+        case "--unshare":
+            let database = try SharedDatabase(options.path)
+            for name in options.list("--unshare") { try database.unshare(name) }
+        default:
+            let syncLoop = try attach(options.tables, options)
+            Console.print("\(options.path) is attached: \(try syncLoop.database.sharedTables.joined(separator: ", "))")
+            syncLoop.run()
         }
-        if let names = options["--unshare"] {
-            for name in names.split(separator: ",") { try database.unshare(String(name)) }
-            return
-        }
-        let name = options["--name"] ?? URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
-        guard (1...SyncChannel.nameLimit).contains(name.utf8.count) else {
-            failWithUsage("a database name must be 1 to \(SyncChannel.nameLimit) bytes long: choose one with --name")
-        }
-        try database.share(tables)
-        let shared = try database.sharedTables
-        if shared.isEmpty { failWithUsage("no table is shared yet: name some with --tables") }
-        guard lock(path) else { failWithUsage("\(path): another \"mesh attach\" is running for this database") }
-        Console.print("\(path) is attached: \(shared.joined(separator: ", "))")
-        var syncLoop = SyncLoop(folder: folder, database: database, path: path, name: name)
-        syncLoop.run()
+        return true
     }
 
-    /// Parses the tables and their merge rules from the options.
-    private static func tables(_ options: [String: String]) -> [SharedTable] {
-        func list(_ name: String) -> [String] { options[name]?.split(separator: ",").map { String($0) } ?? [] }
-        var tables = list("--tables").map { SharedTable($0) }
-        func change(_ option: String, _ name: String, _ change: (inout SharedTable, String) -> Void) {
-            let parts = name.split(separator: ".", maxSplits: 1).map { String($0) }
-            guard let index = tables.firstIndex(where: { $0.name == parts.first }) else {
-                failWithUsage("\(option) names \(name), but the table is not in --tables")
-            }
-            change(&tables[index], parts.count > 1 ? parts[1] : "")
+    private static func dryRun(_ options: AttachOptions) throws -> Bool {
+        let tables = try options.tables
+        guard !tables.isEmpty else { throw UsageError("--dry-run needs --tables") }
+        let errors = try SharedDatabase.validationErrors(for: tables, in: options.path)
+        for error in errors { Console.print(error) }
+        guard errors.isEmpty else { return false }
+        Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")
+        for warning in try SharedDatabase.warnings(for: tables, in: options.path) { Console.print("note: \(warning)") }
+        return true
+    }
+
+    /// Shares tables, and returns the loop that syncs the database.
+    private static func attach(_ tables: [SharedTable], _ options: AttachOptions) throws -> SyncLoop {
+        let (name, verifyInterval, path) = (try options.name, try options.verifyInterval, options.path)
+        let database = try SharedDatabase(path)
+        guard lock(path) else { throw UsageError("\(path): another \"mesh attach\" is running for this database") }
+        // A service keeps its command line when a migration renames or drops one of the tables.
+        let gone = try tables.filter { try database.wasShared($0.name) }
+        for table in gone { Console.print("--tables names \(table.name), which was renamed or dropped") }
+        let (present, known) = (tables.filter { !gone.contains($0) }, try database.sharedTables)
+        try database.share(present)
+        let new = present.filter { !known.contains($0.name) }
+        if !new.isEmpty {
+            for warning in try SharedDatabase.warnings(for: new, in: path) { Console.print("note: \(warning)") }
         }
-        for name in list("--append-only") { change("--append-only", name) { table, _ in table.isAppendOnly = true } }
-        for name in list("--counters") { change("--counters", name) { $0.counters.append($1) } }
-        for name in list("--sets") { change("--sets", name) { $0.sets.append($1) } }
-        for rule in options["--merges"]?.split(separator: ";") ?? [] {
-            let parts = rule.split(separator: "=", maxSplits: 1).map { part in
-                String(part.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
-            }
-            guard parts.count == 2 else { failWithUsage("--merges needs TABLE.COLUMN=SQL, not \(rule)") }
-            change("--merges", parts[0]) { $0.merges[$1] = parts[1] }
-        }
-        return tables
+        if try database.sharedTables.isEmpty { throw UsageError("no table is shared yet: name some with --tables") }
+        let channel = SyncChannel(folder: options.folder, name: name)
+        return SyncLoop(database, path: path, channel: channel, verifyInterval: verifyInterval)
     }
 
     /// Takes a lock that prevents a second process from writing the same keys, and holds it until the process exits.
@@ -105,21 +93,39 @@ enum Attach {
         return file < 0 || flock(file, LOCK_EX | LOCK_NB) == 0
     }
 
-    private static func show(_ database: SharedDatabase) throws {
+    private static func showStatus(_ format: AttachmentStatus.Format, _ options: AttachOptions) throws -> Bool {
+        if let result = try ControlSocket.send(.status(format), node: options.folder, database: options.path) {
+            return result
+        }
+        let database = try openForReading(options.path)
+        for line in try AttachmentStatus(database, RowCounts(database)).lines(format) { Console.printVerbatim(line) }
+        return format == .metrics
+    }
+
+    /// Asks the running attachment to verify the database, or else attaches it for as long as that takes.
+    private static func verify(_ options: AttachOptions) throws -> Bool {
+        try ControlSocket.send(.verify, node: options.folder, database: options.path) ?? attach([], options).verify()
+    }
+
+    /// Opens a database so that reading its state takes no write lock.
+    private static func openForReading(_ path: String) throws -> SharedDatabase {
+        let database = try SharedDatabase(path)
+        database.defersBookkeeping = true
+        return database
+    }
+
+    private static func showConflicts(_ database: SharedDatabase) throws {
         for conflict in try database.conflicts { Console.print("\(conflict.id): \(conflict)") }
         for parked in try database.parkedRows {
             let row = parked.row.map { $0.description }.joined(separator: ", ")
             Console.print("\(parked.table): \(row) is parked: \(parked.reason)")
         }
+        for orphan in try database.orphans { Console.print(orphan) }
         for reason in try database.blockedReasons { Console.print("remote changes are waiting for \(reason)") }
     }
 
-    private static func failWithUsage(_ reason: String) -> Never {
-        fail("\(reason)\n\"mesh attach --help\" lists the options.", status: 2)
-    }
-
-    private static func fail(_ text: String, status: Int32) -> Never {
+    private static func fail(_ text: String) -> Never {
         for line in "mesh: \(text)".split(separator: "\n") { Console.print(line, to: STDERR_FILENO) }
-        exit(status)
+        exit(2)
     }
 }

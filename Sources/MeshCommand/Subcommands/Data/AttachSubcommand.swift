@@ -26,10 +26,18 @@ enum AttachSubcommand {
                 name: "--name", value: "NAME",
                 summary: "the database's name on all nodes (default: file name without .db)"
             ),
-            Option(name: "--dry-run", value: nil, summary: "only check whether the tables can be shared"),
+            Option(
+                name: "--verify-interval", value: "SECONDS",
+                summary: "the time between automatic comparisons, or 0 for none (default: 600)"),
+            Option(name: "--dry-run", value: nil, summary: "only check whether the tables can be shared, and how"),
+            Option(name: "--status", value: nil, summary: "show the peers, their lag, and what needs attention"),
+            Option(name: "--json", value: nil, summary: "with --status: print JSON"),
+            Option(name: "--metrics", value: nil, summary: "print the status in the text format of Prometheus"),
+            Option(
+                name: "--verify", value: nil, summary: "compare the tables with those of all peers, and repair them"),
             Option(
                 name: "--conflicts", value: nil,
-                summary: "list values that lost a conflict, withheld rows, and changes waiting for a schema"),
+                summary: "list values that lost a conflict, parked rows, orphans and waiting changes"),
             Option(name: "--restore", value: "N", summary: "replace the winner of conflict N with the losing value"),
             Option(name: "--dismiss", value: "N", summary: "discard the losing value of conflict N"),
             Option(name: "--unshare", value: "NAME,...", summary: "stop sharing tables; their rows stay"),
@@ -40,12 +48,13 @@ enum AttachSubcommand {
             needs the program mesh-attach, next to mesh or in PATH.
             """,
         exitStatuses: [
-            .success: "--dry-run, --conflicts, --restore, --dismiss or --unshare succeeded",
-            .failure: "--dry-run: the tables cannot be shared",
+            .success: "success; after --verify, the tables are equal",
+            .failure: "--dry-run: cannot be shared; --verify: different or not compared; --status: not attached",
             .usage: "invalid arguments, mesh-attach is missing, or the database cannot be used",
         ],
         examples: [
             ("mesh attach a app.db --tables notes,tags", "through the node in folder a"),
+            ("mesh attach a app.db --verify", "check that all machines have the same rows"),
             ("mesh attach a app.db --conflicts", "list conflicting concurrent writes"),
         ],
         operandKind: .wordAndFiles([]),

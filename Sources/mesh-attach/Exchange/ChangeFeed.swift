@@ -20,11 +20,12 @@ final class ChangeFeed: Sendable {
 
     private let updates = Mutex(Updates())
     private let channel: SyncChannel
+    private let isCancelled: Atomic<Bool> = Atomic(false)
 
     init(_ channel: SyncChannel) {
         self.channel = channel
         DispatchQueue(label: "mesh.inbox").async { [self] in
-            while true {
+            while !isCancelled.load(ordering: .relaxed) {
                 do {
                     try follow()
                 } catch {
@@ -41,9 +42,12 @@ final class ChangeFeed: Sendable {
         try client.streamLines("\(channel.path)?keys&follow") { line in
             guard let change = try? JSON(parsing: line), let key = change["key"]?.string else { return true }
             updates.withLock { $0.values[key] = change["value"]?.string ?? "" }
-            return true
+            return !isCancelled.load(ordering: .relaxed)
         }
     }
+
+    /// Ends the thread at the next change.
+    func cancel() { isCancelled.store(true, ordering: .relaxed) }
 
     func take() -> Updates {
         updates.withLock { updates in

@@ -3,9 +3,7 @@ import MeshCore
 
 /// Encodes values as versioned Base64, because the node's control API would return binary values in hexadecimal.
 enum Base64Codec {
-    private static let version: UInt8 = 1
-
-    static func encode(_ value: some WireCodable) -> [UInt8] {
+    static func encode(_ value: some WireCodable, version: UInt8 = 1) -> [UInt8] {
         var writer = WireWriter()
         writer.byte(version)
         value.encode(into: &writer)
@@ -13,10 +11,11 @@ enum Base64Codec {
     }
 
     /// Decodes a value, or returns `nil` if it is invalid or has another format version.
-    static func decode<Value: WireCodable>(_ text: String) -> Value? {
+    static func decode<Value: WireCodable>(_ text: String, version: UInt8 = 1) -> Value? {
         guard let data = Data(base64Encoded: text) else { return nil }
-        var reader = WireReader(Bytes([UInt8](data)))
+        var reader = WireReader([UInt8](data))
         guard (try? reader.byte()) == version else { return nil }
         return try? Value(from: &reader)
     }
+
 }

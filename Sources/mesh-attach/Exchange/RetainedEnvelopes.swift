@@ -5,13 +5,7 @@ import MeshTables
 ///
 /// Small batches that are sent together share an envelope, and numbers are reused.
 struct RetainedEnvelopes {
-    private struct Entry {
-        var envelope: Envelope
-        /// The IDs of the batches in the envelope.
-        var batchIDs: [(author: NodeID, stamp: HybridLogicalClock.Stamp)]
-    }
-
-    private var entries: [Int: Entry] = [:]
+    private var entries: [Int: Envelope] = [:]
     /// A lower bound for the first unused number.
     private var firstFree = 0
     /// The envelope to which the next small batch is added.
@@ -20,15 +14,17 @@ struct RetainedEnvelopes {
     private(set) var changed: Set<Int> = []
 
     /// Returns the envelope with a number, or `nil` if it must be deleted.
-    func envelope(_ number: Int) -> Envelope? { entries[number]?.envelope }
+    func envelope(_ number: Int) -> Envelope? { entries[number] }
+
+    /// The batches in the envelopes.
+    var batchIDs: [Envelope.BatchID] { entries.values.flatMap { $0.batchIDs } }
 
     mutating func add(_ batch: Batch) {
         let parts = Envelope.parts(of: batch.bytes, batch.author, batch.stamp.rawValue)
         if parts.count == 1, let open, var entry = entries[open],
-            entry.envelope.byteCount + batch.bytes.count <= Envelope.byteLimit
+            entry.byteCount + parts[0].bytes.count <= Envelope.byteLimit
         {
-            entry.envelope.parts += parts
-            entry.batchIDs.append((batch.author, batch.stamp))
+            entry.parts += parts
             entries[open] = entry
             changed.insert(open)
             return
@@ -36,7 +32,7 @@ struct RetainedEnvelopes {
         for part in parts {
             while entries[firstFree] != nil { firstFree += 1 }
             let number = firstFree
-            entries[number] = Entry(envelope: Envelope([part]), batchIDs: [(batch.author, batch.stamp)])
+            entries[number] = Envelope([part])
             changed.insert(number)
             if parts.count == 1 { open = number }
         }
@@ -44,7 +40,7 @@ struct RetainedEnvelopes {
 
     /// Removes the envelopes whose batches all peers have applied.
     mutating func remove(heldBy others: SyncProgress) {
-        for (number, entry) in entries where entry.batchIDs.allSatisfy({ others[$0.author] >= $0.stamp }) {
+        for (number, entry) in entries where entry.batchIDs.allSatisfy({ others[$0.author].rawValue >= $0.stamp }) {
             entries[number] = nil
             firstFree = min(firstFree, number)
             changed.insert(number)

@@ -2,6 +2,12 @@ import MeshCore
 
 /// One value in the sync channel: several small batches, or one part of a large batch or snapshot.
 struct Envelope: Equatable, WireCodable {
+    /// Identifies a batch.
+    struct BatchID: Hashable {
+        let author: NodeID
+        let stamp: UInt64
+    }
+
     /// A batch or snapshot, or a fragment of one.
     struct Part: Hashable, WireCodable {
         /// The author and `stamp` identify the batch or snapshot that the part belongs to.
@@ -43,12 +49,16 @@ struct Envelope: Equatable, WireCodable {
     static let byteLimit = 18 << 10
 
     var parts: [Part] = []
+    /// The batches whose last part is in this envelope.
+    var completedBatchIDs: [BatchID] { Envelope(parts.filter { $0.index == $0.count - 1 }).batchIDs }
+    var batchIDs: [BatchID] { parts.map { BatchID(author: $0.author, stamp: $0.stamp) } }
     var byteCount: Int { parts.reduce(0) { $0 + $1.bytes.count + 32 } }
 
     init(_ parts: [Part]) { self.parts = parts }
 
-    /// Splits a batch or snapshot into parts.
-    static func parts(of bytes: Bytes, _ author: NodeID, _ stamp: UInt64) -> [Part] {
+    /// Compresses a batch or snapshot, and splits it into parts.
+    static func parts(of content: Bytes, _ author: NodeID, _ stamp: UInt64) -> [Part] {
+        let bytes = Compression.compress(content)
         let count = max(1, (bytes.count + byteLimit - 1) / byteLimit)
         return (0..<count).map { Part(of: bytes, $0, count, author, stamp) }
     }

@@ -8,6 +8,7 @@ import MeshRuntime
 /// | `ID` | the ``PeerProgress`` of a database, which is written before its other keys |
 /// | `ID/N` | an ``Envelope`` with batches that peers lack |
 /// | `ID/state/N` | a part of a snapshot, for a database that lacks compacted batches |
+/// | `ID/request/PEER`, `ID/reply/PEER` | the latest ``ComparisonMessage`` of each kind for a peer |
 struct SyncChannel: Sendable {
     /// A key with its new value; `nil` deletes it.
     typealias Write = (key: String, value: [UInt8]?)

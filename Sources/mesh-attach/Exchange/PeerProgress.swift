@@ -3,6 +3,9 @@ import MeshTables
 
 /// The sync status that a database publishes to its peers.
 struct PeerProgress: Equatable, WireCodable {
+    /// The format of this build's batches and snapshots.
+    static let currentFormat: UInt64 = 2
+
     /// The host name and file path, for display.
     var location: Bytes
     /// The node ID and file path, which stay the same when a restored or recreated file gets a new author ID.
@@ -17,6 +20,26 @@ struct PeerProgress: Equatable, WireCodable {
     var time: UInt64 = 0
     /// Identifies the writing process, because a restarted process has lost any partially received snapshot.
     var incarnation = UInt64.random(in: 0...UInt64(UInt32.max))
+    /// The format of the database's batches and snapshots; the status of format 1 ends before this field.
+    var format: UInt64 = currentFormat
+
+    /// Why changes cannot be exchanged in both directions with this database.
+    var incompatibility: String? {
+        if format < Self.currentFormat {
+            "it runs an older mesh: its changes arrive here, and changes from here are kept until it is upgraded"
+        } else if format > Self.currentFormat {
+            "its changes were written by a newer mesh, and are kept until this machine is upgraded"
+        } else {
+            nil
+        }
+    }
+
+    /// Returns the batches that the database `author` has, given those that this one has.
+    ///
+    /// The reported progress may predate the peer's own latest changes, which it certainly has.
+    func progress(of author: NodeID, knownTo local: SyncProgress) -> SyncProgress {
+        progress.without(author).union(with: local.only(author))
+    }
 
     init(location: Bytes) { self.location = location }
 
@@ -28,6 +51,7 @@ struct PeerProgress: Equatable, WireCodable {
         writer.node(snapshotSource)
         writer.number(time)
         writer.number(incarnation)
+        writer.number(format)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -38,5 +62,6 @@ struct PeerProgress: Equatable, WireCodable {
         self.snapshotSource = try reader.optionalNode()
         self.time = try reader.number()
         self.incarnation = try reader.number()
+        self.format = reader.remaining > 0 ? try reader.number() : 1
     }
 }

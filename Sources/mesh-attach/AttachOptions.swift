@@ -1,0 +1,122 @@
+import FoundationEssentials
+import MeshTables
+
+/// The command line of `mesh-attach`.
+struct AttachOptions {
+    /// An invalid command line.
+    struct UsageError: Error {
+        let reason: String
+
+        init(_ reason: String) { self.reason = reason }
+    }
+
+    /// The options that replace the default action, which is to sync until stopped.
+    private static let actions: [String] = [
+        "--dry-run", "--status", "--metrics", "--verify", "--conflicts", "--restore", "--dismiss", "--unshare",
+    ]
+
+    /// The options, and whether each takes a value.
+    private static let known: [String: Bool] = [
+        "--tables": true, "--counters": true, "--sets": true, "--merges": true, "--append-only": true, "--name": true,
+        "--verify-interval": true, "--dry-run": false, "--status": false, "--json": false, "--metrics": false,
+        "--verify": false, "--conflicts": false, "--restore": true, "--dismiss": true, "--unshare": true,
+    ]
+
+    /// The folder of the node.
+    let folder: String
+    /// The path of the database.
+    let path: String
+    /// One of ``actions``, or `nil` for the default action.
+    let action: String?
+    private let values: [String: String]
+
+    init(_ arguments: some Collection<String>) throws(UsageError) {
+        var operands: [String] = []
+        var values: [String: String] = [:]
+        var rest = Array(arguments)[...]
+        while let next = rest.popFirst() {
+            guard next.hasPrefix("--") else {
+                operands.append(next)
+                continue
+            }
+            guard let hasValue = Self.known[next], let value = hasValue ? rest.popFirst() : "" else {
+                throw UsageError("\(next) is not an option, or its value is missing")
+            }
+            values[next] = value
+        }
+        guard operands.count == 2 else { throw UsageError("expected the folder of a node and a database") }
+        let actions = Self.actions.filter { values[$0] != nil }
+        guard actions.count <= 1 else { throw UsageError("\(actions[0]) and \(actions[1]) cannot be combined") }
+        guard values["--json"] == nil || actions == ["--status"] else { throw UsageError("--json needs --status") }
+        self.folder = operands[0]
+        self.path = operands[1]
+        self.action = actions.first
+        self.values = values
+    }
+
+    subscript(option: String) -> String? { values[option] }
+
+    func list(_ option: String) -> [String] { values[option]?.split(separator: ",").map { String($0) } ?? [] }
+
+    /// The name of the database on all nodes.
+    var name: String {
+        get throws(UsageError) {
+            let name = values["--name"] ?? URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
+            let limit = SyncChannel.nameLimit
+            guard (1...limit).contains(name.utf8.count) else {
+                throw UsageError("a database name must be 1 to \(limit) bytes long: choose one with --name")
+            }
+            return name
+        }
+    }
+
+    /// The seconds between periodic comparisons with the peers; zero turns them off.
+    var verifyInterval: Double {
+        get throws(UsageError) {
+            guard let text = values["--verify-interval"] else { return 600 }
+            guard let seconds = UInt32(text) else {
+                throw UsageError("--verify-interval needs a whole number of seconds, not \(text)")
+            }
+            return Double(seconds)
+        }
+    }
+
+    /// The tables to share, with their merge rules.
+    var tables: [SharedTable] {
+        get throws(UsageError) {
+            var tables = list("--tables").map { SharedTable($0) }
+            func column(_ option: String, _ name: String) throws(UsageError) -> (table: Int, name: String) {
+                // The longest name wins, because that of a table may contain a dot.
+                let matches = tables.indices.filter { name.hasPrefix(tables[$0].name + ".") }
+                guard let index = matches.max(by: { tables[$0].name.count < tables[$1].name.count }) else {
+                    guard name.contains(".") else { throw UsageError("\(option) needs TABLE.COLUMN, not \(name)") }
+                    throw UsageError("\(option) names \(name), but the table is not in --tables")
+                }
+                return (index, String(name.dropFirst(tables[index].name.count + 1)))
+            }
+            for name in list("--append-only") {
+                guard let index = tables.firstIndex(where: { $0.name == name }) else {
+                    throw UsageError("--append-only names \(name), but the table is not in --tables")
+                }
+                tables[index].isAppendOnly = true
+            }
+            for name in list("--counters") {
+                let column = try column("--counters", name)
+                tables[column.table].counters.append(column.name)
+            }
+            for name in list("--sets") {
+                let column = try column("--sets", name)
+                tables[column.table].sets.append(column.name)
+            }
+            for rule in values["--merges"]?.split(separator: ";") ?? [] {
+                let parts = rule.split(separator: "=", maxSplits: 1).map { part in
+                    String(part.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
+                }
+                guard parts.count == 2 else { throw UsageError("--merges needs TABLE.COLUMN=SQL, not \(rule)") }
+                let column = try column("--merges", parts[0])
+                tables[column.table].merges[column.name] = parts[1]
+            }
+            return tables
+        }
+    }
+}

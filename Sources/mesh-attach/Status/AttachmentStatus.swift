@@ -1,0 +1,127 @@
+import MeshCore
+import MeshTables
+
+/// The report of `--status` and `--metrics`.
+struct AttachmentStatus {
+    /// The form of the report.
+    enum Format: String {
+        case text, json, metrics
+    }
+
+    /// Another database with the same name.
+    struct Peer {
+        let id: NodeID
+        let location: String
+        /// The number of batches that the peer has not acknowledged, and the age of the oldest in seconds.
+        let batches: Int
+        let lag: Int
+        let incompatibility: String?
+        let verification: VerificationRecord
+    }
+
+    /// The version of the JSON form.
+    private static let version: Int = 1
+
+    private let tables: [String]
+    private let waiting: [WaitingChanges]
+    private let counts: RowCounts
+    /// Whether an attachment is running; only it knows the remaining fields.
+    var isAttached: Bool = false
+    var error: String?
+    var peers: [Peer] = []
+    var missedChanges: Int = 0
+    var differingRows: Int = 0
+
+    init(_ database: SharedDatabase, _ counts: RowCounts) throws {
+        self.tables = try database.sharedTables
+        self.waiting = try database.waitingChanges
+        self.counts = counts
+    }
+
+    /// Returns the lines of the report, with control characters escaped.
+    func lines(_ format: Format) -> [String] {
+        switch format {
+        case .text: text.map { Console.escaped($0) }
+        case .json: [json.description]
+        case .metrics: metrics
+        }
+    }
+
+    private var text: [String] {
+        var lines = ["\(isAttached ? "attached" : "not attached through this node"): \(tables.joined(separator: ", "))"]
+        if let error { lines.append("error: \(error)") }
+        if isAttached, peers.isEmpty { lines.append("no other database is attached") }
+        for peer in peers {
+            let batches = Console.count(peer.batches, "batch", plural: "batches")
+            let lag = peer.batches == 0 ? "up to date" : "\(batches) unacknowledged, lag \(peer.lag) s"
+            let age = peer.verification.equalTime.map { Int(Clocks.unixTime) - Int($0) }
+            lines.append("\(peer.location): \(lag), \(age.map { "verified \($0) s ago" } ?? "not verified yet")")
+            if let reason = peer.incompatibility { lines.append("  \(reason)") }
+            lines += peer.verification.differentTables.map { "  \($0) differs, and cannot be repaired" }
+        }
+        lines += waiting.map { "remote changes are waiting for \($0.reason)" }
+        lines.append(counts.summary)
+        if isAttached {
+            let (missed, differing) = (Console.count(missedChanges, "missed change"), differingRows)
+            lines.append("found since the start: \(missed), \(Console.count(differing, "differing row"))")
+        }
+        return lines
+    }
+
+    private var json: JSON {
+        let peers = peers.map { peer -> JSON in
+            [
+                "id": .text("\(peer.id)"), "location": .text(peer.location),
+                "unacknowledged_batches": .count(peer.batches), "lag_seconds": .count(peer.lag),
+                "incompatibility": peer.incompatibility.map { .text($0) } ?? .null,
+                "verified_at": peer.verification.equalTime.map { .number($0) } ?? .null,
+                "different_tables": .texts(peer.verification.differentTables),
+            ]
+        }
+        return [
+            "format": .count(Self.version), "attached": .flag(isAttached), "error": error.map { .text($0) } ?? .null,
+            "tables": .texts(tables), "peers": .list(peers),
+            "waiting": .list(waiting.map { ["reason": .text($0.reason), "batches": .count($0.count)] }),
+            "conflicts": .count(counts.conflicts), "parked_rows": .count(counts.parkedRows),
+            "orphans": .count(counts.orphans), "missed_changes": .count(missedChanges),
+            "differing_rows": .count(differingRows),
+        ]
+    }
+
+    /// The report in the text format of Prometheus.
+    private var metrics: [String] {
+        func label(_ name: String, _ value: String) -> String {
+            let escaped = Console.escaped(value).replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+            return "\(name)=\"\(escaped)\""
+        }
+        func family(_ name: String, _ help: String, _ samples: [(labels: String, value: Int)]) -> [String] {
+            let (name, kind) = ("mesh_attach_\(name)", name.hasSuffix("_total") ? "counter" : "gauge")
+            return ["# HELP \(name) \(help)", "# TYPE \(name) \(kind)"]
+                + samples.map { "\(name)\($0.labels.isEmpty ? "" : "{\($0.labels)}") \($0.value)" }
+        }
+        func single(_ name: String, _ help: String, _ value: Int) -> [String] { family(name, help, [("", value)]) }
+        func perPeer(_ name: String, _ help: String, _ value: (Peer) -> Int) -> [String] {
+            family(
+                name, help, peers.map { ("\(label("peer", "\($0.id)")),\(label("location", $0.location))", value($0)) })
+        }
+        let reasons = Set(waiting.map { $0.reason }).sorted().map { (label("reason", $0), 1) }
+        let families: [[String]] = [
+            single("up", "Whether an attachment is running without an error.", isAttached && error == nil ? 1 : 0),
+            perPeer("lag_seconds", "The age of the oldest batch that a peer has not acknowledged.") { $0.lag },
+            perPeer("unacknowledged_batches", "Batches that a peer has not acknowledged.") { $0.batches },
+            perPeer("verified_timestamp_seconds", "When a peer's tables were last found equal, or 0.") {
+                Int($0.verification.equalTime ?? 0)
+            },
+            perPeer("different_tables", "Tables that still differ after their repair.") {
+                $0.verification.differentTables.count
+            },
+            family("waiting", "1 for each reason for which remote changes are waiting.", reasons),
+            single("conflicts", "Values that lost to a concurrent write.", counts.conflicts),
+            single("parked_rows", "Rows that are withheld from their table.", counts.parkedRows),
+            single("orphans", "Rows whose foreign key refers to a missing row.", counts.orphans),
+            single("missed_changes_total", "Changed rows that only a scan has found.", missedChanges),
+            single("differing_rows_total", "Row versions that only one of two databases had.", differingRows),
+        ]
+        return families.flatMap { $0 }
+    }
+}

@@ -1,0 +1,54 @@
+import MeshTables
+
+/// Prints the conditions of an attachment when they begin and end.
+final class StatusLog {
+    /// The seconds for which changes may wait for other changes unreported, because batches arrive in any order.
+    private static let reorderingTime: Double = 10
+
+    /// The reason why the last step failed.
+    private(set) var error: String?
+    /// The time since which changes have waited for each reason, and the reasons that have been printed.
+    private var waitingTimes: [String: Double] = [:]
+    private var printedReasons: Set<String> = []
+    private var counts: RowCounts = RowCounts()
+    private var areCountsStale: Bool = true
+    private let budget: WorkBudget = WorkBudget()
+
+    /// Prints an error unless it repeats the previous one.
+    func report(_ error: any Error) {
+        let text = "\(error)"
+        if text != self.error { Console.print(text) }
+        self.error = text
+    }
+
+    func clearError() { error = nil }
+
+    func tablesChanged() { areCountsStale = true }
+
+    func update(_ database: SharedDatabase) throws {
+        let (waiting, now) = (try database.waitingChanges, Clocks.now)
+        waitingTimes = Dictionary(waiting.map { ($0.reason, waitingTimes[$0.reason] ?? now) }, uniquingKeysWith: min)
+        for reason in printedReasons.sorted() where waitingTimes[reason] == nil {
+            printedReasons.remove(reason)
+            Console.print("remote changes are no longer waiting for \(reason)")
+        }
+        for changes in waiting
+        where changes.isForSchema || now - waitingTimes[changes.reason, default: now] > Self.reorderingTime {
+            if printedReasons.insert(changes.reason).inserted {
+                Console.print("remote changes are waiting for \(changes.reason)")
+            }
+        }
+        _ = try rowCounts(database)
+    }
+
+    /// Returns the counts, which lag behind large tables, and prints them if one has grown.
+    func rowCounts(_ database: SharedDatabase) throws -> RowCounts {
+        guard areCountsStale, budget.isAvailable else { return counts }
+        let new = try budget.spend { try RowCounts(database) }
+        if new.conflicts > counts.conflicts || new.parkedRows > counts.parkedRows || new.orphans > counts.orphans {
+            Console.print("\(new.summary); --conflicts lists them")
+        }
+        (counts, areCountsStale) = (new, false)
+        return counts
+    }
+}

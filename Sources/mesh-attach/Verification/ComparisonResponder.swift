@@ -1,0 +1,56 @@
+import MeshCore
+import MeshTables
+
+/// The responder's side of one session of a ``Comparison``.
+final class ComparisonResponder {
+    /// The seconds to wait for batches that the initiator has applied and this database has not.
+    private static let catchUpTimeout: Double = 5
+
+    let session: UInt64
+    private(set) var activeTime: Double = Clocks.now
+    /// Whether the initiator has sent all its digests, and each has matched.
+    private(set) var isEqual: Bool = false
+    private var hasMismatch: Bool = false
+    private var digests: [TableDigest]?
+    private var rows: RowSketch?
+
+    init(session: UInt64) { self.session = session }
+
+    /// Returns the reply to a request, or `nil` if it has to wait.
+    func reply(to request: ComparisonMessage.Body, _ database: SharedDatabase, _ contents: LocalContents) throws
+        -> ComparisonMessage.Body?
+    {
+        switch request {
+        case .compare(let progress, let theirs, let isPeriodic, let isLast):
+            if digests == nil {
+                let own = try database.progress
+                guard own == progress else {
+                    return progress.covers(own) && Clocks.now - activeTime < Self.catchUpTimeout ? nil : .unavailable
+                }
+                if !isPeriodic { contents.invalidate(isUnexplained: false) }
+                guard let found = try contents.digests(database, isPeriodic: isPeriodic), found.progress == progress
+                else { return .unavailable }
+                digests = found.tables
+            }
+            let mine = theirs.compactMap { other in digests?.first { $0.table == other.table } }
+            hasMismatch = hasMismatch || mine != theirs
+            isEqual = isLast && !hasMismatch
+            return .digests(mine)
+        case .encode(let table, let first, let count):
+            guard try database.sharedTables.contains(table), first == 0 || rows?.table == table else {
+                return .unavailable
+            }
+            if first == 0 { rows = try RowSketch(of: table, in: database, salt: session) }
+            rows?.extend(to: first + count)
+            activeTime = Clocks.now
+            return rows.map { .symbols(Array($0.sketch.symbols[first..<(first + count)])) }
+        case .resend(let table, let hashes):
+            guard try database.sharedTables.contains(table) else { return .unavailable }
+            var resent = TableRepair.Resent()
+            try resent.resend(hashes, of: table, in: database)
+            activeTime = Clocks.now
+            return .resent(count: resent.count, keys: resent.keys)
+        case .digests, .unavailable, .symbols, .resent: return .unavailable
+        }
+    }
+}
