@@ -38,7 +38,7 @@ enum Attach {
         case "--status": return try showStatus(options["--json"] == nil ? .text : .json, options)
         case "--metrics": return try showStatus(.metrics, options)
         case "--verify": return try verify(options)
-        case "--conflicts": try showConflicts(openForReading(options.path))
+        case "--conflicts": try showConflicts(SharedDatabase.deferring(options.path))
         case "--restore", "--dismiss":
             let database = try SharedDatabase(options.path)
             let number = options["--restore"] ?? options["--dismiss"] ?? ""
@@ -71,7 +71,7 @@ enum Attach {
     /// Shares tables, and returns the loop that syncs the database.
     private static func attach(_ tables: [SharedTable], _ options: AttachOptions) throws -> SyncLoop {
         let (name, verifyInterval, path) = (try options.name, try options.verifyInterval, options.path)
-        let database = try SharedDatabase(path)
+        let database = try SharedDatabase.deferring(path)
         guard lock(path) else { throw UsageError("\(path): another \"mesh attach\" is running for this database") }
         // A service keeps its command line when a migration renames or drops one of the tables.
         let gone = try tables.filter { try database.wasShared($0.name) }
@@ -97,7 +97,7 @@ enum Attach {
         if let result = try ControlSocket.send(.status(format), node: options.folder, database: options.path) {
             return result
         }
-        let database = try openForReading(options.path)
+        let database = try SharedDatabase.deferring(options.path)
         for line in try AttachmentStatus(database, RowCounts(database)).lines(format) { Console.printVerbatim(line) }
         return format == .metrics
     }
@@ -105,13 +105,6 @@ enum Attach {
     /// Asks the running attachment to verify the database, or else attaches it for as long as that takes.
     private static func verify(_ options: AttachOptions) throws -> Bool {
         try ControlSocket.send(.verify, node: options.folder, database: options.path) ?? attach([], options).verify()
-    }
-
-    /// Opens a database so that reading its state takes no write lock.
-    private static func openForReading(_ path: String) throws -> SharedDatabase {
-        let database = try SharedDatabase(path)
-        database.defersBookkeeping = true
-        return database
     }
 
     private static func showConflicts(_ database: SharedDatabase) throws {

@@ -29,7 +29,6 @@ final class SyncLoop {
     private var progress: SyncProgress = SyncProgress()
 
     init(_ database: SharedDatabase, path: String, channel: SyncChannel, verifyInterval: Double) {
-        database.defersBookkeeping = true
         self.database = database
         self.path = URL(fileURLWithPath: path).standardizedFileURL.path
         self.channel = channel
@@ -91,8 +90,7 @@ final class SyncLoop {
         } catch TablesError.replaced {
             // Opening a missing file would create an empty one.
             guard FileManager.default.fileExists(atPath: path) else { throw TablesError.replaced }
-            database = try SharedDatabase(path)
-            database.defersBookkeeping = true
+            database = try SharedDatabase.deferring(path)
             Console.print("\(path) was replaced; continuing with the new file")
             restartExchange()
         }
@@ -100,7 +98,9 @@ final class SyncLoop {
 
     private func step() throws {
         defer { for notice in database.takeNotices() { Console.print(notice) } }
-        try exchange.applyReceived()
+        try exchange.detectRestore()
+        // Local changes are sent even if remote ones cannot be applied.
+        let application = Result { try exchange.applyReceived() }
         let new = try database.progress
         guard exchange.isCurrent else { return restartExchange() }
         if hasCommits || new != progress {
@@ -110,6 +110,7 @@ final class SyncLoop {
         (progress, hasCommits) = (new, false)
         try verifier.step(database, exchange)
         if try !exchange.send() { stepTime = 0 }
+        try application.get()
         let now = Clocks.now
         if now - commitTime > Self.quietTime || now - bookkeepingTime > Self.bookkeepingDelayLimit {
             bookkeepingTime = now

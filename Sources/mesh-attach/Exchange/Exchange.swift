@@ -151,6 +151,10 @@ final class Exchange {
             printOnce("a peer's snapshot cannot be used: \(error)")
         }
         snapshot = nil
+    }
+
+    /// Gives the database a new author ID if a peer has changes of the current one that it lacks.
+    func detectRestore() throws {
         for peer in peers.statuses.values { try database.noteProgress(ofPeer: peer.progress) }
     }
 
