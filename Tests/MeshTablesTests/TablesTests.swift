@@ -65,7 +65,7 @@ import Testing
         #expect(ExternalWriter("\(folder)/a.db")?.run(migration) == true)
         try other.run("UPDATE pages SET hits = hits + 5")
         try exchange(one, other)
-        for database in [one, other] { #expect(try database.rows("SELECT * FROM pages") == [[1, 16, "[2,3]"]]) }
+        for database in [one, other] { #expect(try database.rows("SELECT * FROM pages") == [[1, 16, "[2, 3]"]]) }
     }
 
     @Test func `An expression merges concurrent values in the order in which they were written`() throws {
@@ -132,18 +132,18 @@ import Testing
         #expect(throws: TablesError.forgotten) { try one.batches(after: third.progress) }
         try third.resync(with: one.snapshot())
         try exchange(one, third)
-        for database in [one, third] { #expect(try database.rows("SELECT * FROM pages") == [[1, 15], [3, 3]]) }
+        for database in [one, third] { #expect(try database.rows("SELECT * FROM pages") == [[1, 5], [3, 3]]) }
     }
 
-    @Test func `A batch waits for a missing column, as do the batches after it`() throws {
+    @Test func `Values wait for a missing column, while the rest of their rows arrives`() throws {
         let (one, other) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
         try one.run("ALTER TABLE notes ADD COLUMN colour DEFAULT 'red'")
         try one.run("INSERT INTO notes VALUES (1, 'a', 'blue')")
         _ = try one.progress
         try one.run("INSERT INTO notes (id, title) VALUES (2, 'b')")
         try exchange(one, other)
-        #expect(try other.rows("SELECT * FROM notes") == [])
-        #expect(try other.blockedReasons == ["an earlier batch of \(one.author)", "the column notes.colour"])
+        #expect(try other.rows("SELECT * FROM notes") == [[1, "a"], [2, "b"]])
+        #expect(try other.blockedReasons == ["the column notes.colour"])
         try other.run("ALTER TABLE notes ADD COLUMN colour DEFAULT 'red'")
         try exchange(one, other)
         #expect(try other.rows("SELECT * FROM notes") == [[1, "a", "blue"], [2, "b", "red"]])
@@ -195,7 +195,7 @@ import Testing
         #expect(try other.rows("PRAGMA integrity_check") == [["ok"]])
     }
 
-    @Test func `A transaction cannot commit without its change log`() throws {
+    @Test func `The body of a transaction cannot commit it`() throws {
         let (one, _) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
         #expect(throws: TablesError.ownTransaction) {
             try one.write { database in

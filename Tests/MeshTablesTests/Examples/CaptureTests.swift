@@ -1,0 +1,124 @@
+import MeshTables
+import Testing
+
+/// Capturing and applying changes under the schema features of real applications.
+@Suite struct CaptureTests {
+    @Test func `Triggers and generated columns hide no change, and fire once at the receiver`() throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (id TEXT PRIMARY KEY, net, gross AS (net * 2) STORED, revision DEFAULT 0);
+            CREATE TABLE history (net); INSERT INTO t (id, net) VALUES ('p', 1)
+            """, ["t"])
+        for name in ["a", "b"] {
+            try computers.run(
+                name,
+                """
+                CREATE TRIGGER keep AFTER UPDATE OF net ON t BEGIN INSERT INTO history VALUES (NEW.net); END;
+                CREATE TRIGGER bump AFTER UPDATE ON t BEGIN UPDATE t SET revision = revision + 1; END
+                """)
+        }
+        try computers.run("a", "UPDATE t SET net = 20")
+        try computers.expect("SELECT * FROM t, history", "p|20|40|1|20")
+    }
+
+    @Test(arguments: ["ABORT", "REPLACE", "IGNORE", "FAIL", "ROLLBACK"])
+    func `A conflict clause does not decide a collision, and triggers keep their own clauses`(clause: String) throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (id TEXT PRIMARY KEY, mail UNIQUE ON CONFLICT \(clause)); CREATE TABLE last (k UNIQUE, id);
+            INSERT INTO last VALUES (1, '');
+            CREATE TRIGGER log AFTER INSERT ON t BEGIN INSERT OR REPLACE INTO last VALUES (1, NEW.id); END
+            """, ["t"])
+        try computers.commit("a", "INSERT INTO t VALUES ('a', 'm')")
+        try computers.commit("b", "INSERT INTO t VALUES ('b', 'm')")
+        try computers.expect("SELECT t.*, last.id FROM t, last", "b|m|b")
+        #expect(try computers["a"].parkedRows.map { $0.row } == [["a", "m"]])
+    }
+
+    @Test(arguments: ["ROLLBACK, 'no'", "ABORT, 'no'", "FAIL, 'no'", "IGNORE"])
+    func `A trigger of the receiver cannot refuse a row`(action: String) throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY)", ["t"])
+        try computers.run("b", "CREATE TRIGGER no BEFORE INSERT ON t BEGIN SELECT RAISE(\(action)); END")
+        try computers.run("a", "INSERT INTO t SELECT key FROM json_each('[0,0,0,0,0,0,0,0,0,0,0,0]')")
+        try computers.expect("SELECT count(*) FROM t", "12")
+    }
+
+    @Test func `Swapped unique values and changed keys arrive as updates`() throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (id TEXT PRIMARY KEY, place UNIQUE); INSERT INTO t VALUES ('x', 1), ('y', 2), ('z', 3);
+            CREATE TABLE events (what); CREATE TABLE files (id REFERENCES t ON UPDATE CASCADE ON DELETE CASCADE);
+            INSERT INTO files VALUES ('z');
+            CREATE TRIGGER d AFTER DELETE ON t BEGIN INSERT INTO events VALUES ('deleted'); END;
+            CREATE TRIGGER u AFTER UPDATE ON t BEGIN INSERT INTO events VALUES (OLD.place || NEW.id || NEW.place); END
+            """, ["t"])
+        try computers.run(
+            "a", "UPDATE t SET place = -place WHERE place < 3; UPDATE t SET place = 3 + place WHERE place < 0")
+        try computers.run("a", "UPDATE t SET id = 'w' WHERE id = 'z'")
+        try computers.expect("SELECT rowid, * FROM t ORDER BY 1", "1|x|2 2|y|1 3|w|3")
+        #expect(computers.text("b", "SELECT * FROM events ORDER BY 1") == "1x2 2y1 3w3")
+        #expect(computers.text("b", "SELECT * FROM files") == "w")
+    }
+
+    @Test func `Counters and sets keep values that do not fit them`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id TEXT PRIMARY KEY, n, tags)", [SharedTable("t", counters: ["n"], sets: ["tags"])])
+        try computers.run("a", "INSERT INTO t VALUES ('k', 19.99, 'beach,summer'), ('l', NULL, '[2, 1]')")
+        try computers.expect("SELECT * FROM t ORDER BY id", "k|19.99|beach,summer l||[2, 1]")
+        try computers.run("a", "UPDATE t SET n = 1, tags = '[1, 3]' WHERE id = 'l'")
+        try computers.run("b", "UPDATE t SET n = 2, tags = '[2, 1, 4]' WHERE id = 'l'")
+        try computers.expect("SELECT * FROM t WHERE id = 'l'", "l|3|[1,3,4]")
+    }
+
+    @Test func `The dry run refuses what would fail later or be damaged`() throws {
+        let computers = try Computers()
+        try computers.run(
+            "a",
+            """
+            CREATE TABLE money (id PRIMARY KEY, n, tags); INSERT INTO money VALUES (1, 19.99, 'x');
+            CREATE TABLE calls (id PRIMARY KEY); CREATE TRIGGER c AFTER DELETE ON calls BEGIN SELECT own(); END;
+            CREATE TABLE mesh_log (line)
+            """)
+        let tables = [SharedTable("money", counters: ["n"], sets: ["tags"]), "calls"]
+        let errors = try SharedDatabase.validationErrors(for: tables, in: computers.path("a")).map { "\($0)" }
+        try #require(errors.count == 4)
+        for (error, part) in zip(errors, ["mesh_log", "holds 19.99", "holds 'x'", "no such function: own"]) {
+            #expect(error.contains(part))
+        }
+    }
+
+    @Test func `A statement with RETURNING is captured outside a transaction`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, state DEFAULT open)", ["t"])
+        #expect(try computers["a"].rows("INSERT INTO t DEFAULT VALUES RETURNING id") == [[1]])
+        try computers.expect("SELECT * FROM t", "1|open")
+    }
+
+    @Test func `An append-only table refuses updates, and a replaced row returns`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id TEXT PRIMARY KEY, v); INSERT INTO t VALUES ('k', 1)",
+            [SharedTable("t", isAppendOnly: true)])
+        #expect(throws: TablesError.appendOnly(table: "t")) { try computers["a"].run("UPDATE t SET v = 2") }
+        try computers.run("a", "INSERT OR REPLACE INTO t VALUES ('k', 3)")
+        try computers.expect("SELECT * FROM t", "k|1")
+    }
+
+    @Test func `Deferred bookkeeping sends changes without writing to the file, and survives a restart`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id TEXT PRIMARY KEY, n); INSERT INTO t VALUES ('k', 0)",
+            [SharedTable("t", counters: ["n"])])
+        try computers["a"].defersBookkeeping = true
+        try computers.commit("a", "UPDATE t SET n = n + 1")
+        let (author, application) = (try computers["a"].author, try #require(ExternalWriter(computers.path("a"))))
+        for count in 2...4 {
+            #expect(application.run("UPDATE t SET n = n + 1"))
+            let version = application.text("PRAGMA data_version")
+            try computers.expect("SELECT n FROM t", "\(count)")
+            #expect(application.text("PRAGMA data_version") == version)
+        }
+        computers.close("a")
+        #expect(try computers["a"].hasDeferredBookkeeping && computers["a"].author == author)
+        try computers.run("a", "UPDATE t SET n = n + 1")
+        try computers.expect("SELECT n FROM t", "5")
+        #expect(try !computers["a"].hasDeferredBookkeeping)
+    }
+}

@@ -1,0 +1,113 @@
+import MeshTables
+import Testing
+
+/// Migrations that run on one computer after the other, while the others write.
+@Suite struct MigrationTests {
+    private static let schema: String =
+        "CREATE TABLE t (id TEXT PRIMARY KEY, title, n); INSERT INTO t VALUES ('k', 'milk', 1), ('l', 'tea', 2);"
+    private static let counted: [SharedTable] = [SharedTable("t", counters: ["n"])]
+
+    /// The steps of a migration, and the query that shows the table afterwards.
+    private static let migrations: [([String], String)] = [
+        (["ALTER TABLE t RENAME title TO name", "ALTER TABLE t RENAME n TO m"], "SELECT id, name, m FROM t"),
+        (["ALTER TABLE t RENAME TO u", "ALTER TABLE u RENAME TO v"], "SELECT * FROM v"),
+        (["ALTER TABLE t ADD size", "UPDATE t SET size = 1", "ALTER TABLE t DROP size"], "SELECT * FROM t"),
+        (
+            [
+                "CREATE TABLE new (id TEXT PRIMARY KEY, n, name)", "INSERT INTO new SELECT id, n, title FROM t",
+                "DROP TABLE t", "ALTER TABLE new RENAME TO t",
+            ], "SELECT id, name, n FROM t"
+        ),
+        (
+            [
+                "ALTER TABLE t RENAME TO old", "CREATE TABLE t (id TEXT PRIMARY KEY, title, n)",
+                "INSERT INTO t SELECT * FROM old", "DROP TABLE old",
+            ], "SELECT * FROM t"
+        ),
+        (
+            [
+                "CREATE TABLE copy AS SELECT * FROM t", "DROP TABLE t",
+                "CREATE TABLE t (id TEXT PRIMARY KEY, title, n)",
+                "INSERT INTO t SELECT * FROM copy", "DROP TABLE copy",
+            ], "SELECT * FROM t"
+        ),
+    ]
+
+    @Test(arguments: migrations, [false, true])
+    func `A migration loses no concurrent write`(migration: ([String], String), syncsBetweenSteps: Bool) throws {
+        let computers = try Computers(Self.schema, Self.counted)
+        try computers.commit("a", "UPDATE t SET n = n + 10")
+        for name in ["a", "b"] {
+            if name == "b" { try computers.run("b", "UPDATE t SET title = 'oat', n = n + 100 WHERE id = 'k'") }
+            for step in migration.0 {
+                try computers.run(name, step)
+                if syncsBetweenSteps { try computers.sync() }
+            }
+            try computers.sync()
+        }
+        try computers.expect(migration.1 + " ORDER BY id", "k|oat|111 l|tea|12")
+        #expect(try computers["a"].blockedReasons == [] && computers["b"].blockedReasons == [])
+    }
+
+    @Test func `A late backfill loses against an edit of the new column`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        let rebuild = """
+            CREATE TABLE new (id TEXT PRIMARY KEY, title, n, done NOT NULL); INSERT INTO new SELECT *, 0 FROM t;
+            DROP TABLE t; ALTER TABLE new RENAME TO t
+            """
+        try computers.commit("a", rebuild)
+        try computers.run("a", "UPDATE t SET done = 1 WHERE id = 'k'")
+        try computers.run("b", "INSERT INTO t VALUES ('m', 'rye', 3)")
+        try computers.sync()
+        try computers.run("b", rebuild)
+        try computers.expect("SELECT id, done FROM t ORDER BY id", "k|1 l|0 m|0")
+    }
+
+    @Test func `A new computer with the final schema reads batches with old names`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        for name in ["a", "b"] {
+            try computers.run(
+                name, "ALTER TABLE t RENAME title TO name; ALTER TABLE t RENAME TO u; ALTER TABLE u DROP n")
+        }
+        try computers.add("c", "CREATE TABLE u (id TEXT PRIMARY KEY, name)", ["u"])
+        try computers.expect("SELECT * FROM u ORDER BY id", "k|milk l|tea")
+        #expect(try computers["c"].blockedReasons == [])
+    }
+
+    @Test func `A dropped or unshared table blocks no other, and catches up when it is shared again`() throws {
+        let computers = try Computers(
+            Self.schema + "CREATE TABLE other (id PRIMARY KEY); CREATE TABLE gone (id PRIMARY KEY)",
+            ["t", "other", "gone"])
+        try computers["a"].unshare("t")
+        try computers.run("a", "DROP TABLE gone; UPDATE t SET title = 'rye' WHERE id = 'l'")
+        try computers.run(
+            "b", "DELETE FROM t WHERE id = 'k'; INSERT INTO gone VALUES (1); INSERT INTO other VALUES (1)")
+        try computers.expect("SELECT * FROM other", "1")
+        #expect(try computers["a"].blockedReasons == [])
+        try computers["b"].unshare("t")
+        for name in ["a", "b"] { try computers[name].share(Self.counted) }
+        for name in ["a", "b"] { try computers.run(name, "UPDATE t SET n = n + 1") }
+        try computers.expect("SELECT * FROM t", "l|rye|4")
+    }
+
+    @Test func `A parked row returns when its index is dropped`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        try computers.run("a", "CREATE UNIQUE INDEX one ON t (title)")
+        try computers.run("b", "INSERT INTO t VALUES ('m', 'tea', 3)")
+        try computers.sync()
+        #expect(try computers["a"].parkedRows.map { $0.reason } == ["the row 'm' excludes it"])
+        try computers.run("a", "DROP INDEX one")
+        try computers.expect("SELECT id FROM t ORDER BY id", "k l m")
+    }
+
+    @Test(arguments: ["notes", "rows", "log", "tables", "parked", "state"])
+    func `A dropped bookkeeping table is created again`(name: String) throws {
+        let computers = try Computers(Self.schema, Self.counted)
+        try computers.commit("a", "UPDATE t SET n = n + 1")
+        try computers.sync()
+        try computers.commit("a", "DROP TABLE mesh_\(name)")
+        try computers.sync()
+        try computers.run("a", "UPDATE t SET n = n + 1")
+        try computers.expect("SELECT n FROM t ORDER BY id", "3 4")
+    }
+}
