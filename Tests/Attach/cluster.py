@@ -1,0 +1,121 @@
+"""Real nodes with an attached database each, for the tests in this folder."""
+
+import contextlib
+import json
+import os
+import pathlib
+import sqlite3
+import subprocess
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+MESH = os.path.join(os.environ["MESH_BUILD"], "mesh")
+WRITES = int(os.environ.get("MESH_ATTACH_WRITES", 20))
+# Only a failing test waits this long.
+TIMEOUT = 120
+
+
+class ClusterTest(unittest.TestCase):
+    """Starts the nodes a and b, whose databases are a.db and b.db."""
+
+    names = "ab"
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.processes = {}
+        self.addCleanup(lambda: [self.stop(name) for name in list(self.processes)])
+        self.mesh("init", *self.names)
+        for name in self.names:
+            self.start(f"node-{name}", [MESH, "node", "run", name])
+
+    def start(self, name, command):
+        with open(self.folder / f"{name}.log", "a") as log:
+            self.processes[name] = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=subprocess.STDOUT)
+
+    def stop(self, name):
+        process = self.processes.pop(name)
+        process.kill()
+        process.wait()
+
+    def mesh(self, *words, status=0):
+        """Runs a command, checks its exit status and returns its output."""
+        result = subprocess.run(
+            [MESH, *words], cwd=self.folder, text=True, timeout=2 * TIMEOUT,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        if status is not None:
+            self.assertEqual(result.returncode, status, f"mesh {' '.join(words)}: {result.stdout}{self.logs()}")
+        return result.stdout
+
+    def command(self, name, *options, status=0):
+        return self.mesh("attach", name, f"{name}.db", "--name", "app", *options, status=status)
+
+    def attach(self, name, *options, program=MESH):
+        self.start(name, [program, "attach", name, f"{name}.db", "--name", "app", *options])
+
+    def attach_all(self, *options):
+        for name in self.names:
+            self.attach(name, *options)
+        for name in self.names:
+            self.await_log(name, "is attached as well")
+
+    def status(self, name):
+        return json.loads(self.command(name, "--status", "--json", status=None))
+
+    def path(self, name):
+        return str(self.folder / f"{name}.db")
+
+    def execute(self, name, script):
+        with contextlib.closing(sqlite3.connect(self.path(name), timeout=TIMEOUT)) as database:
+            database.executescript(script)
+
+    def rows(self, name, query):
+        with contextlib.closing(sqlite3.connect(self.path(name), timeout=TIMEOUT)) as database:
+            return database.execute(query).fetchall()
+
+    def log(self, name):
+        return (self.folder / f"{name}.log").read_text()
+
+    def logs(self):
+        return "".join(f"\n{name}:\n{self.log(name)}" for name in self.names if (self.folder / f"{name}.log").exists())
+
+    def eventually(self, read, expected):
+        end, pause = time.monotonic() + TIMEOUT, 0.05
+        while (value := read()) != expected and time.monotonic() < end:
+            time.sleep(pause)
+            pause = min(1.3 * pause, 1)
+        self.assertEqual(value, expected, self.logs())
+
+    def await_log(self, name, text):
+        self.eventually(lambda: text if text in self.log(name) else "", text)
+
+    def await_rows(self, query, expected):
+        self.eventually(lambda: [self.rows(name, query) for name in self.names], [expected] * len(self.names))
+
+    @contextlib.contextmanager
+    def partition(self):
+        """Keeps the databases from seeing each other's changes."""
+        for name in self.names:
+            self.mesh("channel", "pause", name, "tables/app")
+        yield
+        for name in self.names:
+            self.mesh("channel", "resume", name, "tables/app")
+
+    def concurrently(self, work):
+        """Calls a function with the name of each database, in a thread each."""
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(work, self.names))
+
+    def assert_healthy(self, tables):
+        """Checks that the tables are equal without repair, and that the files are consistent."""
+        for table in tables:
+            def differences(table=table):
+                first, second = (set(self.rows(name, f"SELECT * FROM {table}")) for name in self.names)
+                return first ^ second
+            self.eventually(differences, set())
+        self.command("a", "--verify")
+        for name in self.names:
+            self.assertEqual(self.rows(name, "PRAGMA integrity_check"), [("ok",)])
+            self.assertEqual(self.rows(name, "PRAGMA foreign_key_check"), [])
+            self.assertEqual(self.status(name)["differing_rows"], 0, self.logs())

@@ -1,0 +1,13 @@
+import sqlalchemy as sa
+from alembic import op
+
+revision, down_revision = "1", None
+
+
+def upgrade():
+    op.create_table(
+        "customers", sa.Column("id", sa.Integer, primary_key=True), sa.Column("name", sa.String, nullable=False),
+        sa.Column("fax", sa.String), sa.Column("visits", sa.Integer, nullable=False, server_default="0"))
+    op.create_table(
+        "orders", sa.Column("id", sa.Integer, primary_key=True), sa.Column("item", sa.String),
+        sa.Column("customer_id", sa.Integer, sa.ForeignKey("customers.id", ondelete="CASCADE"), nullable=False))

@@ -1,0 +1,171 @@
+"""The status, log and verification of `mesh attach`, and what it does when files and builds change."""
+
+import base64
+import contextlib
+import os
+import shutil
+import sqlite3
+import subprocess
+import time
+import unittest
+
+from cluster import TIMEOUT, ClusterTest
+
+NOTES = "SELECT id, title FROM notes ORDER BY id"
+
+
+class NotesTest(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        for name in self.names:
+            self.execute(name, """
+                PRAGMA journal_mode = WAL;
+                CREATE TABLE notes (id TEXT PRIMARY KEY, title TEXT UNIQUE, views INTEGER DEFAULT 0);
+                CREATE TABLE tags (id TEXT PRIMARY KEY, note TEXT REFERENCES notes, data BLOB)""")
+        self.execute("a", "INSERT INTO notes VALUES ('n1', 'milk', 0); INSERT INTO tags VALUES ('t1', 'n1', x'00')")
+
+    def attach_notes(self, *options):
+        self.attach_all("--tables", "notes,tags", "--counters", "notes.views", *options)
+        self.await_rows(NOTES, [("n1", "milk")])
+
+
+class VerificationTests(NotesTest):
+    def lose_rows(self, name, condition):
+        """Removes rows together with every trace of them, so that no scan of this one file can notice it."""
+        self.processes[name].terminate()
+        self.processes.pop(name).wait()
+        self.execute(name, f"""
+            DELETE FROM mesh_rows WHERE EXISTS (SELECT 1 FROM notes WHERE {condition} AND instr(k, CAST(id AS BLOB)));
+            DELETE FROM notes WHERE {condition}; DELETE FROM mesh_notes""")
+
+    def test_changes_that_no_trigger_sees_are_sent(self):
+        self.attach_notes()
+        with contextlib.closing(sqlite3.connect(self.path("a"), timeout=TIMEOUT)) as database:
+            with database.blobopen("tags", "data", 1) as blob:
+                blob.write(b"x")
+        self.await_rows("SELECT data FROM tags", [(b"x",)])
+        self.assertEqual(self.status("a")["missed_changes"], 1)
+
+    def test_verify_finds_and_repairs_exactly_the_differing_rows(self):
+        self.attach_notes("--verify-interval", "0")
+        self.execute("a", """
+            WITH RECURSIVE s(i) AS (SELECT 100 UNION ALL SELECT i + 1 FROM s WHERE i < 999)
+            INSERT INTO notes SELECT 'n' || i, i, 1 FROM s""")
+        self.await_rows("SELECT count(*) FROM notes", [(901,)])
+        # More rows than the first symbols can decode.
+        self.lose_rows("b", "id LIKE 'n5%'")
+        self.assertIn("0 rows from here and 100 rows ('n5", self.command("b", "--verify"))
+        self.await_rows("SELECT count(*), sum(views) FROM notes", [(901, 900)])
+        self.assertIn("notes differs", self.log("a"))
+        self.assertEqual(self.status("a")["differing_rows"], 100)
+
+    def test_a_running_attachment_repairs_by_itself(self):
+        self.attach_notes("--verify-interval", "0")
+        self.lose_rows("b", "id = 'n1'")
+        self.assertEqual(self.rows("b", NOTES), [])
+        self.attach("b", "--verify-interval", "1")
+        self.await_log("b", "1 row ('n1') from there")
+        self.await_rows(NOTES, [("n1", "milk")])
+        self.eventually(lambda: self.status("b")["peers"][0]["verified_at"] is not None, True)
+
+    def test_verify_fails_for_tables_that_cannot_become_equal(self):
+        self.execute("b", "DROP TABLE tags; CREATE TABLE tags (id TEXT PRIMARY KEY, note TEXT CHECK (note = ''), data)")
+        self.attach_notes("--verify-interval", "0")
+        self.execute("a", "ALTER TABLE notes ADD COLUMN colour")
+        report = self.command("a", "--verify", status=1)
+        self.assertIn("tags still differs", report)
+        self.assertIn("notes was not compared: it has other columns", report)
+        self.assertEqual(self.status("a")["peers"][0]["different_tables"], ["tags"])
+
+
+class StatusTests(NotesTest):
+    def test_status_log_and_metrics_show_what_needs_attention(self):
+        self.assertIn("not attached", self.command("a", "--status", status=1))
+        self.execute("a", "INSERT INTO notes VALUES ('n2', 'tea', 0)")
+        self.attach_all("--tables", "notes,tags")
+        self.await_rows("SELECT count(*) FROM notes", [(2,)])
+        with self.partition():
+            for name in self.names:
+                self.execute(name, f"UPDATE notes SET title = '{name}' WHERE id = 'n1'")
+                self.execute(name, f"INSERT INTO notes VALUES ('{name}', 'same', 0)")
+            self.execute("a", "INSERT INTO tags VALUES ('t2', 'missing', NULL)")
+            self.eventually(lambda: self.status("a")["peers"][0]["lag_seconds"] > 0, True)
+            self.assertIn("unacknowledged, lag", self.command("a", "--status"))
+        self.execute("a", "ALTER TABLE tags ADD COLUMN batch_no; UPDATE tags SET batch_no = 1")
+        self.await_log("b", "remote changes are waiting for the column tags.batch_no")
+        self.await_log("b", "1 conflict, 1 parked row, 1 orphan")
+        self.assertEqual([changes["reason"] for changes in self.status("b")["waiting"]], ["the column tags.batch_no"])
+        metrics = self.command("b", "--metrics").splitlines()
+        for sample in ["up", "conflicts", "parked_rows", "orphans", 'waiting{reason="the column tags.batch_no"}']:
+            self.assertIn(f"mesh_attach_{sample} 1", metrics)
+        self.assertIn("t2", self.command("b", "--conflicts"))
+        self.execute("b", "ALTER TABLE tags ADD COLUMN batch_no")
+        self.await_log("b", "no longer waiting for the column tags.batch_no")
+        self.eventually(lambda: self.status("a")["peers"][0]["unacknowledged_batches"], 0)
+
+    def test_local_changes_are_sent_while_the_application_holds_the_write_lock(self):
+        self.attach_notes()
+        with contextlib.closing(sqlite3.connect(self.path("a"), timeout=TIMEOUT, isolation_level=None)) as database:
+            database.executescript("UPDATE notes SET title = 'tea'; BEGIN IMMEDIATE")
+            self.await_rows(NOTES, [("n1", "tea")])
+
+
+class FileTests(NotesTest):
+    def test_a_backup_replaces_the_file_of_a_running_attachment(self):
+        self.execute("a", "PRAGMA journal_mode = DELETE")
+        self.attach_notes()
+        self.execute("a", f"VACUUM INTO '{self.path('backup')}'")
+        self.execute("a", "UPDATE notes SET views = views + 1")
+        self.await_rows("SELECT views FROM notes", [(1,)])
+        shutil.move(self.path("backup"), self.path("a"))
+        self.execute("a", "UPDATE notes SET views = views + 10")
+        self.await_rows("SELECT views FROM notes", [(11,)])
+        self.eventually(lambda: [len(self.status(name)["peers"]) for name in self.names], [1, 1])
+
+    def test_the_command_line_survives_a_renamed_table(self):
+        self.attach_notes()
+        self.stop("a")
+        for name in self.names:
+            self.execute(name, "ALTER TABLE notes RENAME TO memos")
+        self.execute("a", "UPDATE memos SET views = 5")
+        self.attach("a", "--tables", "notes,tags", "--counters", "notes.views")
+        self.await_rows("SELECT views FROM memos", [(5,)])
+        self.await_log("a", "--tables names notes, which was renamed or dropped")
+
+
+class UpgradeTests(NotesTest):
+    def test_peers_of_other_formats_are_reported(self):
+        self.attach("a", "--tables", "notes,tags")
+        self.await_log("a", "is attached")
+        # A status of format 1 has a version, a location, an origin, two vectors, a peer, a time and an incarnation.
+        now = int(time.time())
+        unix_time = bytes([now >> shift & 127 | 128 for shift in range(0, 28, 7)] + [now >> 28])
+        statuses = {7: b"\x01\x03old\x01o\x00\x00\x00" + unix_time + b"\x01", 8: b"\x09"}
+        body = "&".join(f"{key}={base64.b64encode(value).decode()}" for key, value in statuses.items())
+        curl = ["curl", "-sf", "--unix-socket", "a/control", "http://mesh/channels/tables%2Fapp/changes"]
+        self.eventually(
+            lambda: subprocess.run([*curl, "-X", "PATCH", "-d", body], cwd=self.folder, capture_output=True).returncode,
+            0)
+        self.await_log("a", "old is attached as well, but it runs an older mesh")
+        self.await_log("a", "the status of n8 was written by a newer mesh")
+        self.assertIn("old was not compared", self.command("a", "--verify", status=1))
+
+    @unittest.skipUnless(os.environ.get("MESH_RELEASED"), "MESH_RELEASED is not set")
+    def test_machines_are_upgraded_one_after_the_other(self):
+        for name in self.names:
+            released = os.path.join(os.environ["MESH_RELEASED"], "mesh")
+            self.attach(name, "--tables", "notes,tags", "--counters", "notes.views", program=released)
+        self.await_rows(NOTES, [("n1", "milk")])
+        self.stop("a")
+        self.execute("a", "UPDATE notes SET views = views + 1")
+        self.attach("a")
+        self.await_log("a", "it runs an older mesh")
+        self.await_log("b", "written by a newer mesh")
+        self.execute("a", "INSERT INTO notes VALUES ('n2', 'from the new build', 0)")
+        self.execute("b", "UPDATE notes SET views = views + 10, title = 'from the old build'")
+        expected = [("n1", "from the old build", 11), ("n2", "from the new build", 0)]
+        self.eventually(lambda: self.rows("a", "SELECT * FROM notes ORDER BY id"), expected)
+        self.stop("b")
+        self.attach("b")
+        self.await_rows("SELECT * FROM notes ORDER BY id", expected)
+        self.assert_healthy(["notes", "tags"])
