@@ -78,6 +78,8 @@ enum Attach {
         for table in gone { Console.print("--tables names \(table.name), which was renamed or dropped") }
         let (present, known) = (tables.filter { !gone.contains($0) }, try database.sharedTables)
         try database.share(present)
+        // Taking the write lock now spares the application's first commit.
+        try database.flushBookkeeping()
         let new = present.filter { !known.contains($0.name) }
         if !new.isEmpty {
             for warning in try SharedDatabase.warnings(for: new, in: path) { Console.print("note: \(warning)") }
@@ -89,7 +91,8 @@ enum Attach {
 
     /// Takes a lock that prevents a second process from writing the same keys, and holds it until the process exits.
     private static func lock(_ path: String) -> Bool {
-        let file = unsafe open(path + "-mesh", O_RDONLY | O_CLOEXEC)
+        let sidecar = URL(fileURLWithPath: path).resolvingSymlinksInPath().path + "-mesh"
+        let file = unsafe open(sidecar, O_RDONLY | O_CLOEXEC)
         return file < 0 || flock(file, LOCK_EX | LOCK_NB) == 0
     }
 

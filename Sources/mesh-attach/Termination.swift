@@ -11,6 +11,10 @@ enum Termination {
         // A signal handler must not be the first to use a lazy global.
         flag.store(false, ordering: .relaxed)
         for number in [SIGTERM, SIGINT] {
+            // A signal that the parent ignores, as a shell does for its background jobs, stays ignored.
+            var action = sigaction()
+            guard unsafe sigaction(number, nil, &action) == 0, unsafe action.__sigaction_handler.sa_handler == nil
+            else { continue }
             signal(number) { number in
                 Termination.flag.store(true, ordering: .relaxed)
                 signal(number, SIG_DFL)

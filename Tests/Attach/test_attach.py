@@ -6,8 +6,10 @@ import os
 import shutil
 import sqlite3
 import subprocess
+import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import TIMEOUT, ClusterTest
 
@@ -67,6 +69,24 @@ class VerificationTests(NotesTest):
         self.await_log("b", "1 row ('n1') from there")
         self.await_rows(NOTES, [("n1", "milk")])
         self.eventually(lambda: self.status("b")["peers"][0]["verified_at"] is not None, True)
+
+    def test_both_sides_can_verify_while_one_is_written(self):
+        self.attach_notes("--verify-interval", "0")
+        is_done = threading.Event()
+
+        def write():
+            while not is_done.wait(0.05):
+                self.execute("a", "UPDATE notes SET views = views + 1")
+
+        with ThreadPoolExecutor() as threads:
+            writer = threads.submit(write)
+            try:
+                for name in self.names:
+                    self.eventually(lambda name=name: "equal in" in self.command(name, "--verify", status=None), True)
+            finally:
+                is_done.set()
+            writer.result()
+        self.assertEqual([self.status(name)["differing_rows"] for name in self.names], [0, 0])
 
     def test_verify_fails_for_tables_that_cannot_become_equal(self):
         self.execute("b", "DROP TABLE tags; CREATE TABLE tags (id TEXT PRIMARY KEY, note TEXT CHECK (note = ''), data)")

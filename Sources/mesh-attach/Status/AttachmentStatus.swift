@@ -120,7 +120,7 @@ struct AttachmentStatus {
             single("parked_rows", "Rows that are withheld from their table.", counts.parkedRows),
             single("orphans", "Rows whose foreign key refers to a missing row.", counts.orphans),
             single("missed_changes_total", "Changed rows that only a scan has found.", missedChanges),
-            single("differing_rows_total", "Row versions that only one of two databases had.", differingRows),
+            single("differing_rows_total", "Rows that were sent again because their table differed.", differingRows),
         ]
         return families.flatMap { $0 }
     }

@@ -55,8 +55,7 @@ final class Comparison {
             guard let digests = try contents.digests(database, isPeriodic: isPeriodic) else { return [] }
             // The peer needs about as long for its digests.
             advanceTime += repairCount == 0 && !hasReplied ? 4 * (Clocks.now - start) : 0
-            (progress, uncompared, outcome) = (digests.progress, digests.tables[...], Outcome())
-            return [send(compareRequest, session: .random(in: 1 ... .max))]
+            return [begin(with: digests, session: .random(in: 1 ... .max))]
         }
         guard let reply, reply.isReply(to: request) else { return [] }
         hasReplied = true
@@ -71,6 +70,14 @@ final class Comparison {
             next = nil
         case .symbols(let symbols): next = try repair?.add(symbols, database)
         case .resent(let count, let keys): next = repair?.addResent(count: count, keys: keys)
+        case .ahead(let theirs):
+            // The peer has sent its batches before this reply, and holds later ones back briefly.
+            if try database.progress == theirs, let digests = try contents.digests(database, isPeriodic: isPeriodic),
+                digests.progress == theirs
+            {
+                return [begin(with: digests, session: request.session)]
+            }
+            fallthrough
         case .unavailable, .compare, .encode, .resend:
             retry(after: isPeriodic ? 15 : 1)
             return []
@@ -85,6 +92,11 @@ final class Comparison {
         let repair = try TableRepair(of: table, in: database, salt: request.session)
         self.repair = repair
         return events + [send(repair.symbolRequest, session: request.session)]
+    }
+
+    private func begin(with digests: LocalContents.Digests, session: UInt64) -> Event {
+        (progress, uncompared, outcome) = (digests.progress, digests.tables[...], Outcome())
+        return send(compareRequest, session: session)
     }
 
     private func retry(after delay: Double) { (request, repair, retryTime) = (nil, nil, Clocks.now + delay) }

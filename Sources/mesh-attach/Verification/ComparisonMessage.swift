@@ -9,8 +9,10 @@ struct ComparisonMessage: WireCodable {
         case compare(SyncProgress, [TableDigest], isPeriodic: Bool, isLast: Bool)
         /// The digests of those requested tables that the sender shares.
         case digests([TableDigest])
-        /// The sender has applied other batches, or has used up its budget for periodic work.
+        /// The sender lacks some of the batches, or has used up its budget for periodic work.
         case unavailable
+        /// The sender has applied more batches, and keeps its digests for a request with this progress.
+        case ahead(SyncProgress)
         /// Requests coded symbols of a table's row hashes.
         case encode(table: String, first: Int, count: Int)
         case symbols([Reconciliation.Symbol])
@@ -76,6 +78,9 @@ struct ComparisonMessage: WireCodable {
             writer.number(count)
             writer.number(keys.count)
             for key in keys { writer.bytes(Bytes(key)) }
+        case .ahead(let progress):
+            writer.byte(7)
+            progress.encode(into: &writer)
         }
     }
 
@@ -105,6 +110,7 @@ struct ComparisonMessage: WireCodable {
             var keys: [String] = []
             for _ in 0..<(try reader.count(limit: limit)) { keys.append(try reader.string()) }
             self.body = .resent(count: count, keys: keys)
+        case 7: self.body = .ahead(try SyncProgress(from: &reader))
         default: throw .invalid("the kind of a comparison message")
         }
     }

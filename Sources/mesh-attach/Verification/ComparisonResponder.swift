@@ -11,7 +11,7 @@ final class ComparisonResponder {
     /// Whether the initiator has sent all its digests, and each has matched.
     private(set) var isEqual: Bool = false
     private var hasMismatch: Bool = false
-    private var digests: [TableDigest]?
+    private var digests: LocalContents.Digests?
     private var rows: RowSketch?
 
     init(session: UInt64) { self.session = session }
@@ -24,15 +24,15 @@ final class ComparisonResponder {
         case .compare(let progress, let theirs, let isPeriodic, let isLast):
             if digests == nil {
                 let own = try database.progress
-                guard own == progress else {
-                    return progress.covers(own) && Clocks.now - activeTime < Self.catchUpTimeout ? nil : .unavailable
+                guard own.covers(progress) else {
+                    return Clocks.now - activeTime < Self.catchUpTimeout ? nil : .unavailable
                 }
                 if !isPeriodic { contents.invalidate(isUnexplained: false) }
-                guard let found = try contents.digests(database, isPeriodic: isPeriodic), found.progress == progress
-                else { return .unavailable }
-                digests = found.tables
+                digests = try contents.digests(database, isPeriodic: isPeriodic)
             }
-            let mine = theirs.compactMap { other in digests?.first { $0.table == other.table } }
+            guard let digests else { return .unavailable }
+            guard digests.progress == progress else { return .ahead(digests.progress) }
+            let mine = theirs.compactMap { other in digests.tables.first { $0.table == other.table } }
             hasMismatch = hasMismatch || mine != theirs
             isEqual = isLast && !hasMismatch
             return .digests(mine)
@@ -50,7 +50,7 @@ final class ComparisonResponder {
             try resent.resend(hashes, of: table, in: database)
             activeTime = Clocks.now
             return .resent(count: resent.count, keys: resent.keys)
-        case .digests, .unavailable, .symbols, .resent: return .unavailable
+        case .digests, .unavailable, .ahead, .symbols, .resent: return .unavailable
         }
     }
 }

@@ -30,7 +30,7 @@ final class Verifier {
     private var lines: [Line] = []
 
     private(set) var records: [NodeID: VerificationRecord] = [:]
-    /// The number of row versions that comparisons have found in only one of two databases.
+    /// The number of rows that either side of a comparison has sent again.
     private(set) var differingRows: Int = 0
     var missedChanges: Int { contents.missedChanges }
 
@@ -145,6 +145,7 @@ final class Verifier {
             guard let body = try responder.reply(to: request.body, database, contents) else { continue }
             let reply = ComparisonMessage(session: request.session, step: request.step, body)
             exchange.mailbox.send(reply, as: .reply, to: slot.peer)
+            if case .ahead(let progress) = body { exchange.sendLimit = progress[exchange.id] }
             if case .resent(let count, let keys) = body, count > 0, case .resend(let table, _) = request.body {
                 let peer = exchange.peers.statuses[slot.peer].map { "\($0.location)" } ?? "\(slot.peer)"
                 let rows = TableRepair.Resent(count: count, keys: keys).summary
@@ -161,6 +162,9 @@ final class Verifier {
             exchange.mailbox.send(request, as: .request, to: peer)
             // The peer can reply only while it has no later batch, so hold those of a busy application back briefly.
             if case .compare(let progress, _, _, _) = request.body { exchange.sendLimit = progress[exchange.id] }
+            if case .encode(let table, 0, _) = request.body {
+                lines.append(("looking for the rows of \(table) that differ in \(comparison.location)", false))
+            }
         case .repaired(let repair):
             guard repair.local.count + repair.remote.count > 0 else { return }
             differingRows += repair.local.count + repair.remote.count
