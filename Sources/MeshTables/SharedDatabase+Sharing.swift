@@ -15,7 +15,9 @@ extension SharedDatabase {
                 guard let definition = try TableDefinition(request.name, connection) else {
                     throw .noTable(request.name)
                 }
-                let table = sharedTable(named: request.name) ?? record(for: definition)
+                let table = try record(for: definition)
+                // A table of this name that no longer exists may have had another key.
+                if let old = sharedTable(named: request.name), old !== table { old.isShared = false }
                 table.description.names.rename(to: definition.name)
                 // Other rules may give other values.
                 if table.wasCaptured { table.isBehind = true }

@@ -58,8 +58,9 @@ public final class SharedDatabase {
         self.wallClock = clock
         self.randomNumber = randomNumber
         self.sidecar = Sidecar(database: connection.path)
-        try connection.run("PRAGMA temp_store = MEMORY")
-        // An upgrade or a new author ID may need a merge function that can only be defined later; such rows wait.
+        // Large batches with random keys touch most pages of two indices; the memory is released afterwards.
+        try connection.run("PRAGMA temp_store = MEMORY; PRAGMA cache_size = -65536")
+
         if try withReadTransaction(collects: false, { () }) == nil { try withTransaction {} }
     }
 
@@ -78,6 +79,7 @@ public final class SharedDatabase {
         try sidecar.checkDatabase()
         // A migration may have removed the triggers.
         if try connection.integer("PRAGMA schema_version") != loadedSchema?.version { try withCurrentState {} }
+        connection.enableTriggers(true)
         try connection.run("BEGIN IMMEDIATE")
         hooks.isInWrite = true
         defer { hooks.isInWrite = false }
@@ -105,7 +107,8 @@ public final class SharedDatabase {
 
     /// Returns the rows of a query, or of a statement with a `RETURNING` clause.
     public func rows(_ query: String, _ values: SQLValue...) throws(TablesError) -> [[SQLValue]] {
-        try connection.all(query, values)
+        connection.enableTriggers(true)
+        return try connection.all(query, values)
     }
 
     /// Whether another connection, in this process or another, has written to the file since the last call.

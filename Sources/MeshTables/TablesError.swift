@@ -33,6 +33,8 @@ public enum TablesError: Error, Equatable, Sendable {
     case newerFormat(Int)
     /// The application has a table with a name that the bookkeeping needs.
     case nameClash(String)
+    /// The file cannot be upgraded while an older `mesh attach` is running for it.
+    case attachedByOlderVersion
     /// A conflict cannot be restored, because its row is parked or deleted.
     case noRow(table: String, key: [SQLValue])
 
@@ -78,6 +80,7 @@ extension TablesError: CustomStringConvertible {
         case .heldBack(let what): "waits for \(what)"
         case .forgotten: "the other database lacks batches that were compacted here; start from a copy of this file"
         case .noRow(let table, let key): "the row \(key.listed) of \(table) is parked or deleted"
+        case .attachedByOlderVersion: "an older \"mesh attach\" is running for this file; stop it first"
         case .replaced: "the file was moved, deleted or replaced while it was open"
         case .newerFormat(let format): "the file was written by a newer mesh, in format \(format)"
         case .nameClash(let name): "the table \(name) has a name that Mesh needs for its bookkeeping; rename it"

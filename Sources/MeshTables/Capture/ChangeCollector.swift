@@ -45,17 +45,20 @@ final class ChangeCollector {
                 guard let key = touches[index].formerKey else { continue }
                 predecessors[index] = try database.shownRow(key, of: table)?.id
             }
+            let isEmpty = touches.count > 1 ? try !database.hasStoredRows(table) : false
             for index in touches.indices {
-                try collect(touches[index], predecessor: predecessors[index], table, layout)
+                let stored = isEmpty ? (nil, nil) : try database.storedRows(at: touches[index].key, of: table)
+                try collect(touches[index], stored, predecessor: predecessors[index], table, layout)
             }
         }
     }
 
     private func collect(
-        _ touch: TouchedRows.Touch, predecessor: EncodedKey?, _ table: Table, _ layout: TableLayout
+        _ touch: TouchedRows.Touch, _ stored: (shown: Row?, other: Row?), predecessor: EncodedKey?, _ table: Table,
+        _ layout: TableLayout
     ) throws(TablesError) {
         version = database.version(isInherited: touch.isInherited)
-        let (shown, unshown) = try database.storedRows(at: touch.key, of: table)
+        let (shown, unshown) = stored
         guard let values = try database.connection.row(touch.key, layout) else {
             if let shown { try delete(shown) }
             return

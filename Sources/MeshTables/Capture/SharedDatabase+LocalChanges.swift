@@ -84,7 +84,9 @@ extension SharedDatabase {
             }
         }
         guard try found != rowCount(of: table) else { return keys }
-        let query = "SELECT \(layout.definition.keyNames.quotedList) FROM \(layout.quotedName) NOT INDEXED"
+        // In key order, each database appends to its indices instead of writing all over them.
+        let list = layout.definition.keyNames.quotedList
+        let query = "SELECT \(list) FROM \(layout.quotedName) ORDER BY \(list)"
         try connection.rows(query) { row throws(TablesError) in
             let key = row.row
             if found > 0, try shownRow(key, of: table) != nil { return }

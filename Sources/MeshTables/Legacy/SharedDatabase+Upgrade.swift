@@ -12,6 +12,7 @@ extension SharedDatabase {
     private static let unknownValue: SQLValue = .blob("the value is unknown since format 1")
 
     func upgradeFromFormat1() throws(TablesError) {
+        guard !sidecar.isLocked else { throw .attachedByOlderVersion }
         let triggers = try connection.triggers().filter { $0.owner != nil }
         var rows: [Row] = []
         (tables, storedTables) = ([], [:])

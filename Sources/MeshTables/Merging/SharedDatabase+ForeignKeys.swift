@@ -1,6 +1,6 @@
 import MeshCore
 
-/// A deletion or update of a row that foreign keys may refer to.
+/// A change of a row that foreign keys may refer to.
 struct ParentChange {
     let table: TableDefinition
     let old: [SQLValue]
@@ -12,8 +12,10 @@ struct ParentChange {
     var isLocal: Bool = false
     /// Whether the row only got another automatic id, which references follow whatever their action.
     var isRenumbering: Bool = false
-    /// The origin of a deleted row's automatic id, or zero.
-    var origin: UInt64 = 0
+    /// The origin of the row's id, if the table has automatic ids and the row was deleted or has arrived.
+    var origin: UInt64?
+    /// Whether the row was not deleted, but has just taken the id in `old`, to which orphans may refer.
+    var isArrival: Bool = false
 
     init(_ table: TableDefinition, old: [SQLValue], new: [SQLValue]?, context: SyncProgress?) {
         (self.table, self.old, self.new, self.context) = (table, old, new, context)
@@ -63,12 +65,19 @@ extension SharedDatabase {
             let shared = sharedTable(named: key.child).flatMap { $0.layout == nil ? nil : $0 }
             guard (shared != nil) == onSharedTables, shared?.isAppendOnly != true else { continue }
             let parentIndices = key.parentColumns.compactMap { changes[0].table.index(of: $0) }
-            let relevant = changes.filter { change in parentIndices.contains { change.old[$0] != change.new?[$0] } }
+            let relevant = changes.filter { change in
+                change.isArrival
+                    ? onSharedTables && parentIndices == change.table.key
+                    : parentIndices.contains { change.old[$0] != change.new?[$0] }
+            }
             guard parentIndices.count == key.parentColumns.count, !relevant.isEmpty,
                 let child = try TableDefinition(key.child, connection)
             else { continue }
             var actions: [Action] = []
-            for change in relevant { actions += try self.actions(for: change, parentIndices, key, child, shared) }
+            let olds = relevant.map { change in parentIndices.map { change.old[$0] } }
+            for (change, rows) in zip(relevant, try children(of: olds, key, child)) where !rows.isEmpty {
+                actions += try self.actions(for: change, on: rows, parentIndices, key, child, shared)
+            }
             caused += try perform(actions, key, child, shared)
         }
         return caused
@@ -76,16 +85,45 @@ extension SharedDatabase {
 
     private func locator(of child: TableDefinition) -> [String] { child.hiddenRowid.map { [$0] } ?? child.keyNames }
 
+    /// Returns the rows that refer to each parent, followed by their locators.
+    private func children(of parents: [[SQLValue]], _ key: ForeignKey, _ child: TableDefinition) throws(TablesError)
+        -> [[[SQLValue]]]
+    {
+        guard !locator(of: child).isEmpty else { return [] }
+        let select =
+            "SELECT \((child.columns.map { $0.name } + locator(of: child)).quotedList) FROM main.\(quoted(child.name)) WHERE"
+        let query = "\(select) \(key.childColumns.condition)"
+        if let error = try connection.compilationError(query) {
+            notify("the foreign key of \(child.name) could not follow \(key.parent): \(error)")
+            return []
+        }
+        let ids = parents.compactMap { $0.count == 1 ? $0[0].integer : nil }
+        // One query for all ids reads a table without an index on the reference only once.
+        if ids.count == parents.count, let index = child.index(of: key.childColumns[0]),
+            child.columns[index].affinity.preserves(0)
+        {
+            let rows = try connection.all(
+                "\(select) \(key.childColumns.quotedList) IN (SELECT value FROM json_each(?))", [SQLValue("\(ids)")])
+            let groups = Dictionary(grouping: rows) { $0[index] }
+            return parents.map { groups[$0[0]] ?? [] }
+        }
+        var groups: [[[SQLValue]]] = []
+        for parent in parents { groups.append(try connection.all(query, parent)) }
+        return groups
+    }
+
     private func actions(
-        for change: ParentChange, _ parentIndices: [Int], _ key: ForeignKey, _ child: TableDefinition, _ shared: Table?
+        for change: ParentChange, on rows: [[SQLValue]], _ parentIndices: [Int], _ key: ForeignKey,
+        _ child: TableDefinition, _ shared: Table?
     ) throws(TablesError) -> [Action] {
         let old = parentIndices.map { change.old[$0] }
-        let action = change.isRenumbering ? .cascade : change.new == nil ? key.onDelete : key.onUpdate
+        var action = change.new == nil ? key.onDelete : key.onUpdate
+        if change.isRenumbering { action = .cascade } else if change.isArrival { action = .none }
         var isTaken = false
         if shared != nil {
             isTaken = try connection.hasRows(
                 "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", old)
-            if isTaken, change.origin == 0 { return [] }
+            if isTaken, change.origin == nil { return [] }
         }
         var reference: [SQLValue]?
         switch action {
@@ -98,28 +136,18 @@ extension SharedDatabase {
                     try connection.evaluate(default: child.index(of: name).flatMap { child.columns[$0].defaultValue }))
             }
         case .none:
-            // SQLite has given the id of the deleted row to another, which must not inherit its children.
+            // The id now belongs to a row that the child's author did not mean, and which must not adopt it.
             guard isTaken, old.count == 1, let id = old[0].integer, id > 0 else { return [] }
             reference = [.integer(-id)]
         }
-        let names = child.columns.map { $0.name }
-        let query =
-            "SELECT \((names + locator(of: child)).quotedList) FROM main.\(quoted(child.name)) WHERE \(key.childColumns.condition)"
-        guard reference != old, !locator(of: child).isEmpty else { return [] }
-        let rows: [[SQLValue]]
-        do throws(TablesError) {
-            rows = try connection.all(query, old)
-        } catch {
-            guard let rejection = error.rejection else { throw error }
-            notify("the foreign key of \(child.name) could not follow \(key.parent): \(rejection)")
-            return []
-        }
+        guard reference != old else { return [] }
         var actions: [Action] = []
         for found in rows {
-            let values = Array(found[..<names.count])
+            let values = Array(found[..<child.columns.count])
             if let shared, try !isConcerned(values, of: shared, by: change, key, isTaken: isTaken) { continue }
             actions.append(
-                Action(cause: change, values: values, locator: Array(found[names.count...]), reference: reference))
+                Action(
+                    cause: change, values: values, locator: Array(found[child.columns.count...]), reference: reference))
         }
         return actions
     }
@@ -136,8 +164,11 @@ extension SharedDatabase {
                 ? row.state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }
                 : row.state.winner(.value, column).map { [$0] } ?? []
         }
-        if isTaken, !origins.contains(change.origin), !writes.contains(where: { $0.tag == change.origin }) {
-            return false
+        if isTaken, let column = columns.first {
+            let meant = table.key.firstIndex(of: column).map { origins.isEmpty ? 0 : origins[$0] } ?? writes.first?.tag
+            guard (meant == change.origin) != change.isArrival else { return false }
+            // A reference from before the sharing does not know its parent's origin.
+            if change.isArrival, writes.contains(where: { $0.rank < .write }) { return false }
         }
         guard !change.isLocal, let context = change.context else { return true }
         return writes.contains { !context.includes($0.version) && transaction.earlierProgress.includes($0.version) }
@@ -196,7 +227,7 @@ extension SharedDatabase {
         }
         if new == nil, let row = try shownRow(childKey, of: shared) { try recordLostRow(row.shown, row) }
         let outcome = action.reference.map { "now refers to \($0.listed)" } ?? "is deleted"
-        notify("\(child.name) \(childKey.listed) \(outcome), because another computer removed its row of \(key.parent)")
+        notify("\(child.name) \(childKey.listed) \(outcome), because its row of \(key.parent) has gone")
         return change
     }
 }

@@ -30,7 +30,11 @@ extension SharedDatabase {
     }
 
     private func addParkedRows() throws(TablesError) {
-        for row in transaction.changedRows { transaction.touchedTables.insert(row.table.id) }
+        var last: Table?
+        for row in transaction.changedRows where row.table !== last {
+            last = row.table
+            transaction.touchedTables.insert(row.table.id)
+        }
         for table in tables where transaction.touchedTables.contains(table.id) && table.writableLayout != nil {
             for found in try connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]) {
                 transaction.markChanged(try row(EncodedKey(found[0]), of: table))

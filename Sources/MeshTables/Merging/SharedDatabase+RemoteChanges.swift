@@ -105,9 +105,15 @@ extension SharedDatabase {
         for (id, remote) in changes.tables.sorted(by: { $0.key < $1.key }) { mappings[id] = try mapping(for: remote) }
         // A sender that lacks compacted batches may still have rows that were deleted and freed here.
         let freed = try context.covers(compactedBatches()) ? nil : try freed
+        var empty: [Int64] = []
+        for (id, mapping) in mappings where try !hasStoredRows(mapping.table) { empty.append(id) }
+        transaction.reserveChangedRows(changes.rows.count)
         for change in changes.rows {
             guard let mapping = mappings[change.table] else { continue }
-            let row = try row(change.id, of: mapping.table)
+            let row =
+                empty.contains(change.table)
+                ? transaction.changedRow(change.id, of: mapping.table) ?? Row(mapping.table, change.id)
+                : try row(change.id, of: mapping.table)
             if let freed, row.state.entries.isEmpty,
                 Self.wasFreed(change.entries, freed: freed, progress: transaction.progress)
             {

@@ -44,6 +44,7 @@ final class TableWriter {
 
     /// Returns the values that the table last held for a row that is in it.
     func shownValues(of row: Row) -> [SQLValue] {
+        guard row.shownKey != nil else { return [SQLValue](repeating: .null, count: layout.fields.count) }
         var values = layout.fields.map { row[shown: $0.id] ?? .null }
         for (index, value) in zip(layout.key, row.shownKey ?? []) { values[index] = value }
         return values
@@ -63,9 +64,13 @@ final class TableWriter {
                 target.defaulted.append(index)
             }
         }
+        guard isShown else {
+            target.changed = Array(shown.indices)
+            return target
+        }
         target.changed = shown.indices.filter { index in
             let value = target.values[index]
-            guard isShown, value != shown[index] else { return !isShown }
+            guard value != shown[index] else { return false }
             return layout.fields[index].affinity.preserves(value) || !value.isEquivalent(to: shown[index])
         }
         return target
@@ -104,7 +109,7 @@ final class TableWriter {
         for row in deleted {
             if let key = row.shownKey {
                 try run(deletion, key)
-                recordParentChange(of: row, to: nil)
+                try recordParentChange(of: row, to: nil)
                 row.shownKey = nil
             }
             try unpark(row)
@@ -134,16 +139,18 @@ final class TableWriter {
         do throws(TablesError) {
             if row.shownKey == nil {
                 try run(insertion, target.values)
+                try recordArrival(of: row, target.values, isRenumbered: row.state.has(.number, Entry.wholeRow))
             } else if let key = row.shownKey, !target.changed.isEmpty {
                 let assignments = target.changed.map { layout.fields[$0].name }.assignments
                 let update = RowStatement(
                     "UPDATE", "\(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)")
                 // A row whose deletion was not captured is left to the next comparison of the whole table.
                 guard try run(update, target.changed.map { target.values[$0] } + key) else {
+                    try database.recordLostRow(try database.values(of: row.state, table), row)
                     try database.save(row)
                     return nil
                 }
-                recordParentChange(of: row, to: target.values)
+                try recordParentChange(of: row, to: target.values)
             }
         } catch {
             guard let rejection = error.rejection else { throw error }
@@ -204,12 +211,23 @@ final class TableWriter {
 
     // MARK: - Foreign keys
 
-    private func recordParentChange(of row: Row, to values: [SQLValue]?) {
+    private func recordParentChange(of row: Row, to values: [SQLValue]?) throws(TablesError) {
         guard isParent else { return }
         let old = shownValues(of: row)
         var change = ParentChange(layout.definition, old: old, new: values, context: row.remoteContext)
         change.isRenumbering = values.map { layout.key(of: $0) != row.shownKey } == true && !successors.contains(row.id)
-        if layout.hasAutomaticIDs, values == nil { change.origin = (try? row.id.parts(count: 1))?.origins.first ?? 0 }
+        if layout.hasAutomaticIDs, values == nil { change.origin = try row.id.parts(count: 1).origins.first ?? 0 }
+        parentChanges.append(change)
+        if let values, change.isRenumbering { try recordArrival(of: row, values, isRenumbered: true) }
+    }
+
+    private func recordArrival(of row: Row, _ values: [SQLValue], isRenumbered: Bool) throws(TablesError) {
+        guard isParent, layout.hasAutomaticIDs,
+            isRenumbered || row.remoteContext?.covers(database.transaction.earlierProgress) == false
+        else { return }
+        var change = ParentChange(layout.definition, old: values, new: nil, context: row.remoteContext)
+        (change.isArrival, change.isLocal) = (true, isRenumbered)
+        change.origin = try row.id.parts(count: 1).origins.first ?? 0
         parentChanges.append(change)
     }
 

@@ -128,6 +128,13 @@ import MeshCore
         areTriggersEnabled = isOn
     }
 
+    /// Releases the page cache if it has grown beyond 8 MB.
+    func trimCache() {
+        var (used, peak): (Int32, Int32) = (0, 0)
+        _ = unsafe sqlite3_db_status(handle, SQLITE_DBSTATUS_CACHE_USED, &used, &peak, 0)
+        if used > 8 << 20 { _ = unsafe sqlite3_db_release_memory(handle) }
+    }
+
     /// Rolls back the open transaction, if any.
     func rollBack() { if !isIdle { try? run("ROLLBACK") } }
 }

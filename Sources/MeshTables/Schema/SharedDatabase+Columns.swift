@@ -47,7 +47,10 @@ extension SharedDatabase {
                 let pairs = sample.map { (before: $0.before[shown: id] ?? .null, after: $0.after[index]) }
                     .filter { $0.before != .null || $0.after != .null }
                 let equal = pairs.filter { $0.before.isEquivalent(to: $0.after) }.map { $0.after }
-                return ids[index] == nil && equal.count * 2 >= pairs.count && (isInPlace || Set(equal).count > 1)
+                guard ids[index] == nil else { return false }
+                // The values of a counter or set may all have changed since the rebuild.
+                if isInPlace, table.columns[id].rule != .lastWriterWins { return true }
+                return equal.count * 2 >= pairs.count && (isInPlace || Set(equal).count > 1)
             }
             if let index = matches.first(where: { $0 == table.records[id].position }) ?? matches.first {
                 ids[index] = id
@@ -77,6 +80,10 @@ extension SharedDatabase {
         table.description.names.rename(to: definition.name)
         table.description.presence = .present
         for id in table.presentColumns where !ids.contains(id) {
+            if table.columns[id].rule != .lastWriterWins {
+                notify(
+                    "the column \(table.name).\(table.columns[id].names.current) is gone, and its merge rule with it")
+            }
             table.columns[id].presence = .dropped
             table.records[id].dropTime = max(transaction.latest, HybridLogicalClock.Stamp(1))
         }

@@ -91,7 +91,7 @@ extension SharedDatabase {
             setAbsent(
                 table, "the primary key of \(table.name) has changed; its rows are shared as those of a new table")
             table.isShared = false
-            let successor = record(for: definition)
+            let successor = try record(for: definition)
             (successor.isShared, successor.isAppendOnly) = (true, table.isAppendOnly)
             let ids = definition.columns.map { successor.description.column(named: $0.name) }
             let migration = try adopt(definition, ids: ids, in: successor)
@@ -138,20 +138,39 @@ extension SharedDatabase {
     }
 
     /// Returns the record for a table that is about to be shared, which may already have rows.
-    func record(for definition: TableDefinition) -> Table {
+    func record(for definition: TableDefinition) throws(TablesError) -> Table {
         var description = TableDescription(names: Names(definition.name), presence: .awaited)
         description.columns = definition.columns.map {
             TableDescription.Column(names: Names($0.name), presence: .awaited)
         }
         description.key = definition.key
         let candidates = tables.filter {
-            !$0.isShared && $0.description.presence != .retired && $0.description.hasSameKey(as: description)
+            [.awaited, .dropped].contains($0.description.presence) && $0.description.hasSameKey(as: description)
         }
-        return candidates.first { $0.name.folded == definition.name.folded }
-            ?? candidates.first {
-                $0.description.presence == .awaited && $0.description.names.follows(description.names)
-            }
+        if let named = candidates.first(where: { $0.name.folded == definition.name.folded }) { return named }
+        // A table that was renamed while it had no triggers is recognized by its rows.
+        for table in candidates where table.wasCaptured && !table.isRebuilding {
+            if try TableDefinition(table.name, connection) == nil, try holdsRows(of: table, definition) { return table }
+        }
+        return candidates.first {
+            $0.description.presence == .awaited && $0.description.names.follows(description.names)
+        }
             ?? addTable(description)
+    }
+
+    /// Whether an application's table has most of the columns of a shared table, and most of the keys that it last held.
+    private func holdsRows(of table: Table, _ other: TableDefinition) throws(TablesError) -> Bool {
+        let names = table.presentColumns.map { table.columns[$0].names.current }
+        let keyNames = table.key.map { table.columns[$0].names.current }
+        let query = "SELECT 1 FROM main.\(quoted(other.name)) WHERE \(keyNames.condition) LIMIT 1"
+        guard keyNames.allSatisfy({ other.index(of: $0) != nil }),
+            names.count(where: { other.index(of: $0) != nil }) * 2 > names.count,
+            try connection.compilationError(query) == nil
+        else { return false }
+        let keys = try sampleRows(of: table).compactMap { $0.shownKey }.prefix(9)
+        var found = 0
+        for key in keys where try connection.hasRows(query, key) { found += 1 }
+        return found > 0 && found * 2 >= keys.count
     }
 
     // MARK: - Triggers

@@ -63,8 +63,8 @@ extension SharedDatabase {
             table.description.names.addFormer(remote.names.former.filter { sharedTable(named: $0) == nil })
         }
         for other in candidates
-        where other !== table && !other.isShared && remote.names.follows(other.description.names) {
-            if !other.description.namesakes.isEmpty { continue }
+        where other !== table && !isPresent(other) && !other.isRebuilding {
+            guard remote.names.follows(other.description.names), other.description.namesakes.isEmpty else { continue }
             try absorb(other, into: table)
         }
         return TableMapping(table: table, columns: try columns(of: table, for: remote))
@@ -98,7 +98,10 @@ extension SharedDatabase {
         for test in tests {
             for remoteID in open where ids[remoteID] == nil {
                 let column = remote.columns[remoteID]
-                let isExclusive = column.presence != .awaited
+                // A sender that rebuilt its table may have taken a renamed column for a dropped one.
+                let isExclusive =
+                    column.presence == .present
+                    || column.presence == .dropped && remote.columns.contains { $0.names.follows(column.names) }
                 ids[remoteID] = local.first { !(isExclusive && taken.contains($0)) && test(table.columns[$0], column) }
                 if let id = ids[remoteID], column.presence == .present { taken.insert(id) }
             }
@@ -112,8 +115,14 @@ extension SharedDatabase {
         for remoteID in open {
             guard let id = ids[remoteID] else { continue }
             let names = remote.columns[remoteID].names
-            for other in local where !ids.contains(other) && table.columns[other].presence == .awaited {
-                if table.columns[other].names.overlaps(names) { try absorb(column: other, into: id, of: table) }
+            for other in local where !ids.contains(other) {
+                let column = table.columns[other]
+                if column.presence == .awaited && column.names.overlaps(names)
+                    || column.presence == .dropped && names.follows(column.names)
+                {
+                    if table.columns[id].rule == .lastWriterWins { table.columns[id].rule = column.rule }
+                    try absorb(column: other, into: id, of: table)
+                }
             }
         }
         return ids
@@ -160,7 +169,7 @@ extension SharedDatabase {
     func absorb(_ source: Table, into table: Table) throws(TablesError) {
         let rows = try allRows(of: source)
         let mapping = TableMapping(table: table, columns: try columns(of: table, for: source.description))
-        source.description.presence = .retired
+        (source.description.presence, source.isShared) = (.retired, false)
         for old in rows {
             let row = try row(old.id, of: table)
             try join(mapping.local(old.state.entries), into: row)

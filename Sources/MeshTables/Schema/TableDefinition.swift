@@ -125,6 +125,7 @@ struct TableDefinition {
             "UPDATE \(table) SET \(names.assignments) WHERE \(keyNames.condition)",
             "DELETE FROM \(table) WHERE \(keyNames.condition)",
         ]
+        connection.enableTriggers(true)
         for statement in statements {
             // The table that the capture triggers write to is created again when it is missing.
             if let error = try connection.compilationError(statement), !error.contains("mesh_notes") { return error }

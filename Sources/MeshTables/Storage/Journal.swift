@@ -70,7 +70,11 @@ extension SharedDatabase {
 
     /// Writes deferred bookkeeping to the file, which takes the write lock.
     package func flushBookkeeping() throws(TablesError) {
-        if try withCurrentState({ hasDeferredBookkeeping }) { try withTransaction {} }
+        // The journal is created under the write lock, which the application's next commit should not have to wait for.
+        let hasWork = try withCurrentState {
+            hasDeferredBookkeeping || defersBookkeeping && journal == nil && !sidecar.database.isEmpty
+        }
+        if hasWork { try withTransaction {} }
     }
 
     func lockJournal(creates: Bool) throws(TablesError) {

@@ -58,7 +58,10 @@ extension SharedDatabase {
 
     /// Deletes a row from before the sharing again, if an earlier copy of it was deleted and freed.
     func deleteIfDeletedBefore(_ row: Row) throws(TablesError) {
-        guard let insertion = row.state.insertion, insertion.rank < .write,
+        if transaction.hasDeletedHashes == nil {
+            transaction.hasDeletedHashes = try connection.hasRows("SELECT 1 FROM mesh_deleted LIMIT 1")
+        }
+        guard transaction.hasDeletedHashes == true, let insertion = row.state.insertion, insertion.rank < .write,
             try connection.hasRows("SELECT 1 FROM mesh_deleted WHERE hash = ?", [hash(of: row)])
         else { return }
         try recordLostRow(try values(of: row.state, row.table), row)

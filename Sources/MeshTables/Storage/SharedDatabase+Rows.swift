@@ -25,6 +25,14 @@ extension SharedDatabase {
         return try rows(Self.selectByID, id, of: table, in: overlay).first
     }
 
+    func hasStoredRows(_ table: Table) throws(TablesError) -> Bool {
+        for case let source? in [connection, overlay]
+        where try source.hasRows("SELECT 1 FROM mesh_rows WHERE t = ? LIMIT 1", [table.sqlID]) {
+            return true
+        }
+        return false
+    }
+
     /// Returns the row with an identity, which is empty if it is unknown.
     func row(_ id: EncodedKey, of table: Table) throws(TablesError) -> Row {
         if let row = try newerRow(id, of: table) { return row }

@@ -110,7 +110,7 @@ extension SharedDatabase {
         connection.rollBack()
         journal?.connection.rollBack()
         (hooks.isApplying, hooks.filter) = (false, .all)
-        connection.enableTriggers(true)
+        connection.trimCache()
     }
 
     // MARK: - Notices

@@ -43,6 +43,14 @@ struct Sidecar {
     /// The Unix time in milliseconds up to which the notes of a copied or restored database were made in its original.
     var inheritedUntil: Int64 { max(content?.noteTime ?? 0, Int64(unsafe mesh_creation_time(database)) - 1) }
 
+    /// Whether the file is locked, as it is by a running `mesh attach` of format 1.
+    var isLocked: Bool {
+        let file = unsafe open(database + "-mesh", O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return false }
+        defer { _ = close(file) }
+        return flock(file, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK
+    }
+
     /// Reads the content, which another process may have changed.
     mutating func reload() {
         guard !database.isEmpty, !isStale else { return }

@@ -31,6 +31,8 @@ final class Transaction {
     var formerNumbers: [(table: Table, number: SQLValue)] = []
     /// Whether any row was ever renumbered; `nil` until it is needed.
     var hasNumbers: Bool?
+    /// Whether `mesh_deleted` has rows; `nil` until it is needed.
+    var hasDeletedHashes: Bool?
 
     /// By table ID: how many rows were added since the row count was stored, and how many were just counted.
     var countChanges: [Int64: Int64] = [:]
@@ -43,6 +45,8 @@ final class Transaction {
     func changedRow(_ id: EncodedKey, of table: Table) -> Row? {
         changedRows.isEmpty ? nil : changedByReference[Row.Reference(table: table.id, id: id)]
     }
+
+    func reserveChangedRows(_ count: Int) { changedByReference.reserveCapacity(changedRows.count + count) }
 
     func markChanged(_ row: Row) {
         if changedByReference.updateValue(row, forKey: row.reference) == nil { changedRows.append(row) }

@@ -84,12 +84,17 @@ import Testing
             try computers["a"].orphans.map { "\($0)" } == ["notes 'n' refers to a row of orders that does not exist"])
     }
 
-    @Test func `A row that reuses the id of a deleted one does not inherit concurrent children`() throws {
+    @Test(arguments: ["1", "NULL"], [false, true])
+    func `A row that reuses the id of a deleted one does not adopt concurrent children`(id: String, isLater: Bool)
+        throws
+    {
         let computers = try Computers(Self.orders, ["orders", "notes"])
-        try computers.run("a", Self.order("first"))
+        try computers.run("a", "INSERT INTO orders VALUES (\(id), 'first')")
         try computers.sync()
-        try computers.commit("a", "DELETE FROM orders; INSERT INTO orders (who) VALUES ('second')")
         try computers.commit("b", "INSERT INTO notes VALUES ('n', 1)")
+        try computers.run("a", "DELETE FROM orders")
+        if isLater { try computers["b"].apply(computers["a"].batches(after: computers["b"].progress)) }
+        try computers.commit("a", "INSERT INTO orders (who) VALUES ('second')")
         try computers.expect("SELECT * FROM orders, notes", "1|second|n|-1")
     }
 

@@ -90,6 +90,20 @@ import Testing
         try computers.expect("SELECT * FROM t", "l|rye|4")
     }
 
+    @Test(arguments: [false, true])
+    func `A computer that renames and rebuilds in one step catches up`(hasRows: Bool) throws {
+        let computers = try Computers(Self.schema + (hasRows ? "" : "DELETE FROM t"), ["t"])
+        let steps = [
+            "CREATE TABLE new (id TEXT PRIMARY KEY, n); INSERT INTO new SELECT id, n FROM t; DROP TABLE t",
+            "ALTER TABLE new RENAME TO t", "ALTER TABLE t RENAME n TO m", "ALTER TABLE t RENAME TO u",
+        ]
+        try computers.commit("a", "REPLACE INTO t VALUES ('k', 'oat', 5); DELETE FROM t WHERE id = 'l'")
+        for step in steps { try computers.commit("a", step) }
+        try computers.run("b", steps.joined(separator: "; "))
+        try computers["b"].share(["u"])
+        try computers.expect("SELECT * FROM u", "k|5")
+    }
+
     @Test func `A parked row returns when its index is dropped`() throws {
         let computers = try Computers(Self.schema, ["t"])
         try computers.run("a", "CREATE UNIQUE INDEX one ON t (title)")
