@@ -64,8 +64,10 @@ extension ExternalWriter {
         guard let copy = ExternalWriter(":memory:"), backUp(to: copy) else {
             throw SyncFailure(.application, "the database cannot be copied")
         }
-        for row in try copy.read("SELECT name FROM sqlite_schema WHERE type = 'trigger' AND name GLOB 'mesh_*'").rows {
-            copy.run("DROP TRIGGER \((row[0].string ?? "").quotedIdentifier)")
+        // This is much faster than dropping the triggers one by one.
+        let removal = "DELETE FROM sqlite_schema WHERE type = 'trigger' AND name GLOB 'mesh_*'"
+        if let error = copy.error(running: "PRAGMA writable_schema = ON; \(removal); PRAGMA writable_schema = RESET") {
+            throw SyncFailure(.application, error)
         }
         return copy
     }

@@ -14,6 +14,8 @@ final class Replica {
     var unshared: Set<Int> = []
     /// The ids of the tables that have been shared since the database was attached.
     private var shared: Set<Int> = []
+    /// The columns from before the migrations that the library has not seen yet; `nil` if there are none.
+    var unseenMigration: Set<Int?>?
     private var connection: ExternalWriter?
     private let scenario: SyncScenario
     private let clock: () -> Instant
@@ -47,9 +49,13 @@ final class Replica {
     ///
     /// Opening it shares the tables, as starting `mesh attach` does.
     func database() throws -> SharedDatabase {
+        unseenMigration = nil
         if let attached { return attached }
         _ = try application()
-        let database = try SharedDatabase(path, clock: clock)
+        let database = try SharedDatabase(path, clock: clock) { [clock] in
+            // The clock never repeats a time, so each opening gets other numbers, and a run replays.
+            Random(seed: UInt64(clock().nanoseconds)).bits(1)
+        }
         _ = try database.rows("PRAGMA synchronous = OFF")
         database.defersBookkeeping = scenario.defersBookkeeping
         attached = database
@@ -103,6 +109,8 @@ final class Replica {
     }
 
     func restore(_ backup: String, by method: SyncScenario.RestoreMethod) throws {
+        // SQLite would apply a journal that a crash has left to the restored file, unless a read recovers it first.
+        _ = try contents()
         unshared = []
         switch method {
         case .copy, .copyWithSidecar:

@@ -9,7 +9,7 @@ extension SyncGenerator {
         if has(.bypasses, 25) { route = .withoutTriggers }
         if keeps(part(.clause)) { transaction.route = route }
         transaction.isRolledBack = chance(5)
-        for _ in 0...number(below: 4) {
+        for _ in 0...number(below: 5) {
             let table = pick(model.tables)
             if !table.isTally, has(.keyUpdates, 12) {
                 let statements = kept([keyUpdate(of: table)])
@@ -44,7 +44,7 @@ extension SyncGenerator {
             return "UPDATE\(resolution()) \(name) SET \(list(assignments, table)) WHERE \(anyRow(of: table))"
         case 15: return "UPDATE\(resolution()) \(name) SET \(list(assignments(in: table, isSingleRow: false), table))"
         case 16: return swap(in: table)
-        case _: return "DELETE FROM \(name)" + (chance(12) ? "" : " WHERE \(anyRow(of: table))")
+        case _: return "DELETE FROM \(name)" + (chance(8) ? "" : " WHERE \(anyRow(of: table))")
         }
     }
 

@@ -75,7 +75,7 @@ extension SyncGenerator {
             return generatedColumn(from: source.id, isAdded: isAdded)
         }
         if !isAdded, has(.mergeRules, 25) { return mergedColumn() }
-        var column = column(chance(55) ? .tracked : .small, type: type(in: table))
+        var column = column(chance(45) ? .tracked : .small, type: type(in: table))
         let id = column.id
         column.clauses = collationClauses()
         if chance(40) {
@@ -86,7 +86,7 @@ extension SyncGenerator {
             column.clauses.append(clause("NOT NULL\(conflictClause())"))
         }
         guard column.role == .small, !isAdded else { return column }
-        if has(.constraints, 40) { column.clauses.append(clause("UNIQUE\(conflictClause())", isIndexed: true)) }
+        if has(.constraints, 50) { column.clauses.append(clause("UNIQUE\(conflictClause())", isIndexed: true)) }
         if has(.constraints, 20) { column.clauses.append(Clause(id: part(.clause)) { "CHECK (\($0[id]) IS NOT 3)" }) }
         return column
     }
@@ -182,7 +182,9 @@ extension SyncGenerator {
             }
             table.columns = [key]
             table.key = [id]
-            if key.role == .assignedKey { table.columns.append(column(.marker, type: "INTEGER")) }
+            guard key.role == .assignedKey else { return }
+            table.columns.append(column(.marker, type: "INTEGER"))
+            scenario.markers.insert(table.columns[1].id)
             return
         }
         table.isWithoutRowid = chance(35)

@@ -31,8 +31,8 @@ final class SyncGenerator {
         self.random = Random(seed: seed)
         self.omitted = omitted
         let rare: [Feature] = [.bypasses, .typeChanges, .crashes, .unsharing, .raisingTriggers, .handovers]
-        features = Set(Feature.allCases.filter { chance(rare.contains($0) ? 20 : 55) })
-        scenario.hasSingleWriter = chance(50)
+        features = Set(Feature.allCases.filter { chance(rare.contains($0) ? 25 : 65) })
+        scenario.hasSingleWriter = chance(40)
         if scenario.hasSingleWriter, chance(15) {
             scenario.comparesTriggerCounts = true
             features.insert(.triggers)
@@ -97,8 +97,8 @@ final class SyncGenerator {
 
     private func generateSchema() {
         if chance(5) { scenario.schema += kept(["PRAGMA encoding = 'UTF-16le'"]) }
-        for _ in 0...number(below: 3) { model.tables.append(table()) }
-        if has(.mergeRules, 60) { model.tables.append(tallyTable()) }
+        for _ in 0..<pick([1, 1, 2, 2, 3]) { model.tables.append(table()) }
+        if has(.mergeRules, 40) { model.tables.append(tallyTable()) }
         for table in model.tables where !table.isTally {
             for _ in 0..<2 where has(.indexes, 50) { model.objects += index(on: table) }
             for _ in 0..<2 where has(.triggers, 50) { model.objects += trigger(on: table) }
@@ -115,7 +115,7 @@ final class SyncGenerator {
                     scenario.initialRows.append("INSERT INTO \(model.names[table.id]) VALUES ('total', 1)")
                 }
             } else if has(.initialRows) {
-                scenario.initialRows += kept((0...number(below: 4)).map { _ in insertion(into: table) })
+                scenario.initialRows += kept((0...(1 + number(below: 4))).map { _ in insertion(into: table) })
             }
         }
     }
@@ -129,7 +129,9 @@ final class SyncGenerator {
         }
         var writer = 0
         var version = 0
-        for _ in 0..<(chance(25) ? 25 + number(below: 25) : 8 + number(below: 16)) {
+        // Writes can only conflict if the replicas have common rows.
+        if chance(70), keeps(part(.step)) { scenario.steps.append(.sync) }
+        for _ in 0..<(12 + number(below: 28)) {
             if !scenario.hasSingleWriter || has(.handovers, 10) { writer = anyReplica() }
             let replica = anyReplica()
             var steps: [SyncScenario.Step] = []
@@ -147,7 +149,7 @@ final class SyncGenerator {
                 let isFaulty = keeps(part(.clause))
                 let source = chance(50) ? writer : replica
                 steps = [.send(from: source, to: other(than: source), faultSeed: isFaulty ? faultSeed : nil)]
-            case 13: steps = [.sync]
+            case 13: steps = chance(50) ? [.sync] : [.send(from: replica, to: other(than: replica), faultSeed: nil)]
             case 14: steps = [.detach(replica: replica)]
             case 15: steps = [.migrate(replica: replica, version: min(version + number(below: 2), versions.count - 1))]
             case _: steps = operatorSteps(replica: replica, writer: writer, other: other(than: replica))

@@ -175,21 +175,30 @@ final class SyncRun {
             (transaction.statements + (transaction.isRolledBack ? ["ROLLBACK"] : [])).joined(separator: "; ") + notes)
         if transaction.route == .withoutTriggers { hasBypassedCapture = true }
         if transaction.route == .library { _ = try replica.database().progress }
-        // The copy shows the transaction's own effect, without that of the library.
-        let plain = try reference ?? replica.application().plainCopy()
-        plain.run("PRAGMA foreign_keys = \(scenario.enforcesForeignKeys)")
+        // The library may also return parked rows, so only a copy shows the effect of its transaction alone.
+        let application = try replica.application()
+        let plain = try reference ?? (transaction.route == .library ? application.plainCopy() : application)
         let before = reference == nil ? try plain.contents(ids: scenario.ids) : [:]
         let expected = plain.run(transaction)
-        let errors =
-            try transaction.route == .library
-            ? run(transaction, through: replica.database()) : replica.application().run(transaction)
-        guard transaction.route == .library ? errors.count == expected.count : errors == expected else {
-            throw SyncFailure(.application, "\(replica.name) reports \(errors), and plain SQLite \(expected)")
+        if plain !== application {
+            let isLibrary = transaction.route == .library
+            let errors = isLibrary ? run(transaction, through: try replica.database()) : application.run(transaction)
+            guard isLibrary ? errors.count == expected.count : errors == expected else {
+                // Without a trigger, SQLite 3.40 lets `OR REPLACE` insert an orphan into a table that refers to itself.
+                if errors.contains("FOREIGN KEY constraint failed"),
+                    !plain.text("PRAGMA foreign_key_check").isEmpty
+                {
+                    throw SyncFailure(.invalidScenario, "plain SQLite has not enforced a foreign key")
+                }
+                throw SyncFailure(.application, "\(replica.name) reports \(errors), and plain SQLite \(expected)")
+            }
         }
         guard reference == nil else { return }
         tracker.record(
             from: before, to: try plain.contents(ids: scenario.ids), at: replica.index,
-            changesKeys: transaction.changesKeys, isCaptured: transaction.route != .withoutTriggers)
+            changesKeys: transaction.changesKeys, isCaptured: transaction.route != .withoutTriggers,
+            knownColumns: replica.unseenMigration,
+            hasTriggers: replica.unseenMigration == nil && replica.unshared.isEmpty)
     }
 
     private func run(_ transaction: SyncScenario.Transaction, through database: SharedDatabase) -> [String] {
@@ -273,7 +282,7 @@ final class SyncRun {
             let isWriter = reference.map { replica.index == writer && $0.version < version } ?? true
             var statements = migration.statements + (isWriter ? migration.backfill : [])
             var plain = try application.plainCopy()
-            let before = try plain.contents(ids: scenario.ids)
+            let before = scenario.hasSingleWriter ? [:] : try plain.contents(ids: scenario.ids)
             if try plain.migrate(statements, to: version, isAtomic: true) != nil {
                 guard isWriter || isDue else { return }
                 // The cleanup makes a second replica write.
@@ -296,7 +305,10 @@ final class SyncRun {
             if isWriter, let error = try reference?.migrate(statements, to: version, isAtomic: true) {
                 throw SyncFailure(.application, "only \(replica.name) can migrate: \(error)")
             }
-            tracker.record(from: before, to: try plain.contents(ids: scenario.ids), at: replica.index)
+            if !scenario.hasSingleWriter, !statements.isEmpty {
+                replica.unseenMigration = replica.unseenMigration ?? Set(before.values.flatMap { $0.columnIDs })
+                tracker.record(from: before, to: try plain.contents(ids: scenario.ids), at: replica.index)
+            }
             try replica.shareTables()
             // The library cannot tell a backfill from edits that follow it before it has seen the column.
             if isWriter, reference != nil, migration.fillsColumn { try collect(at: replica) }

@@ -113,6 +113,8 @@ struct SyncScenario: Hashable {
     /// The merge rules, by column id.
     var rules: [Int: Rule] = [:]
     var links: [Link] = []
+    /// The marker columns of all tables whose ids SQLite chooses.
+    var markers: Set<Int> = []
     /// A counter in a table with one row, to which each write adds a different power of four.
     var tally: Int?
 }

@@ -43,14 +43,24 @@ struct WriteTracker {
     // MARK: - Recording
 
     /// Records a local transaction or migration.
+    ///
+    /// - Parameters:
+    ///   - knownColumns: The columns that the library has seen, if not all. It takes a value in another for a backfill,
+    ///     which is not listed when its row is deleted concurrently.
+    ///   - hasTriggers: Whether the capture triggers certainly exist. Without them, a row that reuses the id of a deleted
+    ///     one looks like an update.
     mutating func record(
-        from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true
+        from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true,
+        knownColumns: Set<Int?>? = nil, hasTriggers: Bool = true
     ) {
         let (old, new) = (Self.uniqueValues(in: before), Self.uniqueValues(in: after))
         for (value, column) in new where writes[value] == nil {
-            writes[value] = Write(column: column, mayBeLost: !isCaptured)
+            writes[value] = Write(column: column, mayBeLost: !isCaptured || knownColumns?.contains(column) == false)
         }
-        for value in old.keys {
+        for (value, column) in old {
+            if new[value] == nil, !hasTriggers, scenario.markers.contains(column) {
+                checksIdentity = false
+            }
             if new[value] == nil { writes[value]?.overwriters.insert(replica) }
             if changesKeys || !isCaptured { writes[value]?.mayReturn = true }
         }
@@ -62,10 +72,11 @@ struct WriteTracker {
 
     /// Records the conflicts that a replica lists; a later write may remove them from its list.
     mutating func record(_ conflicts: [Conflict]) throws {
-        let markers = scenario.links.map { $0.marker }
         for conflict in conflicts {
             for value in conflict.lost.compactMap(Self.uniqueValue) { writes[value]?.isListed = true }
-            if checksIdentity, let column = conflict.column.flatMap({ scenario.ids[$0] }), markers.contains(column) {
+            if checksIdentity, let column = conflict.column.flatMap({ scenario.ids[$0] }),
+                scenario.markers.contains(column)
+            {
                 throw SyncFailure(.rowIdentity, "two inserted rows were merged: \(conflict)")
             }
         }
