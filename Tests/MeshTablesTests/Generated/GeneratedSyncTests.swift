@@ -5,7 +5,7 @@ import Testing
 ///
 /// `MESH_TABLE_RUNS` sets the number of runs, and `MESH_TABLE_SEED` the first seed.
 @Suite struct GeneratedSyncTests {
-    private static let defaultRunCount: UInt64 = 60
+    private static let defaultRunCount: UInt64 = 80
 
     private let folder: String
 

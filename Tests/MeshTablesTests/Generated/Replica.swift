@@ -16,6 +16,8 @@ final class Replica {
     private var shared: Set<Int> = []
     /// The columns from before the migrations that the library has not seen yet; `nil` if there are none.
     var unseenMigration: Set<Int?>?
+    /// How often those migrations have renamed a table, which every rebuild also does.
+    var unseenRenameCount: Int = 0
     private var connection: ExternalWriter?
     private let scenario: SyncScenario
     private let clock: () -> Instant
@@ -49,7 +51,7 @@ final class Replica {
     ///
     /// Opening it shares the tables, as starting `mesh attach` does.
     func database() throws -> SharedDatabase {
-        unseenMigration = nil
+        (unseenMigration, unseenRenameCount) = (nil, 0)
         if let attached { return attached }
         _ = try application()
         let database = try SharedDatabase(path, clock: clock) { [clock] in

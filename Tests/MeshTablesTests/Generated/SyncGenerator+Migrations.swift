@@ -158,9 +158,8 @@ extension SyncGenerator {
             statements += ["DROP TABLE \(name)", "ALTER TABLE new_table RENAME TO \(name)"]
         } else {
             // Without the pragma, the foreign keys of other tables would follow the old table.
-            statements.append(
-                "PRAGMA legacy_alter_table = ON; ALTER TABLE \(name) RENAME TO old_table; PRAGMA legacy_alter_table = OFF"
-            )
+            let renaming = "ALTER TABLE \(name) RENAME TO old_table"
+            statements.append("PRAGMA legacy_alter_table = ON; \(renaming); PRAGMA legacy_alter_table = OFF")
             statements += [definition(of: table), "INSERT INTO \(name) \(copy) old_table", "DROP TABLE old_table"]
         }
         return statements + create(objects)

@@ -22,7 +22,9 @@ extension SyncGenerator {
         var terms = indexTerms(one == other || chance(60) ? [one] : [one, other])
         var grouping = { (names: SchemaModel.Names) in "lower(trim(\(names[one])))" }
         if chance(35) {
-            let function = pick(["lower", "length", "typeof"])
+            // SQLite 3.40 corrupts an index on `lower` when a blob is bound in a UTF-16 database.
+            let isUTF16 = scenario.schema.first?.hasPrefix("PRAGMA encoding") == true
+            let function = pick([isUTF16 ? "hex" : "lower", "length", "typeof"])
             terms = { "\(function)(\($0[one]))" }
             grouping = terms
         }

@@ -309,7 +309,9 @@ final class SyncRun {
                 replica.unseenMigration = replica.unseenMigration ?? Set(before.values.flatMap { $0.columnIDs })
                 tracker.record(from: before, to: try plain.contents(ids: scenario.ids), at: replica.index)
             }
-            try replica.shareTables()
+            // The library loses track of a table that is both renamed and rebuilt, until it is named again.
+            replica.unseenRenameCount += statements.count { $0.contains("RENAME TO") }
+            try replica.shareTables(again: replica.unseenRenameCount > 1)
             // The library cannot tell a backfill from edits that follow it before it has seen the column.
             if isWriter, reference != nil, migration.fillsColumn { try collect(at: replica) }
         }

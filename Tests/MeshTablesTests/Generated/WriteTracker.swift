@@ -47,8 +47,8 @@ struct WriteTracker {
     /// - Parameters:
     ///   - knownColumns: The columns that the library has seen, if not all. It takes a value in another for a backfill,
     ///     which is not listed when its row is deleted concurrently.
-    ///   - hasTriggers: Whether the capture triggers certainly exist. Without them, a row that reuses the id of a deleted
-    ///     one looks like an update.
+    ///   - hasTriggers: Whether the capture triggers certainly exist. Without them, a row that reuses the id of a
+    ///     deleted one looks like an update.
     mutating func record(
         from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true,
         knownColumns: Set<Int?>? = nil, hasTriggers: Bool = true
