@@ -24,8 +24,8 @@ extension Exchange {
         var relayTime: Double?
     }
 
-    /// The seconds between progress reports, and between cleanups, which are rare because each channel batch uses memory
-    /// permanently.
+    /// The seconds between progress reports and between cleanups, which are rare because each channel batch uses
+    /// memory permanently.
     private static let statusInterval: Double = 5
     private static let cleanupInterval: Double = 30
     /// The seconds that the authors of batches get to offer them to a new peer, before their other holders do.
