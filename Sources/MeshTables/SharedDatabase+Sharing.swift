@@ -38,11 +38,10 @@ extension SharedDatabase {
                 continue
             }
             // The request may be older than the last migration.
-            for name in request.counters + request.sets + request.merges.keys.sorted() {
-                guard !table.columns.contains(where: { $0.presence != .awaited && $0.names.overlaps(Names(name)) })
-                else { continue }
-                throw .noColumn(table: request.name, column: name)
+            let unknown = (request.counters + request.sets + request.merges.keys.sorted()).first { name in
+                !table.columns.contains { $0.presence != .awaited && $0.names.overlaps(Names(name)) }
             }
+            if let unknown { throw .noColumn(table: request.name, column: unknown) }
             let hasSameRules = table.presentColumns.allSatisfy { id in
                 let column = table.columns[id]
                 return table.key.contains(id)
@@ -76,7 +75,8 @@ extension SharedDatabase {
     /// Stops sharing a table, and keeps its rows.
     ///
     /// The database goes on storing what others write to the table. If it is shared again, it catches up, and what was
-    /// written to it in the meantime is sent. For a table that only others share, this ends the report that changes wait.
+    /// written to it in the meantime is sent. For a table that only others share, this ends the report that changes
+    /// wait for it.
     public func unshare(_ table: String) throws(TablesError) {
         try withTransaction { () throws(TablesError) in
             let awaited = tables.first { $0.description.presence == .awaited && $0.name.folded == table.folded }

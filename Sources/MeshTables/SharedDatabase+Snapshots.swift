@@ -58,21 +58,29 @@ extension SharedDatabase {
     private func deleteRows(
         missingFrom snapshot: Changes, _ mappings: [Int64: TableMapping], freed: SyncProgress, progress: SyncProgress
     ) throws(TablesError) {
-        var included: Set<Row.Reference> = []
+        // The snapshot may have a late update of such a row, or a new row with its key.
+        var included: [Row.Reference: [Entry]] = [:]
         for row in snapshot.rows {
-            if let table = mappings[row.table]?.table { included.insert(Row.Reference(table: table.id, id: row.id)) }
+            guard let table = mappings[row.table]?.table else { continue }
+            included[Row.Reference(table: table.id, id: row.id), default: []] += row.entries
         }
-        var deleted: [Row] = []
+        var deletions: [(row: Row, entries: [Entry])] = []
         for table in tables where mappings.values.contains(where: { $0.table === table }) {
             try forEachRow(of: table) { row in
-                guard row.state.isAlive, !included.contains(row.reference) else { return }
-                if Self.wasFreed(row.state[Entry.wholeRow], freed: freed, progress: progress) { deleted.append(row) }
+                let theirs = included[row.reference] ?? []
+                func isMissing(_ entry: Entry) -> Bool {
+                    !theirs.contains { $0.version == entry.version && $0.kind == entry.kind }
+                }
+                let hasLegacyInsertion = theirs.contains { $0.kind == .insertion && $0.version.author == .legacyWriter }
+                let missing = row.state[Entry.wholeRow].filter { isMissing($0) && ($0.isLive || !hasLegacyInsertion) }
+                guard row.state.isAlive, Self.wasFreed(missing, freed: freed, progress: progress) else { return }
+                let entries = row.state.deletion {
+                    isMissing($0) && (progress.includes($0.version) || $0.version.author == .legacyWriter)
+                }
+                deletions.append((row, entries))
             }
         }
-        for row in deleted {
-            let entries = row.state.deletion { progress.includes($0.version) || $0.version.author == .legacyWriter }
-            try merge(entries, into: row, context: progress)
-        }
+        for (row, entries) in deletions { try merge(entries, into: row, context: progress) }
         try addFreed(freed)
     }
 }

@@ -107,8 +107,8 @@ extension SharedDatabase {
                             "NOT EXISTS (SELECT 1 FROM main.\(quoted(key.parent)) AS parent WHERE \(match))")
                     }
                     let list = child.key.isEmpty ? child.hiddenRowid ?? "NULL" : child.keyNames.quotedList
-                    let query =
-                        "SELECT \(list) FROM main.\(quoted(child.name)) AS child WHERE \(conditions.joined(separator: " AND "))"
+                    let isOrphan = conditions.joined(separator: " AND ")
+                    let query = "SELECT \(list) FROM main.\(quoted(child.name)) AS child WHERE \(isOrphan)"
                     // SQLite cannot check a foreign key either that names a missing column or collation.
                     guard try connection.compilationError(query) == nil else { continue }
                     orphans += try connection.all(query).map {

@@ -44,14 +44,14 @@ extension SharedDatabase {
             for key in keys
             where key.child == table.name.folded && !shared.contains(where: { $0.name.folded == key.parent }) {
                 warnings.append(
-                    "\(table.name).\(key.childColumns.joined(separator: ", ")) refers to \(key.parent), which is not shared: "
-                        + "on another computer it may refer to another row, or to none")
+                    "\(table.name).\(key.childColumns.joined(separator: ", ")) refers to \(key.parent), "
+                        + "which is not shared: on another computer it may refer to another row, or to none")
             }
         }
         guard hasRows else { return warnings }
         return warnings + [
-            "rows that exist before the sharing are not renumbered: those with equal ids on two computers become one row, "
-                + "so start from empty tables or from copies of one file"
+            "rows that exist before the sharing are not renumbered: those with equal ids on two computers "
+                + "become one row, so start from empty tables or from copies of one file"
         ]
     }
 
@@ -77,7 +77,8 @@ extension SharedDatabase {
         let outcome =
             followers.isEmpty ? "no foreign key refers to it" : "these follow: \(followers.joined(separator: ", "))"
         return [
-            "\(table.name): if SQLite chooses the same \(table.keyNames[0]) on two computers, one row is renumbered; \(outcome)"
+            "\(table.name): if SQLite chooses the same \(table.keyNames[0]) on two computers, "
+                + "one row is renumbered; \(outcome)"
         ]
             + suspects.map {
                 "\($0) is not declared as a foreign key, so it does not follow a renumbered row of \(table.name)"

@@ -76,7 +76,15 @@ extension ChangeCollector {
             // The increments stay, and are added to whatever integer wins.
             entry.value = .integer((entry.value.integer ?? 0) &- state.sum(field.id))
         }
-        overwrite(field.id, in: state, &entries)
+        if row.table.isBehind,
+            try database.value(of: field.id, rule: field.rule, in: state)?.isEquivalent(to: old) == false
+        {
+            // The table has not shown what arrived while it could not be written, so that is concurrent.
+            overwrite(
+                field.id, in: RowState(stored: state[field.id].filter { $0.value.isEquivalent(to: old) }), &entries)
+        } else {
+            overwrite(field.id, in: state, &entries)
+        }
         entries.append(entry)
         guard field.rule == .set || state.has(.element, field.id) else { return }
         let before = Set(try database.connection.elements(of: old) ?? [])

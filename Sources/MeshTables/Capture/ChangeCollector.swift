@@ -132,6 +132,12 @@ final class ChangeCollector {
 
     private func delete(_ row: Row) throws(TablesError) {
         let key = row.shownKey ?? []
+        if row.table.isBehind, !row.table.isAppendOnly, row.state.isAlive, let layout = row.table.layout,
+            try !TableWriter(database, row.table, layout).isCurrent(row)
+        {
+            // The table has not shown the latest changes of the row.
+            try database.recordLostRow(try database.values(of: row.state, row.table), row)
+        }
         row.shownKey = nil
         if row.table.isAppendOnly {
             try revert(row, key)
@@ -173,6 +179,12 @@ final class ChangeCollector {
             } else {
                 try addInsertion(of: values[index], field, over: seen, tag: insertion.tag, to: &entries)
             }
+        }
+        if row.state.isAlive,
+            row.state.entries.contains(where: { $0.version.author == version.author && $0.rank == .write })
+        {
+            // An author has one entry per cell, so its writes to a parked row cannot stay beside the new ones.
+            try database.recordLostRow(try database.values(of: row.state, row.table), row)
         }
         let isConcurrent = isKnown && (row.state.isAlive || isPreexisting)
         try database.write(entries, to: row, predecessor: predecessor)

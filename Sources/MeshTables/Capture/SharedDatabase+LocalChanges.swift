@@ -122,8 +122,8 @@ extension SharedDatabase {
 
     /// Returns the version of local writes until the next batch is published.
     ///
-    /// A change that a copied or restored file inherited may also have been sent by the original. It gets the original's
-    /// author and a timestamp just before any that the original can have used, so that it counts once.
+    /// A change that a copied or restored file inherited may also have been sent by the original. It gets the
+    /// original's author and a timestamp just before the original's next one, so that it counts once.
     func version(isInherited: Bool = false) -> WriteVersion {
         if isInherited, let inheritance = transaction.inheritance { return inheritance.version }
         if let version = transaction.version { return version }

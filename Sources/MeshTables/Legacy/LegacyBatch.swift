@@ -65,7 +65,7 @@ struct LegacyBatch {
 }
 
 extension TableDescription {
-    /// Decodes a table of format 1. Its key columns get the last IDs.
+    /// Decodes a table of format 1, whose key columns get the last IDs.
     init(legacy reader: inout WireReader) throws(WireError) {
         let name = String(decoding: try reader.bytes(limit: 65_536).slice, as: UTF8.self)
         self.init(names: Names(name), presence: .present)

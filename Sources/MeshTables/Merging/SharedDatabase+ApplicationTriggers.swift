@@ -11,7 +11,7 @@ extension SharedDatabase {
 
     private var triggerTargets: [Table] { tables.filter { $0.layout?.isTriggerTarget == true } }
 
-    /// Creates the temporary triggers that skip nested writes. SQLite runs them before those of the file.
+    /// Creates the temporary triggers that skip nested writes, which SQLite runs before those of the file.
     func startApplying() throws(TablesError) {
         hooks.isApplying = true
         for table in triggerTargets {

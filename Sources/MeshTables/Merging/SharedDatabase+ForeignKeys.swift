@@ -90,8 +90,8 @@ extension SharedDatabase {
         -> [[[SQLValue]]]
     {
         guard !locator(of: child).isEmpty else { return [] }
-        let select =
-            "SELECT \((child.columns.map { $0.name } + locator(of: child)).quotedList) FROM main.\(quoted(child.name)) WHERE"
+        let names = child.columns.map { $0.name } + locator(of: child)
+        let select = "SELECT \(names.quotedList) FROM main.\(quoted(child.name)) WHERE"
         let query = "\(select) \(key.childColumns.condition)"
         if let error = try connection.compilationError(query) {
             notify("the foreign key of \(child.name) could not follow \(key.parent): \(error)")
@@ -221,11 +221,20 @@ extension SharedDatabase {
         // The statement may have run without the capture triggers.
         for key in [childKey] + (new.map { [layout.key(of: $0)] } ?? []) {
             let columns = key.indices.map { "k\($0)" }.joined(separator: ", ")
+            let values = "julianday(), \(placeholders(key.count + 2))"
             try connection.run(
-                "INSERT INTO mesh_notes (t, event, time, \(columns)) VALUES (?, ?, julianday(), \(placeholders(key.count)))",
+                "INSERT INTO mesh_notes (time, t, event, \(columns)) VALUES (\(values))",
                 [shared.sqlID, .integer(CaptureTriggers.Event.update.rawValue)] + key)
         }
-        if new == nil, let row = try shownRow(childKey, of: shared) { try recordLostRow(row.shown, row) }
+        if new == nil, let row = try shownRow(childKey, of: shared) {
+            try recordLostRow(row.shown, row)
+            // The conflicts of its cells end with the row.
+            for loser in row.state.losers where loser.column < row.shown.count {
+                var values = row.shown
+                values[loser.column] = try value(of: loser, in: row.state)
+                try recordLostRow(values, row)
+            }
+        }
         let outcome = action.reference.map { "now refers to \($0.listed)" } ?? "is deleted"
         notify("\(child.name) \(childKey.listed) \(outcome), because its row of \(key.parent) has gone")
         return change

@@ -4,9 +4,9 @@ import MeshCore
 extension SharedDatabase {
     /// Applies batches from other databases, each atomically.
     ///
-    /// Batches may arrive in any order and more than once. A batch is buffered until its dependencies have been applied.
-    /// Values for a table or column that does not exist locally are kept until it does. ``blockedReasons`` lists what is
-    /// missing. Applying may create a local batch, for example to renumber a row.
+    /// Batches may arrive in any order and more than once. A batch is buffered until its dependencies have been
+    /// applied. Values for a table or column that does not exist locally are kept until it does. ``blockedReasons``
+    /// lists what is missing. Applying may create a local batch, for example to renumber a row.
     public func apply(_ batches: [Batch]) throws(TablesError) {
         var peer = SyncProgress()
         for batch in batches { peer[batch.author] = max(peer[batch.author], batch.stamp) }

@@ -123,8 +123,9 @@ extension SharedDatabase {
         of column: TableDefinition.Column, in table: TableDefinition
     ) throws(TablesError) -> (declared: SQLValue, frequent: SQLValue) {
         let query = """
-            SELECT value FROM (SELECT \(quoted(column.name)) COLLATE BINARY AS value FROM main.\(quoted(table.name)) NOT INDEXED
-            LIMIT 1000) GROUP BY 1 ORDER BY count(*) DESC LIMIT 1
+            SELECT value FROM (SELECT \(quoted(column.name)) COLLATE BINARY AS value
+                FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1000)
+            GROUP BY 1 ORDER BY count(*) DESC LIMIT 1
             """
         let frequent = try connection.compilationError(query) == nil ? try connection.value(query) : .none
         return (try connection.evaluate(default: column.defaultValue), frequent ?? .null)

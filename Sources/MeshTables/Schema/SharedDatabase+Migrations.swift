@@ -15,7 +15,9 @@ extension SharedDatabase {
         var migrations: [Int64: ChangeCollector.Migration] = [:]
         for (table, definition) in try findTables(triggers) {
             guard let definition else {
-                setAbsent(table, "the table \(table.name) no longer exists; it is shared again if it returns")
+                let advice = try likelySuccessor(of: table).map { "\($0) has its rows; share it to continue" }
+                setAbsent(
+                    table, "the table \(table.name) no longer exists; \(advice ?? "it is shared again if it returns")")
                 continue
             }
             let tracker = triggers.first { $0.name == CaptureTriggers.name("columns", of: table.id) }
@@ -70,6 +72,21 @@ extension SharedDatabase {
         }
         for table in shared { table.isRebuilding = false }
         return shared.map { ($0, found[$0.id]) }
+    }
+
+    /// Returns the name of an unshared table that has the rows of one that has just vanished.
+    ///
+    /// It may as well be a private copy, so it is not shared unasked.
+    private func likelySuccessor(of table: Table) throws(TablesError) -> String? {
+        guard table.description.presence == .present else { return nil }
+        for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'") {
+            if sharedTable(named: name) == nil, let other = try TableDefinition(name, connection),
+                try holdsRows(of: table, other)
+            {
+                return name
+            }
+        }
+        return nil
     }
 
     private func setAbsent(_ table: Table, _ notice: String) {
@@ -158,7 +175,7 @@ extension SharedDatabase {
             ?? addTable(description)
     }
 
-    /// Whether an application's table has most of the columns of a shared table, and most of the keys that it last held.
+    /// Whether an application's table has most of the columns and keys that a shared table last had.
     private func holdsRows(of table: Table, _ other: TableDefinition) throws(TablesError) -> Bool {
         let names = table.presentColumns.map { table.columns[$0].names.current }
         let keyNames = table.key.map { table.columns[$0].names.current }

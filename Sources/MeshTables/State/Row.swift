@@ -17,7 +17,7 @@ final class Row {
     var state: RowState = RowState()
     /// The key under which the row is in the local table; `nil` if it is not there.
     var shownKey: [SQLValue]?
-    /// The values that the local table last held, by column ID. A deleted row keeps them for its conflicts.
+    /// The values that the local table last held, by column ID; a deleted row keeps them for its conflicts.
     var shown: [SQLValue?] = []
     /// Whether the stored form says that the row is in the local table.
     var wasShown: Bool = false

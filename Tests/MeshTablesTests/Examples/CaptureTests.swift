@@ -33,6 +33,8 @@ import Testing
         try computers.commit("b", "INSERT INTO t VALUES ('b', 'm')")
         try computers.expect("SELECT t.*, last.id FROM t, last", "b|m|b")
         #expect(try computers["a"].parkedRows.map { $0.row } == [["a", "m"]])
+        try computers.commit("a", "INSERT INTO t VALUES ('a', 'n')")
+        #expect(try computers["a"].conflicts.map { $0.lost } == [["a", "m"]])
     }
 
     @Test(arguments: ["ROLLBACK, 'no'", "ABORT, 'no'", "FAIL, 'no'", "IGNORE"])

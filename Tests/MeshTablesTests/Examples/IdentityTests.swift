@@ -124,6 +124,27 @@ import Testing
         try computers.expect("SELECT id FROM t ORDER BY id", "k l m n")
     }
 
+    @Test(arguments: [false, true])
+    func `A database that returns after a row was freed deletes it, even if it has changed it`(isReinserted: Bool)
+        throws
+    {
+        let computers = try Computers(Self.stock, ["t"])
+        try computers.commit("a", "INSERT INTO t VALUES ('l', 1, 1), ('m', 1, 1)")
+        try computers.copy("a", over: "c")
+
+        try computers.sync()
+        try computers.commit("a", "DELETE FROM t WHERE id = 'l'")
+        try computers.sync()
+        try computers.compact()
+        try computers.commit("c", "UPDATE t SET note = 'late' WHERE id = 'l'")
+        try computers["b"].apply(computers["c"].batches(after: computers["b"].progress))
+        if isReinserted { try computers.commit("b", "INSERT INTO t VALUES ('l', 2, 2)") }
+        try computers["c"].resync(with: computers["b"].snapshot())
+        try computers.expect("SELECT * FROM t WHERE id = 'l'", isReinserted ? "l|2|2" : "")
+        if isReinserted { try computers.run("b", "DELETE FROM t WHERE id = 'l'") }
+        try computers.expect("SELECT id FROM t ORDER BY id", "k m")
+    }
+
     @Test func `A file that is replaced while it is open says so`() throws {
         let computers = try Computers(Self.stock, ["t"])
         try computers["a"].copy(to: computers.path("copy"))

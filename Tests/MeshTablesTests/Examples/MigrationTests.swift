@@ -104,6 +104,17 @@ import Testing
         try computers.expect("SELECT * FROM u", "k|5")
     }
 
+    @Test func `What arrived while a table was not shared is listed if a local change overrides it`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        try computers["a"].unshare("t")
+        try computers.run("b", "UPDATE t SET title = 'b'")
+        try computers.sync()
+        try computers.run("a", "UPDATE t SET title = 'a'; DELETE FROM t WHERE id = 'l'")
+        try computers["a"].share(["t"])
+        try computers.expect("SELECT * FROM t", "k|a|1")
+        #expect(Set(try computers["a"].conflicts.map { $0.lost }) == [["b"], ["l", "b", 2]])
+    }
+
     @Test func `A parked row returns when its index is dropped`() throws {
         let computers = try Computers(Self.schema, ["t"])
         try computers.run("a", "CREATE UNIQUE INDEX one ON t (title)")

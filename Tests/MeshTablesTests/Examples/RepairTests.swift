@@ -8,7 +8,7 @@ import Testing
     private static let released: URL = URL(fileURLWithPath: #filePath)
         .appending(path: "../../../Released/57d61206/tables").standardized
 
-    /// Damage to the rows of `a` that no trigger notes, and the number of rows in which the table and the bookkeeping differ.
+    /// Damage to the rows of `a` that no trigger notes, and the number of missed changes that it makes.
     private static let damages: [(String, Int)] = [
         ("UPDATE t SET v = 2 WHERE id = 1; DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (3, 1)", 3),
         ("DELETE FROM t WHERE id = 1; DELETE FROM mesh_rows WHERE k = 1", 0),
