@@ -57,7 +57,7 @@ let insert = "INSERT INTO notes VALUES (?1, 'a note with the number ' || ?1, ?1 
     return (writing, collecting)
 }
 
-print("noticed by  plain us  shared us  ratio  batch us")
+print("writer    plain us  shared us  ratio  batch us")
 for usesSharedDatabase in [true, false] {
     var (plain, shared, batch) = (Double.infinity, Double.infinity, Double.infinity)
     for _ in 0..<rounds {
@@ -66,5 +66,5 @@ for usesSharedDatabase in [true, false] {
         (shared, batch) = (min(shared, writing), min(batch, collecting))
     }
     let figures = String(format: "%11.2f %10.2f %6.2f %9.2f", plain, shared, shared / plain, batch)
-    print(usesSharedDatabase ? "the hook" : "triggers", figures)
+    print(usesSharedDatabase ? "library" : "another", figures)
 }
