@@ -1,0 +1,58 @@
+import Dispatch
+import Glibc
+import MeshCore
+import MeshRuntime
+import Synchronization
+
+/// Follows the changed keys of a ``SyncChannel`` on a dedicated thread.
+final class ChangeFeed: Sendable {
+    /// The changes since the last read.
+    struct Updates {
+        /// The latest value of each changed key; empty for a deleted key.
+        var values: [String: String] = [:]
+        /// Whether the feed has reconnected to the node, in which case all current values are delivered again.
+        var hasReconnected = false
+        /// The reason why there is no connection.
+        var failure: String?
+
+        var isEmpty: Bool { values.isEmpty && !hasReconnected && failure == nil }
+    }
+
+    private let updates = Mutex(Updates())
+    private let channel: SyncChannel
+    private let isCancelled: Atomic<Bool> = Atomic(false)
+
+    init(_ channel: SyncChannel) {
+        self.channel = channel
+        DispatchQueue(label: "mesh.inbox").async { [self] in
+            while !isCancelled.load(ordering: .relaxed) {
+                do {
+                    try follow()
+                } catch {
+                    updates.withLock { $0.failure = "\(error)" }
+                }
+                usleep(500_000)
+            }
+        }
+    }
+
+    private func follow() throws {
+        var client = try ControlClient(folder: channel.folder, timeout: .seconds(1) * 31_536_000)
+        updates.withLock { $0 = Updates(hasReconnected: true) }
+        try client.streamLines("\(channel.path)?keys&follow") { line in
+            guard let change = try? JSON(parsing: line), let key = change["key"]?.string else { return true }
+            updates.withLock { $0.values[key] = change["value"]?.string ?? "" }
+            return !isCancelled.load(ordering: .relaxed)
+        }
+    }
+
+    /// Ends the thread at the next change.
+    func cancel() { isCancelled.store(true, ordering: .relaxed) }
+
+    func take() -> Updates {
+        updates.withLock { updates in
+            defer { updates = Updates() }
+            return updates
+        }
+    }
+}
