@@ -33,7 +33,12 @@ extension SharedDatabase {
                 // SQLite has given the id to another row.
                 values[layout.key[0]] = .null
             }
-            try connection.run("INSERT OR REPLACE \(layout.insertion)", values)
+            // `OR REPLACE` would delete other rows that have taken one of its unique values.
+            let assignments = layout.fields.map { $0.name }.assignments
+            try connection.run(
+                "UPDATE OR ABORT \(table) SET \(assignments) WHERE \(layout.keyCondition)",
+                values + layout.key(of: values))
+            if connection.changeCount == 0 { try connection.run("INSERT OR ABORT \(layout.insertion)", values) }
         }
         try dismiss(conflict)
     }
@@ -148,5 +153,7 @@ extension SharedDatabase {
             "INSERT INTO mesh_conflicts (t, k, c, lost, stamp, author) VALUES (?, ?, ?, ?, ?, ?)",
             [row.table.sqlID, row.id.value, column, lost] + version.values)
         try connection.run("DELETE FROM mesh_conflicts WHERE n <= (SELECT max(n) FROM mesh_conflicts) - 10000")
+        let notice = "only the latest 10,000 conflicts are kept; older ones were discarded"
+        if connection.changeCount > 0, !transaction.notices.contains(notice) { transaction.notices.append(notice) }
     }
 }

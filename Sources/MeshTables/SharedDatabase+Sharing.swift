@@ -68,7 +68,9 @@ extension SharedDatabase {
     package func wasShared(_ name: String) throws(TablesError) -> Bool {
         try withCurrentState { () throws(TablesError) in
             guard try TableDefinition(name, connection) == nil else { return false }
-            return tables.contains { $0.isShared && $0.description.names.overlaps(Names(name)) }
+            return tables.contains {
+                ($0.isShared || $0.description.presence == .retired) && $0.description.names.overlaps(Names(name))
+            }
         }
     }
 

@@ -60,8 +60,8 @@ extension SharedDatabase {
     ) throws(TablesError) {
         // The snapshot may have a late update of such a row, or a new row with its key.
         var included: [Row.Reference: [Entry]] = [:]
-        for row in snapshot.rows {
-            guard let table = mappings[row.table]?.table else { continue }
+        try snapshot.forEachRow { row in
+            guard let table = mappings[row.table]?.table else { return }
             included[Row.Reference(table: table.id, id: row.id), default: []] += row.entries
         }
         var deletions: [(row: Row, entries: [Entry])] = []

@@ -50,8 +50,8 @@ extension SharedDatabase {
         }
         guard hasRows else { return warnings }
         return warnings + [
-            "rows that exist before the sharing are not renumbered: those with equal ids on two computers "
-                + "become one row, so start from empty tables or from copies of one file"
+            "rows with equal ids from before the sharing count once if their values are equal, or else their UNIQUE "
+                + "text; otherwise both are kept and one is renumbered, so do not edit copies of a file before sharing"
         ]
     }
 

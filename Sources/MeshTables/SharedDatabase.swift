@@ -64,6 +64,9 @@ public final class SharedDatabase {
         if try withReadTransaction(collects: false, { () }) == nil { try withTransaction {} }
     }
 
+    /// Makes SQLite's allocations cheaper in a program that has not used it yet, and that reads no memory statistics.
+    package static func disableMemoryStatistics() { mesh_disable_memory_statistics() }
+
     /// Returns the current Unix time.
     public static func systemTime() -> Instant {
         var time = timespec()

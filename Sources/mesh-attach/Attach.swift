@@ -14,6 +14,7 @@ enum Attach {
     static func main() {
         // The files that this program creates are private to their owner; an existing one keeps its mode.
         _ = umask(0o077)
+        SharedDatabase.disableMemoryStatistics()
         let arguments = CommandLine.arguments.dropFirst()
         if arguments.contains("--help") || arguments.contains("-h") { return Console.print(usage) }
         var path = ""

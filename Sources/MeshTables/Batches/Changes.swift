@@ -1,6 +1,6 @@
 import MeshCore
 
-/// The decoded rows of a batch or snapshot.
+/// The rows of a batch or snapshot, which are decoded one block at a time.
 struct Changes {
     /// Entries to join into one row.
     struct Change {
@@ -16,35 +16,53 @@ struct Changes {
     /// Whether the rows are whole states, and a receiver that knows more should answer with its own.
     var isRepair: Bool = false
     var tables: [Int64: TableDescription] = [:]
-    var rows: [Change] = []
+    /// The rows of a snapshot of format 1.
+    var legacyRows: [Change] = []
+    private var blocks: [(isCompressed: Bool, bytes: Bytes)] = []
 
-    /// Decodes and validates the rest of a batch or snapshot.
+    /// Reads the rest of a batch or snapshot.
     init(from reader: inout WireReader) throws(WireError) {
         isRepair = try reader.flag()
         for _ in 0..<(try reader.count(each: 5, limit: 32_768)) {
             let id = try reader.signed()
             tables[id] = try TableDescription(from: &reader)
         }
-        while reader.remaining > 1 {
-            let tableID = try reader.signed()
-            guard let table = tables[tableID] else { throw .invalid("the table of a change") }
-            let id = EncodedKey(try SQLValue(from: &reader))
-            _ = try id.validatedParts(count: table.key.count)
-            let predecessor = try reader.flag() ? EncodedKey(try SQLValue(from: &reader)) : nil
-            let entries = try [Entry](entriesFrom: &reader, columnCount: table.columns.count)
-            rows.append(Change(table: tableID, id: id, predecessor: predecessor, entries: entries))
+        for _ in 0..<(try reader.count(each: 2, limit: 1 << 20)) {
+            blocks.append((try reader.flag(), try reader.sharedBytes(limit: Int(Int32.max))))
         }
-        guard try reader.byte() == ChangeWriter.endMarker else { throw .truncated }
+        try reader.finish()
+    }
+
+    /// Decodes, validates and visits the rows.
+    func forEachRow(_ body: (Change) throws(TablesError) -> Void) throws(TablesError) {
+        for row in legacyRows { try body(row) }
+        for (isCompressed, bytes) in blocks {
+            var reader = try decoded { () throws(WireError) in
+                WireReader(isCompressed ? try Compression.decompress(bytes) : bytes)
+            }
+            while reader.remaining > 0 { try body(try decoded { () throws(WireError) in try row(from: &reader) }) }
+        }
+    }
+
+    private func row(from reader: inout WireReader) throws(WireError) -> Change {
+        let tableID = try reader.signed()
+        guard let table = tables[tableID] else { throw .invalid("the table of a change") }
+        let id = EncodedKey(try SQLValue(from: &reader))
+        _ = try id.validatedParts(count: table.key.count)
+        let predecessor = try reader.flag() ? EncodedKey(try SQLValue(from: &reader)) : nil
+        let entries = try [Entry](entriesFrom: &reader, columnCount: table.columns.count)
+        return Change(table: tableID, id: id, predecessor: predecessor, entries: entries)
     }
 }
 
 /// Encodes the rows of a batch or snapshot as they are added.
 struct ChangeWriter {
-    /// The last byte, which differs from the first byte of any row so that truncation is noticed.
-    fileprivate static let endMarker: UInt8 = 0
+    /// The sizes of the blocks of rows that are compressed; a block ends when it has reached the upper one.
+    private static let blockSizes: ClosedRange<Int> = 512...(256 << 10)
 
     var isRepair: Bool = false
     private var tables: [Table] = []
+    private var blocks: [(isCompressed: Bool, bytes: Bytes)] = []
     private var rows: WireWriter = WireWriter()
 
     var isEmpty: Bool { tables.isEmpty }
@@ -61,6 +79,12 @@ struct ChangeWriter {
         rows.flag(predecessor != nil)
         predecessor?.value.encode(into: &rows)
         entries.encodeEntries(into: &rows)
+        if rows.count >= Self.blockSizes.upperBound { blocks.append(Self.block(rows.take())) }
+    }
+
+    private static func block(_ rows: [UInt8]) -> (isCompressed: Bool, bytes: Bytes) {
+        let compressed = rows.count < blockSizes.lowerBound ? Bytes(rows) : Compression.compress(rows)
+        return compressed.count < rows.count ? (true, compressed) : (false, Bytes(rows))
     }
 
     func encoded(after header: consuming WireWriter) -> Bytes {
@@ -71,10 +95,15 @@ struct ChangeWriter {
             writer.signed(table.id)
             table.description.encode(into: &writer)
         }
+        let all = blocks + [Self.block(rows.bytes)]
         var bytes = writer.take()
-        bytes.reserveCapacity(bytes.count + rows.count + 1)
-        bytes += rows.bytes
-        bytes.append(Self.endMarker)
-        return Bytes(bytes)
+        bytes.reserveCapacity(all.reduce(bytes.count + 8) { $0 + $1.bytes.count + 8 })
+        writer = WireWriter(appendingTo: bytes)
+        writer.number(all.count)
+        for block in all {
+            writer.flag(block.isCompressed)
+            writer.bytes(block.bytes)
+        }
+        return Bytes(writer.take())
     }
 }

@@ -15,6 +15,8 @@ struct CaptureTriggers {
         case deletion
         /// SQLite chooses the id of the next insertion. Instead of a key, the note has a random origin.
         case automaticID
+        /// A counter is about to be updated. The key is followed by its column ID and its value.
+        case counter
     }
 
     /// The message with which the triggers of an append-only table refuse a statement, before the table's name.
@@ -28,7 +30,7 @@ struct CaptureTriggers {
     /// Returns the table ID in the name of a capture trigger, or `nil` for a trigger of the application.
     static func table(of trigger: String) -> Int64? {
         let parts = trigger.split(separator: "_")
-        let known: [Substring] = ["insert", "update", "delete", "replace", "evict", "id", "columns"]
+        let known: [Substring] = ["insert", "update", "delete", "replace", "evict", "id", "columns", "counters"]
         return parts.count == 3 && parts[0] == "mesh" && known.contains(parts[2]) ? Int64(parts[1]) : nil
     }
 
@@ -64,6 +66,21 @@ struct CaptureTriggers {
         return "INSERT INTO mesh_notes (t, event, time, \(columns)) \(source);"
     }
 
+    /// The number of values in the longest note.
+    var noteWidth: Int { layout.key.count + (layout.counters.isEmpty ? 0 : 2) }
+
+    /// Notes the value of a counter, which tells the increments before a backup from those after its restore.
+    ///
+    /// Once the column is renamed or dropped, the name resolves to the outer query, so SQLite does not object.
+    private func counterNote(_ field: TableLayout.Field) -> String {
+        let condition = keyNames.map { "mesh_row.\($0) = OLD.\($0)" }.joined(separator: " AND ")
+        let row = "SELECT * FROM \(quoted(table.name)) AS mesh_row WHERE \(condition)"
+        let value = "(SELECT \(quoted(field.name)) FROM (\(row)))"
+        return note(
+            .counter, keyNames.map { "OLD.\($0)" } + ["\(field.id)", value],
+            "FROM (SELECT NULL AS \(quoted(field.name)))")
+    }
+
     /// The statements that create the triggers.
     var statements: [String] {
         let target = quoted(table.name)
@@ -80,7 +97,7 @@ struct CaptureTriggers {
             add("id", "BEFORE INSERT", when: "\(new[0]) = -1", note(.automaticID, ["random()"]))
         }
         if table.isAppendOnly {
-            let refusal = "SELECT RAISE(ABORT, '\((Self.refusal + table.name).replacing("'", with: "''"))');"
+            let refusal = "SELECT RAISE(ABORT, '\((Self.refusal + table.name).doubling(UInt8(ascii: "'")))');"
             add("update", "BEFORE UPDATE", when: "sqlite_source_id() <> 'mesh'", refusal)
             add("delete", "BEFORE DELETE", when: "sqlite_source_id() <> 'mesh'", refusal)
         } else {
@@ -89,6 +106,10 @@ struct CaptureTriggers {
             let keyChange = note(.keyChange, new, "WHERE \(isMoved.joined(separator: " OR "))")
             add("update", "AFTER UPDATE", "\(note(.update, old)) \(keyChange)")
             add("delete", "AFTER DELETE", note(.deletion, old))
+            if case let counters = layout.counters, !counters.isEmpty {
+                let body = counters.map(counterNote).joined(separator: " ")
+                add("counters", "BEFORE UPDATE OF \(counters.map { $0.name }.quotedList)", body)
+            }
         }
         // `OR REPLACE` fires no triggers for the rows that it deletes.
         let constraints = layout.definition.uniqueConstraints

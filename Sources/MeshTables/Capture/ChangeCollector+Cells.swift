@@ -18,16 +18,32 @@ extension ChangeCollector {
         }
     }
 
+    /// Adds the entries for a change of a counter, of which the original of a copied file may have sent a part.
+    private func addIncrement(
+        of column: Int, from old: Int64, to new: Int64, _ state: RowState, tag: UInt64, to entries: inout [Entry]
+    ) {
+        func add(_ amount: Int64, _ version: WriteVersion) {
+            let own = state[column].first { $0.kind == .count && $0.version.author == version.author && $0.tag == tag }
+            let total = SQLValue.integer((own?.value.integer ?? 0) &+ amount)
+            entries.append(Entry(column: column, kind: .count, version: version, tag: tag, value: total))
+        }
+        guard let counters = inheritedCounters, let inherited = (counters[column] ?? .integer(new)).integer else {
+            return add(new &- old, version)
+        }
+        if inherited != old { add(inherited &- old, database.version(isInherited: true)) }
+        add(new &- inherited, version)
+    }
+
     /// Adds the entries for a cell of an inserted row.
     func addInsertion(
         of value: SQLValue, _ field: TableLayout.Field, over seen: RowState, tag: UInt64, to entries: inout [Entry]
     ) throws(TablesError) {
         overwrite(field.id, in: seen, &entries)
-        if field.rule == .counter, case .integer = value {
+        if field.rule == .counter, case .integer(let count) = value {
             // The counter starts at zero, unless it was shared earlier with another value. A row that is shared later
             // may be a copy of this one, and so must not add to it.
             entries.append(Entry(column: field.id, kind: .value, rank: .preexisting, version: version, value: 0))
-            return entries.append(Entry(column: field.id, kind: .count, version: version, tag: tag, value: value))
+            return addIncrement(of: field.id, from: 0, to: count, RowState(), tag: tag, to: &entries)
         }
         entries.append(try entry(value, field))
         guard field.rule == .set else { return }
@@ -49,8 +65,11 @@ extension ChangeCollector {
             if row[shown: field.id] != .some(value) { try addWrite(of: value, field, row, to: &entries) }
         } else if value.isEquivalent(to: fill.declared) {
             if winner == nil { entries.append(try entry(value, field, rank: .declaredDefault)) }
-        } else if !row.state.has(.count, field.id), winner?.version.author != version.author {
-            entries.append(try entry(value, field, rank: value == fill.frequent ? .preexisting : .backfill))
+        } else if winner?.version.author != version.author {
+            // A higher rank would replace the zero to which the increments of an inserted row are added.
+            let isPlain = value == fill.frequent || row.state.has(.count, field.id)
+            entries.append(try entry(value, field, rank: isPlain ? .preexisting : .backfill))
+            backfills.insert("\(row.table.name).\(field.name)")
         }
     }
 
@@ -64,12 +83,7 @@ extension ChangeCollector {
         if case .integer(let new) = value {
             let hasBase = state.winner(.value, field.id)?.value.integer != nil
             if field.rule == .counter, old == .null || hasBase && old.integer != nil {
-                let own = state[field.id].first {
-                    $0.kind == .count && $0.version.author == version.author && $0.tag == tag
-                }
-                let total = (own?.value.integer ?? 0) &+ new &- (old.integer ?? 0)
-                entries.append(
-                    Entry(column: field.id, kind: .count, version: version, tag: tag, value: .integer(total)))
+                addIncrement(of: field.id, from: old.integer ?? 0, to: new, state, tag: tag, to: &entries)
                 guard old == .null else { return }
                 entry.value = 0
             }

@@ -12,19 +12,18 @@ final class ChangeCollector {
         var convertedColumns: [Int] = []
     }
 
-    /// A row's integer id as all replicas know it.
-    struct SharedID {
-        let id: SQLValue
-        var origin: UInt64 = 0
-        /// Whether the row is new in this batch.
-        var isNew: Bool = false
-    }
-
     let database: SharedDatabase
-    private var touched: [Int64: TouchedRows] = [:]
+    private(set) var touched: [Int64: TouchedRows] = [:]
     var migrations: [Int64: Migration] = [:]
     /// The version of the row that is being collected.
     private(set) var version: WriteVersion = .none
+    /// The counters of that row at the time of a copy, if it was written both before and after it.
+    private(set) var inheritedCounters: [Int: SQLValue]?
+    /// The names of the new columns that already had other values than their default.
+    var backfills: Set<String> = []
+    /// The origins of the rows from before the sharing, and the IDs of the tables for which one is being computed.
+    var origins: [Row.Reference: UInt64] = [:]
+    var referringTables: [Int64] = []
 
     init(_ database: SharedDatabase) { self.database = database }
 
@@ -40,6 +39,7 @@ final class ChangeCollector {
     func collect() throws(TablesError) {
         for table in database.tables {
             guard let layout = table.layout, let touches = touched[table.id]?.touches else { continue }
+            if touched[table.id]?.includesAll == true { try collectAllRows(of: table, layout) }
             var predecessors: [Int: EncodedKey] = [:]
             for index in touches.indices {
                 guard let key = touches[index].formerKey else { continue }
@@ -48,18 +48,31 @@ final class ChangeCollector {
             let isEmpty = touches.count > 1 ? try !database.hasStoredRows(table) : false
             for index in touches.indices {
                 let stored = isEmpty ? (nil, nil) : try database.storedRows(at: touches[index].key, of: table)
-                try collect(touches[index], stored, predecessor: predecessors[index], table, layout)
+                let values = try database.connection.row(touches[index].key, layout)
+                try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
+        }
+        for name in backfills.sorted() {
+            database.notify("the first values of \(name) count as a backfill; any that lose are listed as conflicts")
+        }
+    }
+
+    private func collectAllRows(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        try database.connection.rows(layout.select(layout.fields.map { $0.name })) { found throws(TablesError) in
+            let values = found.row
+            let touch = TouchedRows.Touch(key: layout.key(of: values), isInherited: false)
+            if !touch.key.contains(.null) { try collect(touch, values, (nil, nil), predecessor: nil, table, layout) }
         }
     }
 
     private func collect(
-        _ touch: TouchedRows.Touch, _ stored: (shown: Row?, other: Row?), predecessor: EncodedKey?, _ table: Table,
-        _ layout: TableLayout
+        _ touch: TouchedRows.Touch, _ values: [SQLValue]?, _ stored: (shown: Row?, other: Row?),
+        predecessor: EncodedKey?, _ table: Table, _ layout: TableLayout
     ) throws(TablesError) {
         version = database.version(isInherited: touch.isInherited)
+        inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
         let (shown, unshown) = stored
-        guard let values = try database.connection.row(touch.key, layout) else {
+        guard let values else {
             if let shown { try delete(shown) }
             return
         }
@@ -78,54 +91,6 @@ final class ChangeCollector {
             return try database.save(row)
         }
         try insert(row, values, tag: touch.insertion ?? version.stamp.rawValue, predecessor: predecessor, layout)
-    }
-
-    // MARK: - Identity
-
-    /// Returns the identity of a row that is in the table, and whether a part of its key is a newly chosen id.
-    private func identity(
-        of touch: TouchedRows.Touch, _ shown: Row?, _ table: Table, _ layout: TableLayout
-    ) throws(TablesError) -> (id: EncodedKey, isNew: Bool) {
-        guard layout.key.contains(where: { layout.fields[$0].idSource != nil }) else {
-            return (EncodedKey(touch.key), false)
-        }
-        var parts: [SharedID] = []
-        for (index, value) in zip(layout.key, touch.key) {
-            let part =
-                layout.hasAutomaticIDs
-                ? try sharedID(value, touch, shown, table) : try sharedID(value, in: layout.fields[index])
-            parts.append(part)
-        }
-        return (EncodedKey(parts.map { $0.id }, origins: parts.map { $0.origin }), parts.contains { $0.isNew })
-    }
-
-    /// Returns the row to which a value refers, or the value itself if the column holds no automatic ids.
-    func sharedID(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> SharedID {
-        guard case .integer = value, let source = field.idSource, let parent = database.table(source) else {
-            return SharedID(id: value)
-        }
-        return try sharedID(value, touched[source]?[[value]], try database.shownRow([value], of: parent), parent)
-    }
-
-    /// Whether a value may refer to a row that has taken over the id of a deleted one in this batch.
-    func isReusedID(_ value: SQLValue, in field: TableLayout.Field) -> Bool {
-        field.idSource.flatMap { touched[$0]?[[value]]?.origin } != nil
-    }
-
-    /// The result is the same before and after the row itself is collected.
-    private func sharedID(
-        _ number: SQLValue, _ touch: TouchedRows.Touch?, _ shown: Row?, _ table: Table
-    ) throws(TablesError) -> SharedID {
-        let known = try shown?.id.parts(count: 1)
-        if let touch, let origin = touch.origin, touch.wasDeleted || known == nil || known?.origins == [origin] {
-            return SharedID(id: number, origin: origin, isNew: true)
-        }
-        if let known { return SharedID(id: known.key[0], origin: known.origins.first ?? 0) }
-        guard let touch, touch.insertion == nil, migrations[table.id]?.isFirstShare != true, let layout = table.layout,
-            let values = try database.connection.row([number], layout)
-        else { return SharedID(id: number) }
-        // No note says who chose the id, so the row is the same as another computer's only if all values are.
-        return SharedID(id: number, origin: ([SQLValue(table.name.folded)] + values).digest | 1)
     }
 
     // MARK: - Rows
@@ -166,7 +131,12 @@ final class ChangeCollector {
         if layout.hasAutomaticIDs, let origin = try row.id.parts(count: 1).origins.first,
             try database.number(of: origin) != nil
         {
-            entries.append(Entry(kind: .number, version: version, value: values[layout.key[0]]))
+            if isPreexisting {
+                // Another copy of the row was renumbered, and this one follows with its children.
+                database.transaction.formerNumbers.append((row.table, values[layout.key[0]]))
+            } else {
+                entries.append(Entry(kind: .number, version: version, value: values[layout.key[0]]))
+            }
         }
         row.shown = [SQLValue?](repeating: .none, count: row.table.columns.count)
         // The application has not seen the values of a live row that was not in its table, so they are concurrent.

@@ -17,6 +17,10 @@ extension SharedDatabase {
         try takeNotes(into: collector)
         for table in tables where migrations[table.id] != nil {
             let touched = collector.rows(of: table)
+            if migrations[table.id]?.isFirstShare == true, touched.touches.isEmpty, try !hasStoredRows(table) {
+                touched.includesAll = true
+                continue
+            }
             let hasNewColumns = migrations[table.id]?.newColumns.isEmpty == false
             for key in try differingKeys(of: table, includesAll: hasNewColumns) { touched.add(key) }
         }
@@ -49,9 +53,15 @@ extension SharedDatabase {
                 note.columnCount >= 4 + current.keyCount
             else { return }
             let milliseconds = Self.unixMilliseconds(time)
+            let key = (0..<current.keyCount).map { note[4 + $0] }
+            if event == .counter {
+                guard milliseconds > inheritedUntil, inheritedUntil > .min, note.columnCount >= 6 + key.count else {
+                    return
+                }
+                return current.rows.addCounter(Int(note.integer(4 + key.count)), note[5 + key.count], of: key)
+            }
             current.rows.add(
-                event, (0..<current.keyCount).map { note[4 + $0] },
-                tag: UInt64(truncatingIfNeeded: milliseconds) << 12 | UInt64(number & 0xfff),
+                event, key, tag: UInt64(truncatingIfNeeded: milliseconds) << 12 | UInt64(number & 0xfff),
                 isInherited: milliseconds <= inheritedUntil)
         }
         guard let last else { return }
@@ -84,10 +94,7 @@ extension SharedDatabase {
             }
         }
         guard try found != rowCount(of: table) else { return keys }
-        // In key order, each database appends to its indices instead of writing all over them.
-        let list = layout.definition.keyNames.quotedList
-        let query = "SELECT \(list) FROM \(layout.quotedName) ORDER BY \(list)"
-        try connection.rows(query) { row throws(TablesError) in
+        try connection.rows(layout.select(layout.definition.keyNames)) { row throws(TablesError) in
             let key = row.row
             if found > 0, try shownRow(key, of: table) != nil { return }
             if !key.contains(.null) { keys.append(key) }

@@ -13,12 +13,18 @@ final class TouchedRows {
         var formerKey: [SQLValue]?
         /// Whether all notes are from before this file was copied or restored.
         var isInherited: Bool = true
+        /// If only the first notes are: the values that counters had at the time of the copy, by column ID.
+        ///
+        /// A counter that was not updated since has no value here.
+        var inheritedCounters: [Int: SQLValue]?
     }
 
     private(set) var touches: [Touch] = []
+    /// Whether the table is shared for the first time and has no stored rows, so that its keys need no list.
+    var includesAll: Bool = false
     private var indices: [EncodedKey: Int] = [:]
     /// The origins of insertions that have begun; an application's trigger may insert a row within another insertion.
-    private var origins: [UInt64] = []
+    private var origins: [(origin: UInt64, time: UInt64)] = []
     private var lastUpdatedKey: [SQLValue] = []
     /// Whether a row was inserted or updated, which may have replaced others.
     private(set) var mayHaveReplaced: Bool = false
@@ -43,24 +49,35 @@ final class TouchedRows {
         if index(of: key) == count { touches[count].isInherited = false }
     }
 
+    /// Records the value of a counter before an update that was made after the file was copied or restored.
+    func addCounter(_ column: Int, _ value: SQLValue, of key: [SQLValue]) {
+        guard let index = indices[EncodedKey(key)], touches[index].inheritedCounters?[column] == nil else { return }
+        touches[index].inheritedCounters?[column] = .some(value)
+    }
+
     /// Adds a note.
     ///
-    /// - Parameter tag: A number that identifies the note, also in a copy of the file.
+    /// - Parameter tag: A number that identifies the note, also in a copy of the file; above 12 bits it is its time.
     func add(_ event: CaptureTriggers.Event, _ key: [SQLValue], tag: UInt64, isInherited: Bool) {
-        if event == .automaticID { return origins.append(key[0].unsigned | 1) }
+        if event == .automaticID { return origins.append((key[0].unsigned | 1, tag >> 12)) }
         if event == .update { lastUpdatedKey = key }
         if event != .deletion { mayHaveReplaced = true }
         guard let index = index(of: key) else { return }
         if !isInherited { touches[index].isInherited = false }
+        if isInherited || event == .insertion || event == .keyChange {
+            touches[index].inheritedCounters = isInherited ? [:] : nil
+        }
         switch event {
         case .insertion:
-            (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (origins.popLast(), tag, nil)
+            // The notes of one statement have one time. An earlier insertion was ignored or became an update.
+            let origin = origins.popLast().flatMap { $0.time == tag >> 12 ? $0.origin : nil }
+            (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (origin, tag, nil)
         case .keyChange:
             let formerKey = self[lastUpdatedKey].flatMap { $0.formerKey ?? ($0.insertion == nil ? $0.key : nil) }
             (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (nil, tag, formerKey)
             if let old = indices[EncodedKey(lastUpdatedKey)] { touches[old].wasDeleted = true }
         case .deletion: touches[index].wasDeleted = true
-        case .update, .automaticID: break
+        case .update, .automaticID, .counter: break
         }
     }
 }

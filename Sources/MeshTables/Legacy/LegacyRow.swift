@@ -115,7 +115,7 @@ extension Changes {
                         }
                     }
                 }
-                rows.append(Change(table: id, id: EncodedKey(key), entries: try row.entries(values, table)))
+                legacyRows.append(Change(table: id, id: EncodedKey(key), entries: try row.entries(values, table)))
             }
         }
         try reader.finish()

@@ -116,7 +116,7 @@ extension SharedDatabase {
         of table: Table, _ definition: TableDefinition, previous: PreviousValues, hadTriggers: Bool
     ) throws(TablesError) -> [Row] {
         let ids = definition.columns.map { table.description.column(named: $0.name) }
-        let layout = TableLayout(definition, ids: ids.map { $0 ?? 0 }, rules: ids.map { _ in .lastWriterWins })
+        let layout = TableLayout(definition)
         var parked: [EncodedKey: Bytes] = [:]
         for found in try legacy("SELECT k, row FROM mesh_parked WHERE t = ?", [table.sqlID]) {
             parked[EncodedKey(found[0])] = found[1].bytes

@@ -62,8 +62,10 @@ extension SharedDatabase {
     func buffer(_ batch: Batch) throws(TablesError) {
         // A malformed batch must fail now, and not in every later transaction.
         var reader = try batch.body().changes
-        try decoded { () throws(WireError) in
-            if batch.isLegacy { _ = try LegacyBatch(from: &reader) } else { _ = try Changes(from: &reader) }
+        if batch.isLegacy {
+            _ = try decoded { () throws(WireError) in try LegacyBatch(from: &reader) }
+        } else {
+            try decoded { () throws(WireError) in try Changes(from: &reader) }.forEachRow { _ in }
         }
         let reason = try missingDependency(of: batch) ?? ""
         try connection.run(
@@ -105,27 +107,29 @@ extension SharedDatabase {
         for (id, remote) in changes.tables.sorted(by: { $0.key < $1.key }) { mappings[id] = try mapping(for: remote) }
         // A sender that lacks compacted batches may still have rows that were deleted and freed here.
         let freed = try context.covers(compactedBatches()) ? nil : try freed
-        var empty: [Int64] = []
-        for (id, mapping) in mappings where try !hasStoredRows(mapping.table) { empty.append(id) }
-        transaction.reserveChangedRows(changes.rows.count)
-        for change in changes.rows {
-            guard let mapping = mappings[change.table] else { continue }
-            let row =
-                empty.contains(change.table)
-                ? transaction.changedRow(change.id, of: mapping.table) ?? Row(mapping.table, change.id)
-                : try row(change.id, of: mapping.table)
-            if let freed, row.state.entries.isEmpty,
+        var writer: TableWriter?
+        try changes.forEachRow { change throws(TablesError) in
+            guard let mapping = mappings[change.table] else { return }
+            let row = try row(change.id, of: mapping.table)
+            let isNew = row.state.entries.isEmpty
+            if let freed, isNew,
                 Self.wasFreed(change.entries, freed: freed, progress: transaction.progress)
             {
-                continue
+                return
             }
             let entries = mapping.local(change.entries)
+            if isNew, change.predecessor == nil, entries.first?.kind == .insertion, !changes.isRepair,
+                !row.table.isBehind, let layout = row.table.writableLayout, layout.isSelfContained
+            {
+                if writer?.table !== row.table { writer = TableWriter(self, row.table, layout) }
+                if try writer?.insertAtOnce(entries, into: row) == true { return }
+            }
             try merge(entries, into: row, context: context)
             if let id = change.predecessor {
                 let moved = transaction.changedRow(id, of: mapping.table)
                 row.predecessor = moved?.shownKey == nil ? moved?.predecessor ?? id : id
             }
-            guard changes.isRepair else { continue }
+            guard changes.isRepair else { return }
             var theirs = RowState()
             theirs.join(entries)
             if theirs != row.state { try write(row.state.entries, to: row) }

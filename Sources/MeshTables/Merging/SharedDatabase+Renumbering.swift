@@ -36,7 +36,7 @@ extension SharedDatabase {
 
     func resolveNumberCollisions() throws(TablesError) {
         let changed = Dictionary(grouping: transaction.changedRows) { $0.table.id }
-        for table in tables {
+        for table in tablesFromParents {
             guard let layout = table.writableLayout, let rows = changed[table.id],
                 layout.key.contains(where: { layout.fields[$0].idSource != nil })
             else { continue }
@@ -71,6 +71,18 @@ extension SharedDatabase {
         }
     }
 
+    /// The tables, each after those whose ids it holds, because a renumbered parent tells its children apart.
+    private var tablesFromParents: [Table] {
+        var (ordered, visited): ([Table], Set<Int64>) = ([], [])
+        func visit(_ id: Int64?) {
+            guard let id, visited.insert(id).inserted, let table = table(id) else { return }
+            for field in table.layout?.fields ?? [] { visit(field.idSource) }
+            ordered.append(table)
+        }
+        for table in tables { visit(table.id) }
+        return ordered
+    }
+
     private func highestID(of table: Table, _ layout: TableLayout) throws(TablesError) -> Int64 {
         let highest = try connection.integer(
             "SELECT max(\(layout.definition.keyNames.quotedList)) FROM \(layout.quotedName)")
@@ -97,16 +109,23 @@ extension SharedDatabase {
     /// A file that was filled from a dump, or that lost its bookkeeping, has the shared rows without their origins.
     private func deleteDuplicates(among rows: [Row], _ layout: TableLayout) throws(TablesError) -> [Row] {
         let writer = TableWriter(self, rows[0].table, layout)
-        let originals = rows.filter { $0.state.insertion?.rank == .write }
-        var remaining = originals
-        for row in rows where row.state.insertion?.rank != .write {
+        var remaining = rows.filter { $0.isWritten }
+        // The order is the same on all replicas, so no two of them delete each other's original.
+        for row in rows.filter({ !$0.isWritten }).sorted(by: { $0.id.value.precedes($1.id.value) }) {
             let values = try writer.target(of: row).values
-            var isCopy = false
-            for original in originals where try writer.target(of: original).values == values { isCopy = true }
-            guard isCopy else {
+            let fields = layout.identifyingFields(of: values)
+            var original: [SQLValue]?
+            for other in remaining where original == nil {
+                let theirs = try writer.target(of: other).values
+                if other.isWritten ? fields.allSatisfy({ theirs[$0] == values[$0] }) : theirs == values {
+                    original = theirs
+                }
+            }
+            guard let original else {
                 remaining.append(row)
                 continue
             }
+            if original != values { try recordLostRow(try self.values(of: row.state, row.table), row) }
             var entries = row.state.deletion()
             for index in entries.indices { entries[index].value = Entry.duplicate }
             try write(entries, to: row)
@@ -138,5 +157,12 @@ extension SharedDatabase {
                 transaction.touchedTables.insert(table.id)
             }
         }
+    }
+}
+
+extension Row {
+    /// Whether an application has inserted or updated the row since its table was shared.
+    fileprivate var isWritten: Bool {
+        state.entries.contains { $0.rank == .write && $0.kind != .number && $0.kind != .deletion }
     }
 }

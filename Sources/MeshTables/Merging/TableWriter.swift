@@ -105,6 +105,17 @@ final class TableWriter {
         }
     }
 
+    /// Merges and inserts a new row, so that a large batch need not be held in memory, or returns false.
+    func insertAtOnce(_ entries: [Entry], into row: Row) throws(TablesError) -> Bool {
+        guard database.transaction.changedRow(row.id, of: table) == nil, try !database.hasDeletedHashes,
+            entries.allSatisfy({ $0.version == entries[0].version && $0.isLive })
+        else { return false }
+        row.state.join(entries)
+        if try place(try target(of: row)) == nil { return true }
+        row.state = RowState()
+        return false
+    }
+
     func deleteRows() throws(TablesError) {
         for row in deleted {
             if let key = row.shownKey {

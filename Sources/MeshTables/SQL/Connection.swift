@@ -1,4 +1,5 @@
 import CSQLite
+import Glibc
 import MeshCore
 
 /// A SQLite connection with a cache of prepared statements.
@@ -128,6 +129,11 @@ import MeshCore
         areTriggersEnabled = isOn
     }
 
+    var checksForeignKeys: Bool {
+        get { unsafe mesh_enable_foreign_keys(handle, -1) != 0 }
+        set { _ = unsafe mesh_enable_foreign_keys(handle, newValue ? 1 : 0) }
+    }
+
     /// Releases the page cache if it has grown beyond 8 MB.
     func trimCache() {
         var (used, peak): (Int32, Int32) = (0, 0)
@@ -140,7 +146,7 @@ import MeshCore
 }
 
 /// Quotes a table or column name as an SQL identifier.
-func quoted(_ name: String) -> String { "\"" + name.replacing("\"", with: "\"\"") + "\"" }
+func quoted(_ name: String) -> String { "\"" + name.doubling(UInt8(ascii: "\"")) + "\"" }
 
 /// Returns a list of parameters for SQL.
 func placeholders(_ count: Int) -> String { repeatElement("?", count: count).joined(separator: ", ") }
@@ -148,6 +154,17 @@ func placeholders(_ count: Int) -> String { repeatElement("?", count: count).joi
 extension String {
     /// The form in which SQLite compares names, which ignores the case of ASCII letters only.
     var folded: String { String(decoding: utf8.map { (65...90).contains($0) ? $0 + 32 : $0 }, as: UTF8.self) }
+
+    /// Returns the string with each occurrence of a quotation mark doubled, as SQL escapes it.
+    func doubling(_ mark: UInt8) -> String {
+        guard utf8.contains(mark) else { return self }
+        var bytes: [UInt8] = []
+        for byte in utf8 { bytes += repeatElement(byte, count: byte == mark ? 2 : 1) }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// Whether the string contains the bytes of another, which is much faster than comparing characters.
+    func includes(_ part: String) -> Bool { unsafe strstr(self, part) != nil }
 }
 
 extension [String] {

@@ -32,31 +32,65 @@ extension SharedDatabase {
             try definition.readError(connection) == nil
         else { return ids }
         // A rebuild leaves no trace of a rename but the values.
-        let layout = TableLayout(definition, ids: ids.map { $0 ?? 0 }, rules: ids.map { _ in .lastWriterWins })
+        let (layout, noted) = (TableLayout(definition), try notedKeys(of: table))
         let rows = try sampleRows(of: table)
-        var sample: [(before: Row, after: [SQLValue])] = []
+        var sample: [SampledRow] = []
         for row in rows {
-            if let values = try connection.row(row.shownKey ?? [], layout) { sample.append((row, values)) }
+            guard let key = row.shownKey, let values = try connection.row(key, layout) else { continue }
+            sample.append(SampledRow(before: row, after: values, isEdited: noted.contains(EncodedKey(key))))
         }
         if isKeyRenamed, sample.isEmpty, !rows.isEmpty { return nil }
         for id in vanished {
-            let matches = ids.indices.filter { index in
-                let isInPlace =
-                    old.count == ids.count && table.records[id].position == index
-                    && table.records[id].affinity == definition.columns[index].affinity
-                let pairs = sample.map { (before: $0.before[shown: id] ?? .null, after: $0.after[index]) }
-                    .filter { $0.before != .null || $0.after != .null }
-                let equal = pairs.filter { $0.before.isEquivalent(to: $0.after) }.map { $0.after }
-                guard ids[index] == nil else { return false }
-                // The values of a counter or set may all have changed since the rebuild.
-                if isInPlace, table.columns[id].rule != .lastWriterWins { return true }
-                return equal.count * 2 >= pairs.count && (isInPlace || Set(equal).count > 1)
+            var matches: [Int] = []
+            for index in ids.indices where ids[index] == nil {
+                if try isRenamed(id, of: table, to: index, of: definition, ids, sample) { matches.append(index) }
             }
             if let index = matches.first(where: { $0 == table.records[id].position }) ?? matches.first {
                 ids[index] = id
             }
         }
+        if let id = vanished.first(where: { !ids.contains($0) }), let index = ids.firstIndex(of: nil) {
+            let (name, new) = (table.columns[id].names.current, definition.columns[index].name)
+            notify(
+                "\(table.name).\(new) counts as a new column and not as \(name) renamed, because their values differ")
+        }
         return ids
+    }
+
+    /// A row before and after a rebuild.
+    private struct SampledRow {
+        let before: Row
+        let after: [SQLValue]
+        /// Whether the application changed the row before the rebuild, so that any of its values may differ.
+        let isEdited: Bool
+    }
+
+    /// Whether a new column of a rebuilt table has the values of a vanished one, or its place and nothing against it.
+    private func isRenamed(
+        _ id: Int, of table: Table, to index: Int, of definition: TableDefinition, _ ids: [Int?], _ sample: [SampledRow]
+    ) throws(TablesError) -> Bool {
+        let old = table.presentColumns
+        let fill = try connection.evaluate(default: definition.columns[index].defaultValue)
+        var (equal, different, hasOwnValue): ([SQLValue], Int, Bool) = ([], 0, false)
+        for row in sample {
+            let (before, after) = (row.before[shown: id] ?? .null, row.after[index])
+            let isOwn = after != .null && !after.isEquivalent(to: fill)
+            if before.isEquivalent(to: after) {
+                if before != .null { equal.append(after) }
+            } else if !row.isEdited || !isOwn {
+                different += 1
+            }
+            hasOwnValue = hasOwnValue || isOwn
+        }
+        // If other columns came or went, the place is that behind the same column, which says less.
+        let predecessor = old.prefix { $0 != id }.last { ids.contains($0) }
+        let hasPlace =
+            old.count == ids.count && table.records[id].position == index
+            || hasOwnValue && predecessor == (index == 0 ? nil : ids[index - 1] ?? -1)
+        let isInPlace = hasPlace && table.records[id].affinity == definition.columns[index].affinity
+        // The values of a counter or set may all have changed since the rebuild.
+        if isInPlace, table.columns[id].rule != .lastWriterWins { return true }
+        return equal.count >= different && (isInPlace || Set(equal).count > 1)
     }
 
     /// Returns some of the rows that a table last held.

@@ -37,8 +37,8 @@ extension SharedDatabase {
             // Peers learn of a rename or a drop even if no row changes.
             if table.wasCaptured, table.description != descriptions[table.id] { transaction.draft.describe(table) }
         }
-        try widenNotes(to: tables.filter { $0.isShared }.map { $0.key.count }.max() ?? 1)
         try loadLayouts()
+        try saveTableNames()
         let changed = try replaceTriggers(triggers)
         for table in changed {
             migrations[table.id, default: ChangeCollector.Migration()].isFirstShare = !table.wasCaptured
@@ -52,7 +52,7 @@ extension SharedDatabase {
     /// Returns the application's table for each shared table.
     ///
     /// Triggers stay with a table that is renamed. A table without them is found by its name, or else by a former one,
-    /// to which a rebuild returns after it has renamed the original.
+    /// to which a rebuild returns after it has renamed the original. Last come the new tables that have its rows.
     private func findTables(_ triggers: [Connection.Trigger]) throws(TablesError) -> [(Table, TableDefinition?)] {
         let shared = tables.filter { $0.isShared }
         var found: [Int64: TableDefinition] = [:]
@@ -70,13 +70,16 @@ extension SharedDatabase {
                 }
             }
         }
+        for table in shared where found[table.id] == nil {
+            found[table.id] = try successor(of: table, excluding: found.values.map { $0.name.folded })
+        }
         for table in shared { table.isRebuilding = false }
         return shared.map { ($0, found[$0.id]) }
     }
 
     /// Returns the name of an unshared table that has the rows of one that has just vanished.
     ///
-    /// It may as well be a private copy, so it is not shared unasked.
+    /// One that is no certain successor may be a private copy, so it is not shared unasked.
     private func likelySuccessor(of table: Table) throws(TablesError) -> String? {
         guard table.description.presence == .present else { return nil }
         for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'") {
@@ -192,9 +195,9 @@ extension SharedDatabase {
 
     // MARK: - Triggers
 
-    private func widenNotes(to keyCount: Int) throws(TablesError) {
+    private func widenNotes(to width: Int) throws(TablesError) {
         let count = Int(try connection.integer("SELECT count(*) FROM pragma_table_info('mesh_notes')")) - 4
-        for index in count..<max(count, keyCount) { try connection.run("ALTER TABLE mesh_notes ADD COLUMN k\(index)") }
+        for index in count..<max(count, width) { try connection.run("ALTER TABLE mesh_notes ADD COLUMN k\(index)") }
     }
 
     /// Creates the triggers of each table whose definition has changed, and returns those tables.
@@ -216,7 +219,9 @@ extension SharedDatabase {
         }
         for table in changed {
             guard let layout = table.layout else { continue }
-            for statement in CaptureTriggers(table: table, layout: layout).statements { try connection.run(statement) }
+            let triggers = CaptureTriggers(table: table, layout: layout)
+            try widenNotes(to: triggers.noteWidth)
+            for statement in triggers.statements { try connection.run(statement) }
             table.signature = try signature(of: table)
         }
         return changed

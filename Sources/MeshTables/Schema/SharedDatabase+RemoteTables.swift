@@ -159,7 +159,7 @@ extension SharedDatabase {
     // MARK: - Joining what turns out to be the same
 
     /// Returns all rows of a table, after saving those that the transaction has changed.
-    private func allRows(of table: Table) throws(TablesError) -> [Row] {
+    func allRows(of table: Table) throws(TablesError) -> [Row] {
         for row in transaction.takeChangedRows(where: { $0.table === table }) { try save(row) }
         var rows: [Row] = []
         try forEachRow(of: table) { rows.append($0) }
@@ -169,14 +169,11 @@ extension SharedDatabase {
     func absorb(_ source: Table, into table: Table) throws(TablesError) {
         let rows = try allRows(of: source)
         let mapping = TableMapping(table: table, columns: try columns(of: table, for: source.description))
-        (source.description.presence, source.isShared) = (.retired, false)
+        try retire(source)
         for old in rows {
             let row = try row(old.id, of: table)
             try join(mapping.local(old.state.entries), into: row)
             try save(row)
-        }
-        for name in ["rows", "parked", "conflicts"] {
-            try connection.run("DELETE FROM mesh_\(name) WHERE t = ?", [source.sqlID])
         }
         table.isBehind = true
     }

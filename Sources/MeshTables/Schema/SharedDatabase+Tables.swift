@@ -86,7 +86,7 @@ extension SharedDatabase {
             layout.hasTriggers = triggers.contains { $0.table.folded == name }
             // A name with a quotation mark is spelled differently in SQL.
             let word = name.prefix { !"\"'`".contains($0) }
-            layout.isTriggerTarget = triggers.contains { word.isEmpty || $0.sql.folded.contains(word) }
+            layout.isTriggerTarget = triggers.contains { word.isEmpty || $0.sql.folded.includes(String(word)) }
             table.layout = layout
             table.obstacle = try definition.writeError(connection).map { "a way to write \(table.name): \($0)" }
             for field in layout.fields {

@@ -7,7 +7,7 @@ enum Affinity: UInt8 {
     /// Source: "Datatypes In SQLite", section 3.1.
     init(type: String, isStrict: Bool) {
         let type = type.folded
-        func has(_ words: String...) -> Bool { words.contains { type.contains($0) } }
+        func has(_ words: String...) -> Bool { words.contains { type.includes($0) } }
         if has("int") {
             self = .numeric
         } else if has("char", "clob", "text") {
@@ -65,7 +65,7 @@ struct TableDefinition {
         let sql = (found[1].string ?? "").folded
         self.name = found[0].string ?? table
         self.isVirtual = sql.hasPrefix("create virtual")
-        self.hasConflictClause = sql.contains("conflict")
+        self.hasConflictClause = sql.includes("conflict")
         guard !isVirtual else { return }
         let options = try connection.all(
             "SELECT wr, strict FROM pragma_table_list(?) WHERE schema = 'main'", [found[0]])
@@ -128,7 +128,7 @@ struct TableDefinition {
         connection.enableTriggers(true)
         for statement in statements {
             // The table that the capture triggers write to is created again when it is missing.
-            if let error = try connection.compilationError(statement), !error.contains("mesh_notes") { return error }
+            if let error = try connection.compilationError(statement), !error.includes("mesh_notes") { return error }
         }
         return nil
     }

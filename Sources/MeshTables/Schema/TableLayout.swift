@@ -53,8 +53,25 @@ final class TableLayout {
         self.insertion = "INTO \(quotedName) (\(names.quotedList)) VALUES (\(placeholders(names.count)))"
     }
 
+    /// Creates a layout for reading a table whose columns have no IDs yet.
+    convenience init(_ definition: TableDefinition) {
+        let count = definition.columns.count
+        self.init(definition, ids: Array(0..<count), rules: Array(repeating: .lastWriterWins, count: count))
+    }
+
     /// Whether `OR REPLACE` can delete rows without a trigger noticing, so that the rows have to be counted.
     var needsCount: Bool { definition.hasOtherUniqueIndex || definition.hasConflictClause }
+
+    /// Whether inserting a row involves neither triggers of the application nor automatic ids.
+    var isSelfContained: Bool { !hasTriggers && !hasAutomaticIDs && fields.allSatisfy { $0.idSource == nil } }
+
+    /// The counter fields.
+    var counters: [Field] { fields.filter { $0.rule == .counter } }
+
+    /// The query for some columns of all rows in key order, in which each database appends to its indices.
+    func select(_ names: [String]) -> String {
+        "SELECT \(names.quotedList) FROM \(quotedName) ORDER BY \(definition.keyNames.quotedList)"
+    }
 
     func key(of values: [SQLValue]) -> [SQLValue] { key.map { values[$0] } }
 }
@@ -80,7 +97,7 @@ extension Connection {
             return try value("SELECT (\(sql)\n)") ?? .null
         } catch {
             guard let message = error.rejection else { throw error }
-            if message.contains("function") { return .null }
+            if message.includes("function") { return .null }
             // SQLite takes an identifier as a string.
             guard let first = sql.first, "\"`[".contains(first) else { return SQLValue(sql) }
             let inner = String(sql.dropFirst().dropLast())

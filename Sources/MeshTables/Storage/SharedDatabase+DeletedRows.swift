@@ -34,8 +34,11 @@ extension SharedDatabase {
     static let isFreeable: String =
         "deleted IS NOT NULL AND deleted < (SELECT coalesce(min(stamp), 9223372036854775807) FROM mesh_log)"
 
+    /// The number of days since 1970.
+    var today: Int64 { wallClock().nanoseconds / 86_400_000_000_000 }
+
     func freeDeletedRows() throws(TablesError) {
-        let today = wallClock().nanoseconds / 86_400_000_000_000
+        let today = today
         var writes = SyncProgress()
         try connection.rows("SELECT k, alias, state, t FROM mesh_rows WHERE \(Self.isFreeable)") {
             found throws(TablesError) in
@@ -56,12 +59,19 @@ extension SharedDatabase {
 
     private func hash(of row: Row) -> SQLValue { SQLValue(unsigned: [row.table.sqlID, row.id.value].digest) }
 
+    /// Whether any row from before the sharing was deleted and freed.
+    var hasDeletedHashes: Bool {
+        get throws(TablesError) {
+            if transaction.hasDeletedHashes == nil {
+                transaction.hasDeletedHashes = try connection.hasRows("SELECT 1 FROM mesh_deleted LIMIT 1")
+            }
+            return transaction.hasDeletedHashes == true
+        }
+    }
+
     /// Deletes a row from before the sharing again, if an earlier copy of it was deleted and freed.
     func deleteIfDeletedBefore(_ row: Row) throws(TablesError) {
-        if transaction.hasDeletedHashes == nil {
-            transaction.hasDeletedHashes = try connection.hasRows("SELECT 1 FROM mesh_deleted LIMIT 1")
-        }
-        guard transaction.hasDeletedHashes == true, let insertion = row.state.insertion, insertion.rank < .write,
+        guard try hasDeletedHashes, let insertion = row.state.insertion, insertion.rank < .write,
             try connection.hasRows("SELECT 1 FROM mesh_deleted WHERE hash = ?", [hash(of: row)])
         else { return }
         try recordLostRow(try values(of: row.state, row.table), row)

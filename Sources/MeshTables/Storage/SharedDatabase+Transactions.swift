@@ -44,9 +44,9 @@ extension SharedDatabase {
         peer: SyncProgress = SyncProgress(), _ body: () throws(TablesError) -> Result
     ) throws(TablesError) -> Result {
         // SQLite would refuse to commit an orphan, so this module runs the actions of foreign keys itself.
-        let checksKeys = try connection.integer("PRAGMA foreign_keys") != 0
-        if checksKeys { try connection.run("PRAGMA foreign_keys = OFF") }
-        defer { if checksKeys { try? connection.run("PRAGMA foreign_keys = ON") } }
+        let checksKeys = connection.checksForeignKeys
+        if connection.isIdle { connection.checksForeignKeys = false }
+        defer { connection.checksForeignKeys = checksKeys }
         var next = Transaction()
         while true {
             let attempts = next.rollbacks.count

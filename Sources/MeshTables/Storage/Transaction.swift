@@ -46,8 +46,6 @@ final class Transaction {
         changedRows.isEmpty ? nil : changedByReference[Row.Reference(table: table.id, id: id)]
     }
 
-    func reserveChangedRows(_ count: Int) { changedByReference.reserveCapacity(changedRows.count + count) }
-
     func markChanged(_ row: Row) {
         if changedByReference.updateValue(row, forKey: row.reference) == nil { changedRows.append(row) }
     }

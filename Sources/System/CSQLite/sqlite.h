@@ -38,6 +38,16 @@ static inline void mesh_enable_triggers(sqlite3 *database, int isOn) {
     sqlite3_db_config(database, SQLITE_DBCONFIG_ENABLE_TRIGGER, isOn, (int *)0);
 }
 
+// Turns foreign keys on or off, or leaves them with -1, and returns their state; a pragma would expire all statements.
+static inline int mesh_enable_foreign_keys(sqlite3 *database, int isOn) {
+    int state = 0;
+    sqlite3_db_config(database, SQLITE_DBCONFIG_ENABLE_FKEY, isOn, &state);
+    return state;
+}
+
+// Saves a lock per allocation; it has no effect once SQLite is in use.
+static inline void mesh_disable_memory_statistics(void) { sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); }
+
 extern long syscall(long number, ...);
 
 // The Unix time in milliseconds at which the file at an absolute path was created, or 0 if that is unknown.

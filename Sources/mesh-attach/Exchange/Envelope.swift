@@ -56,9 +56,8 @@ struct Envelope: Equatable, WireCodable {
 
     init(_ parts: [Part]) { self.parts = parts }
 
-    /// Compresses a batch or snapshot, and splits it into parts.
-    static func parts(of content: Bytes, _ author: NodeID, _ stamp: UInt64) -> [Part] {
-        let bytes = Compression.compress(content)
+    /// Splits a batch or snapshot into parts.
+    static func parts(of bytes: Bytes, _ author: NodeID, _ stamp: UInt64) -> [Part] {
         let count = max(1, (bytes.count + byteLimit - 1) / byteLimit)
         return (0..<count).map { Part(of: bytes, $0, count, author, stamp) }
     }

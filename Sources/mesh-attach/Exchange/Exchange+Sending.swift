@@ -78,6 +78,7 @@ extension Exchange {
         guard Clocks.now - compactionTime > Self.cleanupInterval, peers.unreadable.isEmpty else { return }
         let progress = try database.progress
         try database.compact(heldBy: peers.statuses.map { $0.value.progress(of: $0.key, knownTo: progress) })
+        try database.freeValues(unusedBy: peers.statuses.values.map { Set($0.unusedNames) })
         compactionTime = Clocks.now
     }
 
@@ -111,11 +112,13 @@ extension Exchange {
         new.compacted = try database.compacted
         new.snapshotSource =
             peers.statuses.sorted { $0.key < $1.key }.first { !progress.covers($0.value.compacted) }?.key
+        // The status must fit in one channel batch; the values of any further names are kept.
+        new.unusedNames = Array(database.unusedNames.sorted().prefix(1_000))
         new.time = Clocks.unixTime
         // Local changes alone need no report, because peers see them in the envelopes.
         let hasChanged =
             new.compacted != status.compacted || new.progress.without(id) != status.progress.without(id)
-            || new.time > status.time + 86_400
+            || new.unusedNames != status.unusedNames || new.time > status.time + 86_400
         let isDue = hasChanged && Clocks.now - sent.statusTime > Self.statusInterval
         return !sent.hasStatus || new.snapshotSource != status.snapshotSource || isDue ? new : nil
     }

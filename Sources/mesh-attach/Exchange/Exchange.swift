@@ -128,7 +128,7 @@ final class Exchange {
     private func receive(_ envelope: Envelope, from sender: NodeID, isSnapshot: Bool = false) {
         for part in envelope.parts {
             do {
-                guard let bytes = try reassembler.add(part) else { continue }
+                guard let bytes = reassembler.add(part) else { continue }
                 if isSnapshot { snapshot = bytes } else { received.append(try Batch(bytes.storage)) }
             } catch {
                 printOnce("changes from \(sender) stay in the channel: \(error)")

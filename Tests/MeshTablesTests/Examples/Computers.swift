@@ -45,6 +45,8 @@ final class Computers {
         }
     }
 
+    func advanceClock(by interval: Interval) { clock.now = clock.now + interval }
+
     func close(_ name: String) { databases[name] = nil }
 
     /// Runs statements as another application.

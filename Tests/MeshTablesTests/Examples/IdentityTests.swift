@@ -38,6 +38,71 @@ import Testing
         try computers.expect("SELECT * FROM t ORDER BY id", "k|13|after the backup l|1|after the restore")
     }
 
+    @Test(
+        arguments: ["UPDATE t SET n = n + 1 WHERE id = 'k'", "REPLACE INTO t VALUES ('k', 11, 'old')"], [false, true])
+    func `A counter that is written before a backup and after its restore counts each change once`(
+        change: String, isNewRow: Bool
+    ) throws {
+        let computers = try Computers(Self.stock + (isNewRow ? "; DELETE FROM t" : ""), Self.counted)
+        try computers.run("a", (isNewRow ? "INSERT INTO t VALUES ('k', 10, 'old');" : "") + change)
+        try computers.copy("a", over: "backup")
+        try computers.commit("a", "UPDATE t SET n = n + 100")
+        try computers.sync()
+        try computers.copy("backup", over: "a")
+        try computers.run("a", "UPDATE t SET note = 'new'; UPDATE t SET n = n + 1000; UPDATE t SET n = n + 1000")
+        _ = try computers["a"]
+        try computers.expect("SELECT * FROM t", "k|2111|new")
+        try computers.run("a", "ALTER TABLE t RENAME n TO m; UPDATE t SET m = 0; ALTER TABLE t DROP m")
+    }
+
+    @Test(arguments: [false, true])
+    func `Different rows with one id from before the sharing stay apart, and their copies count once`(
+        isChildFirst: Bool
+    ) throws {
+        func file(_ name: String) -> String {
+            """
+            CREATE TABLE users (id INTEGER PRIMARY KEY, name); CREATE TABLE roles (id INTEGER PRIMARY KEY, name);
+            CREATE TABLE grants (id INTEGER PRIMARY KEY, user REFERENCES users, role REFERENCES roles);
+            INSERT INTO users (name) VALUES ('\(name)'), ('both'); INSERT INTO roles (name) VALUES ('\(name)''s');
+            INSERT INTO grants VALUES (1, 1, 1)
+            """
+        }
+        let computers = try Computers()
+        let tables: [SharedTable] = isChildFirst ? ["grants", "roles", "users"] : ["users", "roles", "grants"]
+        let query = "SELECT u.id, u.name, r.name FROM grants JOIN users u ON u.id = user JOIN roles r ON r.id = role"
+        try computers.add("a", file("ann"), tables)
+        try computers.add("b", file("bob"), tables)
+        try computers.expect(query + " ORDER BY 1", "1|ann|ann's 3|bob|bob's")
+        try computers.run("a", "UPDATE users SET name = 'rob' WHERE id = 3")
+        try computers.add("c", file("bob"), tables)
+        try computers.run("d", file("bob"))
+        _ = try computers["d"]
+        try computers.sync()
+        try computers["d"].share(tables)
+        try computers.expect(query + " ORDER BY 1", "1|ann|ann's 3|rob|bob's")
+        try computers.expect("SELECT count(*) FROM users", "3")
+        #expect(Set(try computers["c"].conflicts.map { $0.lost }) == [["bob"]])
+    }
+
+    @Test func `Copies that differ are one row if they have the same unique text`() throws {
+        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, name UNIQUE, seen); INSERT INTO t VALUES (1, 'ann', "
+        let computers = try Computers(schema + "1)", ["t"])
+        try computers.add("c", schema + "2)", ["t"])
+        try computers.expect("SELECT * FROM t", "1|ann|1")
+        #expect(try computers["c"].conflicts.map { $0.lost } == [[2]] && computers["c"].parkedRows.isEmpty)
+    }
+
+    @Test func `Restoring a row does not delete another that has taken its unique value`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id TEXT PRIMARY KEY, name UNIQUE, v); INSERT INTO t VALUES ('k', 'ann', 1)", ["t"])
+        try computers.commit("a", "DELETE FROM t; INSERT INTO t VALUES ('l', 'ann', 1)")
+        try computers.commit("b", "UPDATE t SET v = 2")
+        try computers.sync()
+        let conflict = try #require(try computers["a"].conflicts.first)
+        #expect(throws: TablesError.self) { try computers["a"].restore(conflict) }
+        try computers.expect("SELECT * FROM t", "l|ann|1")
+    }
+
     @Test func `Rows from before the sharing count once, and lose against edits and deletions`() throws {
         let schema = Self.stock + ", ('gone', 1, 'old')"
         let computers = try Computers(schema, Self.counted)

@@ -1,3 +1,4 @@
+import MeshCore
 import MeshTables
 import Testing
 
@@ -11,6 +12,12 @@ import Testing
     private static let migrations: [([String], String)] = [
         (["ALTER TABLE t RENAME title TO name", "ALTER TABLE t RENAME n TO m"], "SELECT id, name, m FROM t"),
         (["ALTER TABLE t RENAME TO u", "ALTER TABLE u RENAME TO v"], "SELECT * FROM v"),
+        (
+            [
+                "CREATE TABLE new (id TEXT PRIMARY KEY, name, n); INSERT INTO new SELECT * FROM t; DROP TABLE t",
+                "ALTER TABLE new RENAME TO u",
+            ], "SELECT * FROM u"
+        ),
         (["ALTER TABLE t ADD size", "UPDATE t SET size = 1", "ALTER TABLE t DROP size"], "SELECT * FROM t"),
         (
             [
@@ -47,6 +54,51 @@ import Testing
         }
         try computers.expect(migration.1 + " ORDER BY id", "k|oat|111 l|tea|12")
         #expect(try computers["a"].blockedReasons == [] && computers["b"].blockedReasons == [])
+    }
+
+    @Test(arguments: ["", ", size"])
+    func `An edit just before a rebuild that renames its column is a write`(added: String) throws {
+        let computers = try Computers(Self.schema + "DELETE FROM t WHERE id = 'l'", ["t"])
+        let rebuild = """
+            CREATE TABLE new (id TEXT PRIMARY KEY, name, n\(added)); INSERT INTO new (id, name, n) SELECT * FROM t;
+            DROP TABLE t; ALTER TABLE new RENAME TO t
+            """
+        try computers.run("b", "UPDATE t SET title = 'rye'")
+        try computers.sync()
+        try computers.run("a", "UPDATE t SET title = 'oat'; " + rebuild)
+        try computers.sync()
+        try computers.run("b", rebuild)
+        try computers.expect("SELECT name FROM t", "oat")
+        #expect(try computers["a"].conflicts == [])
+    }
+
+    @Test(arguments: [false, true])
+    func `Neither an older copy of a dropped table nor a new one with other rows is shared`(isOlder: Bool) throws {
+        let computers = try Computers(Self.schema, ["t"])
+        let values = isOlder ? "*" : "id, 'other', 0"
+        try computers.run("a", "CREATE TABLE u (id TEXT PRIMARY KEY, title, n); INSERT INTO u SELECT \(values) FROM t")
+        if isOlder { try computers.sync() }
+        try computers.run("a", "DROP TABLE t")
+        #expect(try computers["a"].sharedTables == [])
+    }
+
+    @Test func `The values of dropped columns and tables are freed a week after the last peer has dropped them`() throws
+    {
+        let computers = try Computers(
+            Self.schema + "CREATE TABLE gone (id PRIMARY KEY, v); INSERT INTO gone VALUES (1, 'milk')", ["t", "gone"])
+        func count(afterDays days: Int) throws -> String {
+            computers.advanceClock(by: .seconds(Int64(86_400 * days)))
+            try computers["a"].freeValues(unusedBy: [computers["b"].unusedNames])
+            return computers.text("a", "SELECT count(*) FROM mesh_rows WHERE instr(state, CAST('milk' AS BLOB))")
+        }
+        for name in ["a", "b"] {
+            try computers.run(name, "ALTER TABLE t DROP title; DROP TABLE gone")
+            try computers.sync()
+            #expect(try [0, 7, 1].map(count) == ["2", "2", name == "a" ? "2" : "0"])
+        }
+        #expect(try computers["a"].wasShared("gone"))
+        try computers.run("b", "UPDATE t SET n = 5 WHERE id = 'k'")
+        try computers.expect("SELECT * FROM t ORDER BY id", "k|5 l|2")
     }
 
     @Test func `A late backfill loses against an edit of the new column`() throws {
@@ -100,7 +152,8 @@ import Testing
         try computers.commit("a", "REPLACE INTO t VALUES ('k', 'oat', 5); DELETE FROM t WHERE id = 'l'")
         for step in steps { try computers.commit("a", step) }
         try computers.run("b", steps.joined(separator: "; "))
-        try computers["b"].share(["u"])
+        // Without rows, an id and one more column are too little to recognize the table.
+        if !hasRows { try computers["b"].share(["u"]) }
         try computers.expect("SELECT * FROM u", "k|5")
     }
 

@@ -1,0 +1,104 @@
+import MeshCore
+
+/// Finding the origins that tell rows with equal integer ids apart.
+extension ChangeCollector {
+    /// A row's integer id as all replicas know it.
+    struct SharedID {
+        let id: SQLValue
+        var origin: UInt64 = 0
+        /// Whether the row is new in this batch.
+        var isNew: Bool = false
+    }
+
+    /// Returns the identity of a row that is in the table, and whether a part of its key is a newly chosen id.
+    func identity(
+        of touch: TouchedRows.Touch, _ shown: Row?, _ table: Table, _ layout: TableLayout
+    ) throws(TablesError) -> (id: EncodedKey, isNew: Bool) {
+        guard layout.key.contains(where: { layout.fields[$0].idSource != nil }) else {
+            return (EncodedKey(touch.key), false)
+        }
+        var parts: [SharedID] = []
+        for (index, value) in zip(layout.key, touch.key) {
+            let part =
+                layout.hasAutomaticIDs
+                ? try sharedID(value, touch, shown, table) : try sharedID(value, in: layout.fields[index])
+            parts.append(part)
+        }
+        return (EncodedKey(parts.map { $0.id }, origins: parts.map { $0.origin }), parts.contains { $0.isNew })
+    }
+
+    /// Returns the row to which a value refers, or the value itself if the column holds no automatic ids.
+    func sharedID(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> SharedID {
+        guard case .integer = value, let source = field.idSource, let parent = database.table(source) else {
+            return SharedID(id: value)
+        }
+        return try sharedID(value, touched[source]?[[value]], try database.shownRow([value], of: parent), parent)
+    }
+
+    /// Whether a value may refer to a row that has taken over the id of a deleted one in this batch.
+    func isReusedID(_ value: SQLValue, in field: TableLayout.Field) -> Bool {
+        field.idSource.flatMap { touched[$0]?[[value]]?.origin } != nil
+    }
+
+    /// The result is the same before and after the row itself is collected.
+    private func sharedID(
+        _ number: SQLValue, _ touch: TouchedRows.Touch?, _ shown: Row?, _ table: Table
+    ) throws(TablesError) -> SharedID {
+        let known = try shown?.id.parts(count: 1)
+        if let touch, let origin = touch.origin, touch.wasDeleted || known == nil || known?.origins == [origin] {
+            return SharedID(id: number, origin: origin, isNew: true)
+        }
+        if let known { return SharedID(id: known.key[0], origin: known.origins.first ?? 0) }
+        guard let layout = table.layout else { return SharedID(id: number) }
+        if migrations[table.id]?.isFirstShare == true {
+            return SharedID(id: number, origin: try origin(ofPreexisting: number, table, layout))
+        }
+        guard let touch, touch.insertion == nil, let values = try database.connection.row([number], layout) else {
+            return SharedID(id: number)
+        }
+        // No note says who chose the id, so the row is the same as another computer's only if all values are.
+        return SharedID(id: number, origin: ([SQLValue(table.name.folded)] + values).digest | 1)
+    }
+
+    /// Returns a hash that copies of a row from before the sharing have in common, or zero if there is no such row.
+    ///
+    /// It ignores defaults and the order of the columns, so that most migrations do not change it.
+    private func origin(ofPreexisting number: SQLValue, _ table: Table, _ layout: TableLayout) throws(TablesError)
+        -> UInt64
+    {
+        let reference = Row.Reference(table: table.id, id: EncodedKey([number]))
+        if let origin = origins[reference] { return origin }
+        guard let values = try database.connection.row([number], layout) else { return 0 }
+        referringTables.append(table.id)
+        defer { referringTables.removeLast() }
+        var sum: UInt64 = 0
+        for index in layout.identifyingFields(of: values) where values[index] != .null {
+            let field = layout.fields[index]
+            if field.defaultValue == values[index].description { continue }
+            // Equal references to different parents are different values. A cycle of tables ends here.
+            let isFollowed = field.idSource.map { !referringTables.contains($0) } ?? false
+            let parent = isFollowed ? try sharedID(values[index], in: field).origin : 0
+            sum &+= [values[index], SQLValue(unsigned: parent)].digest
+        }
+        let origin = [SQLValue(table.name.folded), number, SQLValue(unsigned: sum)].digest | 1
+        origins[reference] = origin
+        return origin
+    }
+}
+
+extension TableLayout {
+    /// Returns the indices of the fields in which copies of a row from before the sharing are equal.
+    ///
+    /// A unique text, such as a user name, identifies the row. Otherwise it takes all fields without a merge rule.
+    func identifyingFields(of values: [SQLValue]) -> [Int] {
+        var unique: [Int] = []
+        for constraint in definition.uniqueConstraints {
+            let indices = constraint.compactMap { definition.index(of: $0.name) }
+            if indices.contains(where: { !values[$0].bytes.isEmpty }), !indices.contains(where: { values[$0] == .null })
+            {
+                unique += indices
+            }
+        }
+        return cells.filter { unique.isEmpty ? fields[$0].rule == .lastWriterWins : unique.contains($0) }
+    }
+}
