@@ -14,12 +14,14 @@ enum ModuleGraph {
         "COpenSSL": [],
         "MeshDriver": ["MeshCore"],
         "MeshHTTP": [],
+        "ProgramProtocol": ["MeshCore"],
         "MeshRuntime": ["MeshCore", "MeshDriver", "MeshHTTP", "CLinux", "COpenSSL"],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
         "mesh-attach": ["MeshCore", "MeshRuntime", "MeshTables"],
         "MeshCommand": [
             "MeshCore", "Simulator", "Scenarios", "MeshHTTP", "MeshRuntime", "MeshPages", "CPages", "CPresentRun",
+            "ProgramProtocol",
         ],
         "mesh": ["MeshCommand"],
         // Tests that use this module already depend on Swift Testing.
@@ -65,7 +67,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "MeshCommand", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime", "MeshTables",
-        "mesh-attach",
+        "mesh-attach", "ProgramProtocol",
     ]
 
     /// The modules that a file imports, with their line numbers.
