@@ -48,6 +48,11 @@ extension ValueStore {
         return Bytes(text, in: 0..<end).description + "..."
     }
 
+    /// A value as `text` gives it, but a keyword without its colon.
+    func label(_ value: Value) -> String {
+        value.kind == .keyword ? Bytes(Array(spelling(value).prefix(200))).description : text(value)
+    }
+
     /// Appends a value in EDN, and may stop once `text` is longer than `limit`.
     func write(_ value: Value, to text: inout [UInt8], limit: Int = .max) {
         switch value.kind {

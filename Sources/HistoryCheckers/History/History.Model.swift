@@ -5,6 +5,8 @@ extension History {
         case casRegister
         /// A store with `get`, `put`, `append`, `cas` and `delete` on each key.
         case keyValue
+        /// Registers that each `txn` reads and writes atomically, as in Knossos.
+        case multiRegister
         /// A lock with `acquire` and `release`.
         case mutex
         /// A counter with `add` and `read`.
@@ -41,6 +43,7 @@ extension History {
             switch self {
             case .casRegister: "cas-register"
             case .keyValue: "kv"
+            case .multiRegister: "multi-register"
             case .mutex: "mutex"
             case .counter: "counter"
             case .pnCounter: "pn-counter"
@@ -87,16 +90,19 @@ extension History {
         public var hasIndependentKeys: Bool?
         /// Whether the accounts of a bank may be overdrawn.
         public var allowsNegativeBalances: Bool
+        /// Whether the verdict is `unknown` unless every kind of operation succeeded at least once, as in Jepsen.
+        public var requiresSuccessOfEveryKind: Bool
 
         /// Creates options.
         public init(
             consistencyModels: [String] = [], initial: Datum? = nil, hasIndependentKeys: Bool? = nil,
-            allowsNegativeBalances: Bool = false
+            allowsNegativeBalances: Bool = false, requiresSuccessOfEveryKind: Bool = false
         ) {
             self.consistencyModels = consistencyModels
             self.initial = initial
             self.hasIndependentKeys = hasIndependentKeys
             self.allowsNegativeBalances = allowsNegativeBalances
+            self.requiresSuccessOfEveryKind = requiresSuccessOfEveryKind
         }
     }
 }

@@ -9,6 +9,10 @@ extension History {
         public var unknownReason: String?
         /// What the verdict `held` does not cover, one sentence each.
         public var notChecked: [String] = []
+        /// Further results, one sentence each, such as the verdict of each of several consistency models.
+        public var notes: [String] = []
+        /// The isolation levels that a history of transactions rules out, weakest first, including those not asked for.
+        public var ruledOut: [String] = []
         /// Figures about the history, such as the number of lost elements.
         public var counts: [Count] = []
 
@@ -24,8 +28,19 @@ extension History {
                 lines.append("  \(anomaly.name): \(anomaly.summary)")
                 for detail in anomaly.details { lines.append("    " + detail) }
             }
+            for note in notes { lines.append("  " + note) }
             if verdict != .broken { for limit in notChecked { lines.append("  not checked: " + limit) } }
             return lines.joined(separator: "\n")
+        }
+
+        /// Adds an anomaly with the operations that show it, unless there are enough examples of its kind.
+        mutating func add(
+            _ name: String, _ summary: @autoclosure () -> String, _ operations: [Int], in history: History
+        ) {
+            guard anomalies.count(where: { $0.name == name }) < 3 else { return }
+            anomalies.append(
+                Anomaly(
+                    name: name, summary: summary(), details: operations.map(history.describe), operations: operations))
         }
 
         mutating func count(_ name: String, _ value: Int) { counts.append(Count(name: name, value: value)) }

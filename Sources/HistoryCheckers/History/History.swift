@@ -20,6 +20,8 @@ public struct History: Sendable, RandomAccessCollection {
         public let process: Datum
         /// The name of the operation, such as `read`.
         public let function: String
+        /// The field `key`; `nil` if there is none.
+        public let key: Datum?
         /// The value of the invocation.
         public let input: Datum
         /// The value of the completion; `nil` unless the outcome is `ok`.
@@ -64,6 +66,8 @@ public struct History: Sendable, RandomAccessCollection {
         var position: Int32
         var line: Int32
         var column: Int32 = 1
+        /// The column of the value; 0 if it is not in the same line.
+        var valueColumn: Int32 = 0
     }
 
     var values: ValueStore = ValueStore()
@@ -89,6 +93,7 @@ public struct History: Sendable, RandomAccessCollection {
         let record = records[index]
         return Operation(
             process: values.datum(record.process), function: values.name(record.function) ?? "",
+            key: field(values.keyword("key"), of: record).map { values.datum($0) },
             input: values.datum(record.input), output: record.outcome == .ok ? values.datum(record.output) : nil,
             outcome: record.outcome, line: Int(record.invocation.line))
     }
@@ -171,8 +176,8 @@ extension History {
     /// Describes an operation, such as `process 3 read 7 (lines 4 to 9)`.
     func describe(_ index: Int) -> String {
         let record = records[index]
-        var text = record.process == .null ? "" : "process \(values.text(record.process)) "
-        if let name = values.name(record.function) { text += name + " " }
+        var text = record.process == .null ? "" : "process \(values.label(record.process)) "
+        if record.function != .null { text += values.label(record.function) + " " }
         text += values.text(record.outcome == .ok ? record.output : record.input)
         let first = record.invocation.line
         let lines = Int(first) == record.line ? "line \(first)" : "lines \(first) to \(record.line)"
@@ -186,5 +191,10 @@ extension History {
     /// An error that points to an event.
     func error(at event: Event, _ message: String) -> FormatError {
         FormatError(line: Int(event.line), column: Int(event.column), message: message)
+    }
+
+    /// An error that points to the value of an event.
+    func error(inValueOf event: Event, _ message: String) -> FormatError {
+        FormatError(line: Int(event.line), column: Int(Swift.max(event.valueColumn, event.column)), message: message)
     }
 }

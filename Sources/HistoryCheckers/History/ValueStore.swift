@@ -8,6 +8,9 @@ struct ValueStore: Sendable {
     private var collectionBounds: [Int] = [0]
     private var collections: HashIndex = HashIndex()
 
+    /// The number of distinct collections, which is the index of the next new one.
+    var collectionCount: Int { collections.count }
+
     /// The elements of a list or set; `nil` for other kinds.
     func elements(_ value: Value) -> Elements? { value.kind == .list || value.kind == .set ? contents(value) : nil }
 

@@ -1,0 +1,172 @@
+extension History {
+    /// Checks the history against a built-in model.
+    ///
+    /// The verdict is never `held` for a history in which nothing succeeded.
+    ///
+    /// - Throws: An error with the line of an operation that the model does not have, or with line 0 if the options
+    ///   do not suit the model.
+    /// - Complexity: O(n log n), except for the searches that `budget` limits.
+    public func check(_ model: Model, options: Options = Options(), budget: Budget = Budget()) throws(FormatError)
+        -> Report
+    {
+        if let message = model.validate(options) { throw FormatError(line: 0, column: 0, message: message) }
+        var options = options
+        let node = values.keyword("node")
+        // A history of `mesh test` names the node of every request, and must get the verdict that the test gave it.
+        if records.allSatisfy({ values.entry(node, in: $0.invocation.fields) != nil }) {
+            options.requiresSuccessOfEveryKind = true
+        }
+        var report: Report
+        if model.hasTransactions {
+            var history = self
+            let initial = history.values.add(options.initial ?? .null)
+            report = try history.checkTransactions(
+                model, consistencyModels: options.consistencyModels, initial: initial, budget: budget)
+            report.unknownReason = report.unknownReason ?? untestedTransactions(options)
+        } else {
+            let isKeyed = options.hasIndependentKeys ?? (model.allowsKeys && namesKeys)
+            if options.consistencyModels.isEmpty, let aggregate = try checkAggregate(model, isKeyed, options, budget) {
+                report = aggregate
+                report.property = model.name
+            } else {
+                report = try checkOrders(model, isKeyed, options, budget)
+            }
+            if isKeyed, options.hasIndependentKeys == nil, model != .keyValue {
+                report.notes.append("the operations name keys, so each key counts as an object of its own")
+            }
+        }
+        return requiringSuccess(report, ofEveryKind: options.requiresSuccessOfEveryKind)
+    }
+
+    /// Runs the checker of a model that needs no search for an order; returns `nil` for the other models.
+    private func checkAggregate(_ model: Model, _ isKeyed: Bool, _ options: Options, _ budget: Budget)
+        throws(FormatError) -> Report?
+    {
+        let initial = options.initial?.integer ?? 0
+        let check: (History) throws(FormatError) -> Report
+        switch model {
+        case .counter: check = { part throws(FormatError) in try part.checkCounterBounds(initial: initial) }
+        case .pnCounter: check = { part throws(FormatError) in try part.checkFinalSums(initial: initial, budget) }
+        case .set: check = { part throws(FormatError) in try SetChecker(part).checkFinalReads() }
+        case .setFull: check = { part throws(FormatError) in try SetChecker(part).checkAllReads() }
+        case .totalQueue: check = { part throws(FormatError) in try part.checkTotalQueue() }
+        case .bank: check = { part throws(FormatError) in try part.checkBank(options) }
+        case .uniqueIDs: check = { part throws(FormatError) in try part.checkUniqueIDs() }
+        case .longFork: return try checkLongFork(budget)
+        case .echo: return try checkEcho()
+        case .kafka: return try KafkaChecker(self).check()
+        case .casRegister, .keyValue, .multiRegister, .mutex, .fifoQueue, .unorderedQueue, .listAppend, .rwRegister:
+            return nil
+        }
+        return try checkEachKey(isKeyed, check)
+    }
+
+    private func checkOrders(_ model: Model, _ isKeyed: Bool, _ options: Options, _ budget: Budget) throws(FormatError)
+        -> Report
+    {
+        var checker: OrderChecker =
+            switch model {
+            case .multiRegister: try multiRegisterChecker(initial: options.initial, budget)
+            case .mutex: try mutexChecker(isKeyed: isKeyed, budget)
+            case .counter, .pnCounter: try counterChecker(isKeyed: isKeyed, initial: options.initial, budget)
+            case .set, .setFull: try setChecker(isKeyed: isKeyed, budget)
+            case .fifoQueue, .unorderedQueue: try queueChecker(isOrdered: model == .fifoQueue, isKeyed: isKeyed, budget)
+            case _: try registerChecker(isStore: model == .keyValue, options, budget)
+            }
+        let names = options.consistencyModels
+        guard names.contains("sequential") else { return checker.checkLinearizability() }
+        let sequential = try checker.checkSequentialConsistency()
+        guard names.contains("linearizable") else { return sequential }
+        var report = sequential.verdict == .broken ? sequential : checker.checkLinearizability()
+        let weaker = report.verdict == .held ? Verdict.held : sequential.verdict
+        report.property = "linearizable, sequential"
+        report.notes.append("linearizable: \(report.verdict.name); sequential: \(weaker.name)")
+        return report
+    }
+
+    /// Why transactions that have no anomaly prove nothing; `nil` if they do.
+    private func untestedTransactions(_ options: Options) -> String? {
+        var (reads, writes) = (false, false)
+        let read = values.keyword("r")
+        for record in records
+        where record.outcome == .ok || record.outcome == .info && !options.requiresSuccessOfEveryKind {
+            for step in values.elements(record.input).map({ Array($0) }) ?? [] {
+                if values.elements(step)?.first?.asKeyword != read {
+                    writes = true
+                } else if record.outcome == .ok {
+                    reads = true
+                }
+            }
+            if reads && writes { return nil }
+        }
+        return "no transaction that \(reads ? "writes" : "reads") succeeded"
+    }
+
+    /// Withholds the verdict `held` from a system that refused the operations which would have tested it.
+    ///
+    /// A history that is written by hand may well have one failed write, so a kind of operation that never succeeded
+    /// decides the verdict only if it is a read or was tried often.
+    func requiringSuccess(_ report: Report, ofEveryKind isStrict: Bool) -> Report {
+        var (report, reasons) = (report, [String]())
+        let (verbs, isFinal) = (verbs, finalMarks)
+        if !records.contains(where: { $0.outcome == .ok }) {
+            report.unknownReason = isEmpty ? "the history has no operation" : "no operation succeeded"
+            return report
+        }
+        for members in Numbering.group(records.map { $0.function })
+        where !members.contains(where: { records[$0].outcome == .ok }) {
+            let (verb, name) = (verbs[members[0]], values.label(records[members[0]].function))
+            if verb == .harness { continue }
+            if isStrict || verb == .read || verb == .dequeue || members.count >= 10 && verb != .cas {
+                reasons.append("no \(name) succeeded (\(members.count) tried)")
+            } else {
+                report.notChecked.append("\(name), which never succeeded")
+            }
+        }
+        let finals = indices.filter { isFinal[$0] }
+        let node = values.keyword("node")
+        // A client that retries after a timeout continues as another process, but at the same node.
+        for members in Numbering.group(finals.map { field(node, of: records[$0]) ?? records[$0].process }) {
+            let last = finals[members[members.count - 1]]
+            if records[last].outcome != .ok { reasons.append("a final read did not succeed: " + describe(last)) }
+        }
+        report.unknownReason = reasons.first ?? report.unknownReason
+        return report
+    }
+}
+
+extension History.Model {
+    var hasTransactions: Bool { self == .listAppend || self == .rwRegister }
+
+    fileprivate var allowsKeys: Bool { !hasTransactions && ![.multiRegister, .longFork, .echo, .kafka].contains(self) }
+
+    /// Returns what is wrong with a list of consistency models for this model; `nil` if nothing is.
+    public func validate(consistencyModels names: [String]) -> String? {
+        if hasTransactions { return History.transactionModelError(names) }
+        if self == .totalQueue, !names.isEmpty {
+            return "total-queue has no consistency models; fifo-queue and unordered-queue do"
+        }
+        if [.bank, .longFork, .uniqueIDs, .echo, .kafka].contains(self), !names.isEmpty {
+            return "\(name) has no consistency models"
+        }
+        return names.first { $0 != "linearizable" && $0 != "sequential" }.map {
+            "\(name) has no consistency model \"\($0)\"; it has linearizable and sequential"
+        }
+    }
+
+    /// Returns what is wrong with the options for this model; `nil` if nothing is.
+    package func validate(_ options: History.Options) -> String? {
+        if options.hasIndependentKeys == true, !allowsKeys { return "\(name) has no independent keys" }
+        if options.allowsNegativeBalances, self != .bank { return "\(name) has no balances" }
+        if let initial = options.initial {
+            let isSmall = initial.integer.map { $0.magnitude < 1 << 61 } ?? false
+            switch (self, initial) {
+            case (.casRegister, _), (.keyValue, _), (.multiRegister, _), (.rwRegister, _), (.bank, .map): break
+            case (.counter, _), (.pnCounter, _), (.bank, _):
+                guard isSmall else { return "the initial value of \(name) must be an integer, not \(initial)" }
+            case _: return "\(name) takes no initial value"
+            }
+        }
+        return validate(consistencyModels: options.consistencyModels)
+    }
+}

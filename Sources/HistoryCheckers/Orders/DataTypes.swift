@@ -1,0 +1,141 @@
+// The sequential specifications of mutexes, counters, sets and groups of registers.
+
+extension History {
+    func mutexChecker(isKeyed: Bool, _ budget: Budget) throws(FormatError) -> OrderChecker {
+        let verbs = try verbs(among: [.acquire, .release], "acquire and release")
+        let keys = try separatingKeys(isKeyed).keys
+        let calls = indices.filter { records[$0].outcome != .fail }.map {
+            Call($0, records[$0], key: keys[$0], verbs[$0] == .acquire ? .acquire : .release)
+        }
+        var checker = OrderChecker(self, calls, budget: budget)
+        checker.describe = { $0 == .null ? "the lock is free" : "the lock is held" }
+        checker.step = { state, call, _ in
+            (state == .null) != (call.kind == .acquire) ? nil : state == .null ? Value(true) : .null
+        }
+        return checker
+    }
+
+    func counterChecker(isKeyed: Bool, initial: Datum?, _ budget: Budget) throws(FormatError) -> OrderChecker {
+        let (plain, keys) = try separatingKeys(isKeyed)
+        let start = initial?.integer ?? 0
+        var checker = OrderChecker(self, try plain.counterCalls(keys: keys, initial: start), budget: budget)
+        checker.initial = Value(small: start)
+        checker.describe = { "the counter is \($0.integer ?? 0)" }
+        checker.step = { state, call, _ in
+            if call.kind == .read { return state == call.first ? state : nil }
+            return Value(small: (state.integer ?? 0) + (call.first.integer ?? 0))
+        }
+        return checker
+    }
+
+    /// The adds that may have taken effect, whose sums cannot overflow, and the successful reads.
+    func counterCalls(keys: [Value]? = nil, initial: Int64) throws(FormatError) -> [Call] {
+        let verbs = try verbs(among: [.add, .read], "add and read")
+        var (calls, magnitude) = ([Call](), initial.magnitude)
+        for (index, record) in records.enumerated() where record.outcome != .fail {
+            let key = keys?[index] ?? .null
+            if verbs[index] == .add {
+                guard let delta = record.input.integer else {
+                    throw error(inValueOf: record.invocation, "an add takes an integer")
+                }
+                magnitude += delta.magnitude
+                calls.append(Call(index, record, key: key, .add, record.input))
+            } else if record.outcome == .ok {
+                // A counter that was never written may be absent.
+                let value = record.output == .null ? Value(small: initial) : record.output
+                guard value.kind == .integer || value.kind == .number else {
+                    throw error(inResultOf: record, "a read of a counter must return a number")
+                }
+                calls.append(Call(index, record, key: key, .read, value))
+            }
+            guard magnitude < 1 << 62 else {
+                throw error(inValueOf: record.invocation, "the sum of the adds exceeds 62 bits")
+            }
+        }
+        return calls
+    }
+
+    /// The state is an array with a flag for each element.
+    func setChecker(isKeyed: Bool, _ budget: Budget) throws(FormatError) -> OrderChecker {
+        let verbs = try verbs(among: [.add, .remove, .read], "add, remove and read")
+        let (plain, keys) = try separatingKeys(isKeyed)
+        var (elements, calls) = (Numbering(), [Call]())
+        for (index, record) in plain.records.enumerated() where verbs[index] == .read && record.outcome == .ok {
+            for element in try plain.elements(returnedBy: record) { elements.add(element) }
+        }
+        let seenCount = elements.count
+        for (index, record) in plain.records.enumerated() where verbs[index] != .read { elements.add(record.input) }
+        let depth = TreeStore.depth(for: elements.count)
+        var trees = TreeStore()
+        for (index, record) in plain.records.enumerated() where record.outcome != .fail {
+            if verbs[index] != .read {
+                let number = elements.add(record.input)
+                // An uncertain add that no read saw can be left out of any legal order.
+                if record.outcome == .info, verbs[index] == .add, number >= seenCount { continue }
+                calls.append(
+                    Call(
+                        index, record, key: keys[index], verbs[index] == .add ? .add : .remove,
+                        Value(small: Int64(number))))
+            } else if record.outcome == .ok {
+                let numbers = try plain.elements(returnedBy: record).map { elements.add($0) }.sorted()
+                calls.append(Call(index, record, key: keys[index], .read, trees.marking(numbers[...], depth: depth)))
+            }
+        }
+        var checker = OrderChecker(self, calls, budget: budget)
+        checker.trees = trees
+        checker.step = { state, call, trees in
+            if call.kind == .read { return state == call.first ? state : nil }
+            return trees.setting(
+                Int(call.first.integer ?? 0), of: state, depth: depth, to: call.kind == .add ? Value(true) : .null)
+        }
+        return checker
+    }
+
+    /// The state is an array with the value of each register. As in Knossos, a read of `nil` matches any value.
+    func multiRegisterChecker(initial: Datum?, _ budget: Budget) throws(FormatError) -> OrderChecker {
+        _ = try verbs(among: [.transaction, .read, .write], "txn")
+        var (registers, calls) = (Numbering(), [Call]())
+        var steps = [[(isWrite: Bool, register: Int, value: Value)]](repeating: [], count: count)
+        for (index, record) in records.enumerated() where record.outcome != .fail {
+            let event = record.outcome == .ok ? record.completion ?? record.invocation : record.invocation
+            for step in try microOperations(of: event)
+            where step.isWrite || record.outcome == .ok && step.value != .null {
+                steps[index].append((step.isWrite, registers.add(step.key.asKeyword), step.value))
+            }
+            calls.append(
+                Call(
+                    index, record, key: .null, steps[index].contains { $0.isWrite } ? .transaction : .read, event.value)
+            )
+        }
+        var (checker, store) = (OrderChecker(self, calls, budget: budget), values)
+        let (start, depth) = (store.add(initial ?? .null), TreeStore.depth(for: registers.count))
+        for (number, entry) in registers.entries.enumerated() {
+            let value = start.kind == .map ? store.entry(entry.first, in: start) ?? .null : start
+            checker.initial = checker.trees.setting(number, of: checker.initial, depth: depth, to: value)
+        }
+        checker.step = { state, call, trees in
+            var state = state
+            for step in steps[call.index] {
+                if step.isWrite { state = trees.setting(step.register, of: state, depth: depth, to: step.value) }
+                if trees.element(step.register, of: state, depth: depth) != step.value { return nil }
+            }
+            return state
+        }
+        return checker
+    }
+
+    /// The steps of a transaction such as `[[:r 1 nil] [:w 2 3]]`.
+    func microOperations(of event: Event) throws(FormatError) -> [(isWrite: Bool, key: Value, value: Value)] {
+        var steps: [(isWrite: Bool, key: Value, value: Value)] = []
+        for step in values.elements(event.value).map({ Array($0) }) ?? [.null] {
+            let parts = values.elements(step)
+            let verb = Verb(parts?.first.flatMap(values.name))
+            guard let parts, parts.count == 3, verb == .read || verb == .write else {
+                throw error(
+                    inValueOf: event, "a transaction must be a list of steps such as [:r key value] and [:w key value]")
+            }
+            steps.append((verb == .write, parts[1], parts[2]))
+        }
+        return steps
+    }
+}

@@ -1,0 +1,149 @@
+// The sequential specifications of queues. A dequeue that returns `nil` found the queue empty.
+
+extension History {
+    func queueChecker(isOrdered: Bool, isKeyed: Bool, _ budget: Budget) throws(FormatError) -> OrderChecker {
+        let verbs = try verbs(among: [.enqueue, .dequeue], "enqueue and dequeue")
+        let (plain, keys) = try separatingKeys(isKeyed)
+        var (dequeued, calls) = (Numbering(), [Call]())
+        for (index, record) in plain.records.enumerated() where verbs[index] == .dequeue && record.outcome == .ok {
+            dequeued.add(record.output)
+        }
+        for (index, record) in plain.records.enumerated() where record.outcome != .fail {
+            if verbs[index] == .dequeue {
+                calls.append(
+                    Call(index, record, key: keys[index], .dequeue, record.outcome == .ok ? record.output : .null))
+            } else if record.input == .null {
+                throw error(inValueOf: record.invocation, "an enqueue needs a value")
+            } else if record.outcome == .ok || dequeued.find(record.input) != nil {
+                // An uncertain enqueue that no dequeue saw can be left out of any legal order.
+                calls.append(Call(index, record, key: keys[index], .enqueue, record.input))
+            }
+        }
+        var checker = OrderChecker(self, calls, budget: budget)
+        guard isOrdered else {
+            checker.step = Self.unorderedStep(calls)
+            return checker
+        }
+        let (depth, times) = (TreeStore.depth(for: calls.count), DequeueTimes(calls))
+        checker.step = { state, call, trees in Self.orderedStep(state, call, &trees, depth: depth, times: nil) }
+        checker.realTimeStep = { state, call, trees in Self.orderedStep(state, call, &trees, depth: depth, times: times)
+        }
+        checker.shortcut = { checker, part, _, _, _ in times.violation(in: part, checker.history).map { .refuted($0) } }
+        return checker
+    }
+
+    /// The state holds the count of each element, and the number of uncertain dequeues that took one.
+    ///
+    /// Which elements those took is left open until the queue is seen to be empty. The number never exceeds the count
+    /// of the elements, so each of them had an element to take.
+    private static func unorderedStep(_ calls: [Call]) -> OrderSearch.Step {
+        var elements = Numbering()
+        for call in calls { elements.add(call.first) }
+        let depth = TreeStore.depth(for: elements.count)
+        func number(_ value: Value) -> Int64 { value.integer ?? 0 }
+        func value(_ number: Int64) -> Value { number == 0 ? .null : Value(small: number) }
+        return { state, call, trees in
+            let (size, counts) = trees.split(state)
+            if call.isReadOnly { return size == .null ? state : nil }
+            let change: Int64 = call.kind == .enqueue ? 1 : -1
+            guard number(size) + change >= 0 else { return nil }
+            var new = counts
+            if call.first != .null, let element = elements.find(call.first) {
+                let count = number(trees.element(element, of: counts, depth: depth)) + change
+                guard count >= 0 else { return nil }
+                new = trees.setting(element, of: counts, depth: depth, to: value(count))
+            }
+            return number(size) + change == 0 ? .null : trees.join(value(number(size) + change), new)
+        }
+    }
+
+    /// The state holds the positions of the head and the tail, the array of elements, and the time before which no
+    /// further element can leave.
+    private static func orderedStep(
+        _ state: Value, _ call: Call, _ trees: inout TreeStore, depth: Int, times: DequeueTimes?
+    ) -> Value? {
+        let (ends, rest) = trees.split(state)
+        var (head, tail) = (Int(trees.split(ends).first.integer ?? 0), Int(trees.split(ends).second.integer ?? 0))
+        var (slots, earliest) = trees.split(rest)
+        if call.isReadOnly { return head == tail ? state : nil }
+        if call.kind == .enqueue {
+            if let window = times?.window(of: call) {
+                guard Int64(window.upperBound) >= earliest.integer ?? 0 else { return nil }
+                earliest = Value(small: Swift.max(earliest.integer ?? 0, Int64(window.lowerBound)))
+            }
+            slots = trees.setting(tail, of: slots, depth: depth, to: call.first)
+            tail += 1
+        } else {
+            guard head < tail, call.isPending || trees.element(head, of: slots, depth: depth) == call.first else {
+                return nil
+            }
+            slots = trees.setting(head, of: slots, depth: depth, to: .null)
+            head += 1
+        }
+        return trees.join(trees.join(Value(small: Int64(head)), Value(small: Int64(tail))), trees.join(slots, earliest))
+    }
+}
+
+/// When each element that was enqueued only once can have left a first-in, first-out queue.
+///
+/// A search would learn that it ordered two concurrent enqueues wrongly only when their elements reach the head.
+///
+/// Source: Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability proofs", CONCUR 2013.
+private struct DequeueTimes: Sendable {
+    private static var never: Int { Int(Int32.max) }
+
+    private var elements: Numbering = Numbering()
+    private var uses: [(enqueues: Int, dequeues: [Call])] = []
+
+    init(_ calls: [Call]) {
+        for call in calls where !call.isReadOnly {
+            let number = elements.add(call.key, call.first)
+            if number == uses.count { uses.append((0, [])) }
+            if call.kind == .enqueue { uses[number].enqueues += 1 } else { uses[number].dequeues.append(call) }
+        }
+    }
+
+    /// The positions between which the element of an enqueue leaves; `nil` if it is not unique.
+    func window(of call: Call) -> ClosedRange<Int>? {
+        guard let number = elements.find(call.key, call.first), uses[number].enqueues == 1 else { return nil }
+        if let dequeue = uses[number].dequeues.first { return dequeue.invoked...dequeue.completed }
+        return (elements.find(call.key, .null).map { uses[$0].dequeues[0].invoked } ?? Self.never)...Self.never
+    }
+
+    /// Finds an element that left too often or too early, or that overtook another.
+    func violation(in calls: [Call], _ history: History) -> History.Anomaly? {
+        func anomaly(_ summary: String, _ calls: [Call]) -> History.Anomaly {
+            let indices = calls.map { $0.index }
+            return .init(
+                name: "not-linearizable", summary: summary, details: indices.map(history.describe), operations: indices)
+        }
+        func dequeues(_ call: Call) -> [Call] { elements.find(call.key, call.first).map { uses[$0].dequeues } ?? [] }
+        for call in calls where call.kind == .dequeue && call.first != .null {
+            guard let number = elements.find(call.key, call.first), uses[number].dequeues.count > uses[number].enqueues
+            else { continue }
+            return anomaly(
+                "\(history.values.text(call.first)) was dequeued more often than it was enqueued",
+                Array(dequeues(call).prefix(12)))
+        }
+        let enqueues = calls.filter { $0.kind == .enqueue && window(of: $0) != nil }
+        var finished = enqueues.filter { !$0.isPending }.sorted { $0.completed < $1.completed }[...]
+        // Of the enqueues that have completed, the one whose element leaves last.
+        var slowest: (call: Call, leaves: Int)?
+        for call in enqueues {
+            while let earlier = finished.first, earlier.completed < call.invoked {
+                let leaves = window(of: finished.removeFirst())?.lowerBound ?? 0
+                if leaves > slowest?.leaves ?? -1 { slowest = (earlier, leaves) }
+            }
+            guard let dequeue = dequeues(call).first else { continue }
+            if dequeue.completed < call.invoked {
+                return anomaly(
+                    "\(history.values.text(call.first)) was dequeued before it was enqueued", [dequeue, call])
+            }
+            guard let slowest, dequeue.completed < slowest.leaves else { continue }
+            return anomaly(
+                "\(history.values.text(call.first)) overtook \(history.values.text(slowest.call.first)), which was enqueued before it",
+                [slowest.call, call, dequeue] + dequeues(slowest.call))
+        }
+        return nil
+    }
+}
