@@ -33,6 +33,8 @@ package struct RequestHead {
     package private(set) var contentLength: Int?
     /// The name of a field that makes a write conditional or partial, such as `If-Match`.
     package private(set) var conditionalField: String?
+    /// Whether `Content-Encoding` names a coding, such as `gzip`.
+    package private(set) var hasContentCoding: Bool = false
     /// The number of transfer codings, and whether the last one is `chunked`.
     private(set) var codings: (count: Int, endsWithChunked: Bool) = (0, false)
 
@@ -183,6 +185,8 @@ package struct RequestHead {
             try Self.setOnce(&authorizationRange, to: value, "Authorization")
         } else if text.matches(name, "sec-fetch-site") {
             try Self.setOnce(&fetchSiteRange, to: value, "Sec-Fetch-Site")
+        } else if text.matches(name, "content-encoding") {
+            if !value.isEmpty, !text.matches(value, "identity") { hasContentCoding = true }
         } else if text.matches(name, "if-match") || text.matches(name, "if-none-match")
             || text.matches(name, "if-unmodified-since") || text.matches(name, "content-range")
         {

@@ -1,7 +1,7 @@
 import MeshCore
 import Synchronization
 
-/// Carries the queries of a node that makes a backup or leaves to its peers, and their answers back.
+/// Carries the queries of a node that makes a backup, leaves or removes another to its peers, and their answers back.
 ///
 /// An answer is a sequence of items of any size. It travels in pages, each of which is sent only on request, so neither
 /// side buffers more than a page and an item. The messages share their frames with channel envelopes, and start with a
@@ -131,6 +131,9 @@ final class BackupExchange: Sendable {
 
     private static func answer(_ query: Bytes, of peer: NodeID, about mesh: Mesh, _ emit: ItemSink) async throws {
         if query.slice.first == GossipHandOver.tag { return try await GossipHandOver(mesh: mesh).answer(query, emit) }
+        if query.slice.first == ChannelCensus.tag {
+            return try await ChannelCensus.answer(query, of: peer, about: mesh, emit)
+        }
         try await BackupQuery.answer(query, of: peer, about: mesh, emit)
     }
 

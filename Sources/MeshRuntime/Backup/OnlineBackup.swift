@@ -81,11 +81,12 @@ struct OnlineBackup: Sendable {
 
     /// Asks every member, and every other node that shares data with this one, for the writes that this node lacks.
     private func survey() async throws -> [Survey] {
-        let (node, linked) = try await mesh.inspect { ($0.node, $0.linked) }
+        let (node, linked, revoked) = try await mesh.inspect { ($0.node, $0.linked, $0.revoked) }
         var nodes = Set(linked + (node.raft?.configuration.members.map(\.id) ?? []) + [mesh.id])
         // Without a Raft group, nothing distinguishes a member that is down from one that is gone.
         node.swim?.forEachMember { id, status, _ in
-            if status.isLive || node.raft == nil && status != .left { nodes.insert(id) }
+            // The failure detector takes a while to notice that a revoked node is gone.
+            if status.isLive || node.raft == nil && status != .left, !revoked.contains(id) { nodes.insert(id) }
         }
         let gossip = node.gossip
         let hashes = BackupQuery.bucketHashes(of: gossip)

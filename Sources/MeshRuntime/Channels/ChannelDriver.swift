@@ -24,6 +24,8 @@ final class ChannelDriver {
     var rejectedPeers: [NodeID] = []
     /// The peers whose snapshots were rejected since one was last installed, and when.
     var rejectedSnapshots: [NodeID: Instant] = [:]
+    /// Only on the creator of a closed channel; up to date after ``settle(at:into:)``.
+    var unsharedSeal: UnsharedSeal?
     /// A cache of verified signatures, because a node that is catching up may receive the same batch several times.
     private var verified: Set<Channel.SignatureClaim> = []
 
@@ -50,7 +52,28 @@ final class ChannelDriver {
     func take(_ input: Input<Channel.Node>, at now: ClockReading) {
         noteRecovery()
         submitAppends(at: now)
-        driver.take(input, at: now)
+        switch input {
+        case .timer, .command(.assign):
+            let before = positionBeforeSeal
+            driver.take(input, at: now)
+            noteSeal(after: before)
+        case _: driver.take(input, at: now)
+        }
+    }
+
+    private typealias Position = (own: Channel.BatchReference, heads: [Channel.BatchReference])
+
+    /// The end of the replica before an input that can add no batch of this node but a seal; `nil` except on a creator.
+    private var positionBeforeSeal: Position? {
+        driver.machine.roster?.creator.id == driver.machine.id ? (machine.latestOwnBatch, machine.heads) : nil
+    }
+
+    private func noteSeal(after before: Position?) {
+        guard let before, case let batch = machine.latestOwnBatch, batch != before.own else { return }
+        let earlier = unsharedSeal.flatMap { $0.batch == before.own && before.heads.contains($0.batch) ? $0 : nil }
+        unsharedSeal = UnsharedSeal(
+            batch: batch, heads: earlier?.removed(from: before.heads) ?? before.heads,
+            latestOwn: earlier?.latestOwn ?? before.own)
     }
 
     /// Keeps the machine's timers from reusing the numbers of batches that it has yet to fetch.
@@ -119,10 +142,11 @@ final class ChannelDriver {
         noteRecovery()
         repeat {
             drainEffects(at: now, into: &envelopes)
-            try driver.settle(at: now)
+            try settleMachine(at: now)
             drainEffects(at: now, into: &envelopes)
             // A signature request that was waiting for the disk produces another record.
         } while driver.isWaitingForDisk
+        if unsharedSeal?.applies(to: machine) == false { unsharedSeal = nil }
         for request in exchange(&redundantAppends, with: []) { request.finish(.success(0)) }
         for (id, appendRequest) in pendingAppends where appendRequest.deadline <= now.elapsed {
             finish(id, .failure(.outcomeUnknown))
@@ -130,6 +154,13 @@ final class ChannelDriver {
         if driver.machine.waitingCount == 0 || verified.count > 65_536 { verified = [] }
         defer { changed = [] }
         return changed
+    }
+
+    /// Fires the timers that are due, and stores the records.
+    private func settleMachine(at now: ClockReading) throws(FileError) {
+        let before = positionBeforeSeal
+        defer { noteSeal(after: before) }
+        try driver.settle(at: now)
     }
 
     /// Ends the appends that wait, whose edits may already be stored here or at a peer.

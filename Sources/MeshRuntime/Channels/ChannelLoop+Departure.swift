@@ -1,9 +1,20 @@
 import MeshCore
 
+/// A channel that keeps a node from leaving its cluster.
+struct UnconfirmedChannel: Sendable {
+    /// Who has yet to confirm that it has everything, or why nobody can.
+    enum Obstacle: CaseIterable {
+        case anyMember, creator, allMembers, restoredCopy, withdrawnEdits
+    }
+
+    let name: Bytes
+    let obstacle: Obstacle
+}
+
 /// Making sure that no edit is lost when the node leaves its cluster.
 extension ChannelLoop {
     /// Refuses edits until the departure is cancelled, and replies with the channels that no other member has in full.
-    mutating func depart(at now: ClockReading, _ reply: @escaping Reply<[Bytes]>) throws(MeshError) {
+    mutating func depart(at now: ClockReading, _ reply: @escaping Reply<[UnconfirmedChannel]>) throws(MeshError) {
         peers.departureCount += 1
         if let listingFailure { throw .storage(.explained(listingFailure.text)) }
         followReminders(at: now)
@@ -11,20 +22,24 @@ extension ChannelLoop {
         // Earlier edits of this iteration must be stored first.
         advance(at: now)
         let all = channels.values.filter(\.hasEditsToHandOver)
-        var (unconfirmed, remaining) = ([Bytes](), all.count)
-        func finish(_ name: Bytes, isConfirmed: Bool) {
-            if !isConfirmed { unconfirmed.append(name) }
+        var (unconfirmed, remaining) = ([UnconfirmedChannel](), all.count)
+        func finish(_ channel: HostedChannel, isConfirmed: Bool, _ answers: [NodeID: ChannelComparison.Progress]) {
+            if !isConfirmed {
+                unconfirmed.append(UnconfirmedChannel(name: channel.name, obstacle: channel.obstacle(given: answers)))
+            }
             remaining -= 1
-            if remaining == 0 { reply(.success(unconfirmed.sorted())) }
+            if remaining == 0 { reply(.success(unconfirmed.sorted { $0.name < $1.name })) }
         }
         if all.isEmpty { reply(.success([])) }
         for channel in all {
-            guard channel.isSyncing, channel.condition == .healthy, channel.heldRequests.isEmpty else {
-                finish(channel.name, isConfirmed: false)
+            guard channel.isSyncing, channel.condition == .healthy, channel.heldRequests.isEmpty,
+                channel.storage.withdrawn.kept.isEmpty
+            else {
+                finish(channel, isConfirmed: false, [:])
                 continue
             }
-            channel.compare(.handOver, within: host.configuration.operationTimeout, at: now) { [name = channel.name] in
-                finish(name, isConfirmed: $1 == .success(true))
+            channel.compare(.handOver, within: host.configuration.operationTimeout, at: now) { [unowned channel] in
+                finish(channel, isConfirmed: $1 == .success(true), $0.progress)
             }
             markDue(channel)
         }
@@ -49,6 +64,13 @@ extension HostedChannel {
         guard isGone(creator) else { return [creator] }
         let members = (machine.roster?.entries ?? []).filter { $0.role != .outsider }.map(\.member.id)
         return members.filter { $0 != machine.id && !isGone($0) && answers[$0]?.answer != .absent }
+    }
+
+    fileprivate func obstacle(given answers: [NodeID: ChannelComparison.Progress]) -> UnconfirmedChannel.Obstacle {
+        if !storage.withdrawn.kept.isEmpty { return .withdrawnEdits }
+        if standing == .restored { return .restoredCopy }
+        let successors = successors(given: answers)
+        return successors.isEmpty ? .anyMember : successors.first == closed?.creator.id ? .creator : .allMembers
     }
 
     fileprivate var hasEditsToHandOver: Bool {

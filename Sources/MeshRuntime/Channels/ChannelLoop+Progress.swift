@@ -73,7 +73,7 @@ extension ChannelLoop {
             new.merge(missing)
             latest = max(latest ?? own.revision, record.revision)
         }
-        new.merge(ProgressMark(of: machine))
+        new.merge(ProgressMark(of: machine, without: channel.driver?.unsharedSeal))
         guard latest != nil || new != own.progress else { return true }
         host.memberships.update(own.marking(new, after: latest ?? own.revision, signer: signer))
         return true

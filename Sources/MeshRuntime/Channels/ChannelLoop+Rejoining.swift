@@ -6,6 +6,7 @@ extension HostedChannel {
         let state: MembershipRecord.State
         let roster: Channel.BatchHash?
         let knownKeyCount: Int
+        let hasUnsharedSeal: Bool
     }
 
     /// `nil` if the node is not a member, or cannot read the channel's files.
@@ -14,7 +15,9 @@ extension HostedChannel {
         let standing = standing
         let hasData =
             phase == .recovering || standing == .restored || standing == .member && !driver.machine.heads.isEmpty
-        return Declaration(state: hasData ? .stored : .empty, roster: rosterHash, knownKeyCount: peers.identities.count)
+        return Declaration(
+            state: hasData ? .stored : .empty, roster: rosterHash, knownKeyCount: peers.identities.count,
+            hasUnsharedSeal: driver.unsharedSeal != nil)
     }
 }
 

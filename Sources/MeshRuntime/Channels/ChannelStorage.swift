@@ -8,6 +8,7 @@ import MeshCore
 /// | `channels/NAME` | the ``ChannelLog`` |
 /// | `channel-states/NAME.state` | the ``ChannelMembership`` |
 /// | `channel-states/NAME.roster` | the ``KeptRoster`` of a closed channel, which is never removed |
+/// | `channel-states/NAME.withdrawn` | the ``WithdrawnEdits`` of a closed channel, if there are any |
 /// | `damaged-channels/NAME.N` | the ``DamagedChannelCopies`` |
 /// | `temporary-channel` | a log that is being written or removed |
 ///
@@ -35,6 +36,10 @@ final class ChannelStorage: FileRecordStore {
     /// `nil` if the channel is open, or the file has not been read.
     private(set) var roster: KeptRoster?
     private var hasRosterFile: Bool = false
+    private(set) var withdrawn: WithdrawnEdits = WithdrawnEdits()
+    private let node: NodeID
+    /// What a node without a folder would have stored of a closed channel, to find the batches that are withdrawn.
+    private var unstored: Channel.Stable = Channel.Stable()
     private var log: ChannelLog?
     private var pending: [Channel.Stable.Record] = []
     private var lastTicket: Ticket?
@@ -49,6 +54,7 @@ final class ChannelStorage: FileRecordStore {
         self.name = name
         self.root = location?.root
         self.settings = configuration.storage
+        self.node = configuration.node.id
         let folder = "\(root ?? "")/damaged-channels"
         self.damagedCopies = DamagedChannelCopies(in: folder, prefix: ChannelDirectory.path(of: name, in: folder))
     }
@@ -82,6 +88,10 @@ final class ChannelStorage: FileRecordStore {
 
     private var rosterPath: String { ChannelDirectory.path(of: name, in: "\(root ?? "")/channel-states") + ".roster" }
 
+    private var withdrawnPath: String {
+        ChannelDirectory.path(of: name, in: "\(root ?? "")/channel-states") + ".withdrawn"
+    }
+
     /// Where a complete new log waits while the old one is moved aside.
     private var replacementPath: String { membershipPath + ".log" }
 
@@ -105,6 +115,7 @@ final class ChannelStorage: FileRecordStore {
             let found = try KeptRoster.read(rosterPath)
             (roster, hasRosterFile) = (found ?? KeptRoster(), found != nil)
             if found == nil { roster?.isUnconfirmed = true }
+            try loadWithdrawn()
         }
         try finishReplacement()
         // A folder that cannot be listed must not stop the channels that are intact.
@@ -166,12 +177,15 @@ final class ChannelStorage: FileRecordStore {
         guard !pending.isEmpty else { return nil }
         if membership == nil { try save(ChannelMembership(phase: .empty)) }
         if isClosed, case let changes = pendingChanges, !changes.isEmpty { try updateRoster { $0.merge(changes) } }
+        if isClosed { try keepWithdrawn() }
         if let root {
             if log == nil {
                 try ChannelDirectory.make("\(root)/channels")
                 log = try ChannelLog(opening: path, settings: settings)
             }
             try log?.commit(pending)
+        } else if isClosed {
+            for record in pending { unstored.apply(record) }
         }
         pending = []
         hasCommitted = true
@@ -273,6 +287,46 @@ final class ChannelStorage: FileRecordStore {
         if hasRecords { _ = try commit() }
     }
 
+    // MARK: - Withdrawn edits
+
+    /// The batches of a closed channel that are not compacted, including those of pending records.
+    var batches: [Channel.Batch] { ((stable ?? unstored).records + pending).compactMap(\.batch) }
+
+    /// A damaged file may have held the only copy of edits, so the operator has to remove it.
+    private func loadWithdrawn() throws(FileError) {
+        guard let content = try WholeFile.read(withdrawnPath) else { return }
+        guard let found = try WithdrawnEdits.decoded(content, of: withdrawnPath) else {
+            throw .explained("\(withdrawnPath) is damaged; remove it to continue without the withdrawn edits")
+        }
+        withdrawn = found
+    }
+
+    /// Records the batches of former writers that the pending records drop, before the log forgets them.
+    private func keepWithdrawn() throws(FileError) {
+        let hashes = pending.compactMap { if case .drop(let batch) = $0 { batch.droppedHash } else { nil } }
+        guard !hashes.isEmpty, let roster else { return }
+        let known = Dictionary(batches.map { ($0.hash, $0) }) { $1 }
+        // A writer's batch is dropped only if too many wait for their dependencies, and is fetched again.
+        let dropped = hashes.compactMap { known[$0] }.filter { roster.isFormerWriter($0.author) }
+        try updateWithdrawn { [node] in $0.add(dropped, on: node) }
+    }
+
+    /// Changes the withdrawn edits durably.
+    func updateWithdrawn(_ change: (inout WithdrawnEdits) -> Void) throws(FileError) {
+        var new = withdrawn
+        change(&new)
+        guard new != withdrawn else { return }
+        if root != nil, new.isEmpty {
+            try ChannelDirectory.remove(withdrawnPath)
+        } else if root != nil {
+            do { try WholeFile.replace(withdrawnPath, with: new.encoded) } catch {
+                try? ChannelDirectory.remove(withdrawnPath + ".new")
+                throw error
+            }
+        }
+        withdrawn = new
+    }
+
     // MARK: - Erasing
 
     /// Whether the log holds data that compaction has discarded.
@@ -366,6 +420,7 @@ final class ChannelStorage: FileRecordStore {
         if root != nil {
             try ChannelDirectory.remove(replacementPath)
             try removeLog()
+            if isClosed { try ChannelDirectory.remove(withdrawnPath) }
             try damagedCopies.erase()
         }
         if !isRecorded { try record() }

@@ -57,7 +57,10 @@ extension HostedChannel {
         let start = SystemClock.now.elapsed
         do {
             try storage.erase()
-            erasure.rewriteTime = SystemClock.now.elapsed + erasureInterval
+            // A large channel that compacts earlier than the others is rewritten at about 1 MB per second at most.
+            let (machine, delay) = (machine, host.configuration.channels.compactionDelay)
+            let megabytes = machine.settings.compactionDelay < delay ? machine.snapshotBytes >> 20 : 0
+            erasure.rewriteTime = SystemClock.now.elapsed + max(erasureInterval, min(.seconds(Int64(megabytes)), delay))
         } catch {
             retry(at: now)
             let end = SystemClock.now.elapsed
@@ -74,7 +77,8 @@ extension HostedChannel {
     /// Clears the problems when the node leaves the channel.
     func endErasure() { for kind in erasure.warnings.keys { warn(kind, nil) } }
 
-    private func warn(_ kind: Mesh.Problem.Kind, _ text: String?) {
+    /// Raises a warning about the channel, or with `nil` clears it.
+    func warn(_ kind: Mesh.Problem.Kind, _ text: String?) {
         guard erasure.warnings[kind] != text else { return }
         erasure.warnings[kind] = text
         let problems = host.configuration.problems

@@ -61,7 +61,7 @@ extension HostedChannel {
             let revoked = membership.members.first(where: peers.revoked.contains)
         else { return }
         host.configuration.problems.report(
-            .init("channel-edits-lost"), subject: "\(name)",
+            .editsLost, subject: "\(name)",
             "channel \(name) continues without edits that this node made before it left; no member has them, "
                 + "but the folder of the revoked node \(revoked) may")
     }
@@ -116,7 +116,7 @@ extension HostedChannel {
         return askedPeers.filter { peer in
             let known = answers[peer]
             if known?.answer == .absent || known?.isFetched == true { return false }
-            if known?.heads != nil { return true }
+            if let heads = known?.heads { return !heads.allSatisfy(machine.contains(reference:)) }
             // A member that cannot read a closed channel does not know who may have its record.
             let isUnavailable = known?.answer == .unavailable
             guard let record = host.memberships.record(of: name, by: peer) else {

@@ -107,7 +107,13 @@ extension HostedChannel {
 
     private func acceptLoss(at now: ClockReading) throws(MeshError) {
         guard failure != nil || phase == .recovering || phase == .rejoining else {
-            throw .configuration("channel \(name) has lost nothing")
+            guard !storage.withdrawn.isEmpty else {
+                throw .configuration(withdrawalWarning ?? "channel \(name) has lost nothing")
+            }
+            return try store { () throws(FileError) in
+                try storage.updateWithdrawn { $0 = WithdrawnEdits() }
+                try reviewWithdrawals()
+            }
         }
         try store { () throws(FileError) in
             try storage.keepDamagedCopies()
@@ -130,6 +136,9 @@ extension HostedChannel {
 
     private func leave(at now: ClockReading, _ reply: @escaping Reply<Bool>) throws(MeshError) {
         if let error { throw error }
+        if !storage.withdrawn.kept.isEmpty, let withdrawalWarning {
+            throw .configuration("nothing was removed, because \(withdrawalWarning)")
+        }
         guard isSyncing else { throw .configuration("channel \(name) is paused; resume it first") }
         guard heldRequests.isEmpty else { throw .configuration("edits of channel \(name) are in progress; try again") }
         isLeaving = true
@@ -148,6 +157,10 @@ extension HostedChannel {
 
     private func refusal(after handOver: ChannelComparison) -> String {
         let missing = handOver.successors.filter { handOver.progress[$0]?.answer != .hasBatches }
+        if standing == .restored {
+            return "channel \(name) is a restored copy that no other node can take, so nothing was removed; "
+                + "copy its contents to a new channel, and discard it with \"mesh channel delete\""
+        }
         guard let closed, !missing.isEmpty else {
             return "no other member has confirmed that it has all of channel \(name), so nothing was removed; "
                 + "join it on another node first, or discard it with \"mesh channel delete\""
@@ -158,7 +171,7 @@ extension HostedChannel {
             : "the creator of the \(closed) has left, and not every other member has confirmed that it has all of it"
         return "\(reason), so nothing was removed; connect this node to "
             + "\(missing.map(\.description).joined(separator: ", ")) and resume the channel there if it is paused, "
-            + "or discard this copy with \"mesh channel delete\""
+            + "run \"mesh remove\" for a node that is gone for good, or discard this copy with \"mesh channel delete\""
     }
 
     /// Removes the replica, after which the loop drops this object.
@@ -170,6 +183,7 @@ extension HostedChannel {
             let others = left.members + machine.members + machine.onlineMembers.map(\.node)
             left.members = Set(others + (condition == .healthy ? [] : peers.linked)).subtracting([machine.id]).sorted()
             left.members.removeAll { machine.hasRemoved($0) }
+            if left.phase == .stored, driver?.unsharedSeal != nil { left.latestOwn = machine.latestOwnBatch }
             left.phase = .left
             do { try storage.remove(recording: left) } catch { throw .storage(error) }
         }

@@ -52,6 +52,10 @@ final class HostedChannel {
     var unadmittedRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
     /// The hash of a closed channel's roster at the last commit.
     var rosterHash: Channel.BatchHash?
+    /// The roster under which this node's withdrawn edits were last offered to the machine.
+    var restorationRoster: Channel.BatchHash?
+    /// Whether a removed node has edits that may be withdrawn, as of a state of its replica.
+    var unsealedEdits: (stateHash: UInt64, exist: Bool)?
     /// Whether an application has edited or joined the channel since the node started.
     var isWanted: Bool = false
     var lastDeclaration: Declaration?
@@ -151,6 +155,11 @@ final class HostedChannel {
         rosterHash = machine.roster?.hash
         driver = ChannelDriver(name, machine, storage, host.signer, at: now)
         driver?.problems = host.configuration.problems
+        if isCreator, phase == .stored {
+            let heads = host.memberships.record(of: name)?.progress.heads ?? []
+            driver?.unsharedSeal = .find(
+                in: machine, storage, heads: Array(heads), latestOwn: storage.membership?.latestOwn)
+        }
         updatePeers(at: now)
         driver?.take(.command(presence ?? .appear(status: "", capabilities: [])), at: now)
     }
@@ -244,8 +253,10 @@ final class HostedChannel {
     func commit(at now: ClockReading) throws(FileError) {
         guard let driver else { return }
         var envelopes: [ChannelEnvelope] = []
-        let changed = try driver.settle(at: now, into: &envelopes)
-        try storage.noteStored(latestOwn: driver.machine.latestOwnBatch)
+        var changed = try driver.settle(at: now, into: &envelopes)
+        if restoreWithdrawnEdits(at: now) { changed.formUnion(try driver.settle(at: now, into: &envelopes)) }
+        try storage.noteStored(latestOwn: driver.unsharedSeal?.latestOwn ?? driver.machine.latestOwnBatch)
+        try reviewWithdrawals()
         for stream in changed { host.watchers.notify(name, stream) }
         if exchange(&driver.isReplaced, with: false) { host.watchers.notifyOfReplacement(name) }
         if noteRoster(at: now) { try commit(at: now) }

@@ -24,6 +24,13 @@ struct KeptRoster: Equatable {
         }
     }
 
+    /// Whether the latest change of a node's role lets it write no more.
+    func isFormerWriter(_ node: NodeID) -> Bool {
+        // Of two changes with the same number, the one that allows less comes first, and is in effect.
+        let latest = changes[node]?.max { $0.number < $1.number }
+        return latest.map { $0.role != .writer } ?? false
+    }
+
     /// Returns the records that bring the roster in a log up to date.
     func records(missingFrom stable: Channel.Stable?) -> [Channel.Stable.Record] {
         let stored = Set(stable?.membershipChanges ?? [])

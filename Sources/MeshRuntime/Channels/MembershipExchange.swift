@@ -190,31 +190,20 @@ final class MembershipExchange: Sendable {
         }
     }
 
-    /// The channels that have data on a node and, as far as this one knows, on no other; in ascending order.
-    func channels(onlyOn node: NodeID) -> [Bytes] {
-        let table = state.withLock { $0.table }
-        return (table[node] ?? [:]).keys.filter { name in
-            !MembershipSeal.isSealed(name)
-                && table.allSatisfy { ($0.value[name]?.state == .stored) == ($0.key == node) }
-        }.sorted()
+    /// The nodes that have reported data in a channel, with their marks.
+    func marks(in name: Bytes) -> [NodeID: ProgressMark] {
+        state.withLock { $0.table.compactMapValues { $0[name] } }.filter { $0.value.state == .stored }
+            .mapValues(\.progress)
     }
 
-    /// The latest marks of a node, by channel.
-    func marks(of node: NodeID) -> [Bytes: ProgressMark] {
-        state.withLock { $0.table[node] ?? [:] }.filter { !$0.value.isSealed }.mapValues(\.progress)
-    }
-
-    /// The number of closed channels with data on a node that this one knows only under their encrypted names.
-    func unknownChannelCount(on node: NodeID) -> Int {
-        let stored = state.withLock { $0.table[node] ?? [:] }.values.filter { $0.state == .stored }
-        // A record has the same numbers with and without its seal.
-        var sealed = stored.filter(\.isSealed).map { ($0.version, $0.revision) }
-        for known in stored where known.isOfClosedChannel && !known.isSealed {
-            if let index = sealed.firstIndex(where: { $0 == (known.version, known.revision) }) {
-                sealed.remove(at: index)
+    /// The latest records of a node by channel, without the plain ones of closed channels that another may not read.
+    func records(of node: NodeID, visibleTo asker: NodeID) -> [Bytes: MembershipRecord] {
+        state.withLock { state in
+            (state.table[node] ?? [:]).filter { name, record in
+                asker == id || record.isSealed || !record.isOfClosedChannel
+                    || state.readers[name]?.contains(asker) == true
             }
         }
-        return sealed.count
     }
 
     // MARK: - This node's channels

@@ -45,6 +45,13 @@ extension Mesh.Configuration {
     func settings(ofChannel name: Bytes) -> Channel.Settings {
         var settings = channels
         settings.checkpointAuthor = checkpointKey(of: name)?.id ?? channels.checkpointAuthor
+        // These channels carry changes of tables that are deleted once delivered, so their history is of no use.
+        // Every member would download each checkpoint, so channels with those keep the delay.
+        if name.hasPrefix("tables/"), settings.checkpointAuthor == nil,
+            settings.compactionDelay == Channel.Settings().compactionDelay
+        {
+            settings.compactionDelay = .seconds(15)
+        }
         return settings
     }
 }

@@ -10,7 +10,7 @@ struct ProgressMark: Equatable {
     static let byteLimit: Int = 16 + 36 * headLimit
 
     /// The latest batches, which imply all others.
-    private var heads: Set<Channel.BatchReference> = []
+    private(set) var heads: Set<Channel.BatchReference> = []
     /// The number of the latest change of a closed channel's roster.
     private var rosterNumber: UInt64 = 0
 
@@ -19,10 +19,12 @@ struct ProgressMark: Equatable {
     init() {}
 
     /// The mark of a replica, all of whose batches must be durable.
-    init(of machine: Channel.Node) {
-        let all = machine.heads
+    init(of machine: Channel.Node, without seal: UnsharedSeal?) {
+        let (all, latestOwn) = (
+            seal?.removed(from: machine.heads) ?? machine.heads, seal?.latestOwn ?? machine.latestOwnBatch
+        )
         heads = Set(all.prefix(Self.headLimit - 1))
-        if all.count > heads.count, machine.latestOwnBatch != .none { heads.insert(machine.latestOwnBatch) }
+        if all.count > heads.count, latestOwn != .none { heads.insert(latestOwn) }
         rosterNumber = machine.rosterNumber
     }
 
@@ -60,8 +62,12 @@ struct ProgressMark: Equatable {
     /// Whether the node that has made this mark has batches that a replica lacks, even ones that its removal withdraws.
     func hasBatches(missingFrom machine: Channel.Node, on node: NodeID) -> Bool {
         // The node's own batches may be all that the mark shows of those of other writers.
-        !remainder(in: machine).heads.isEmpty
-            || heads.contains { $0.author == node && !machine.contains(reference: $0) }
+        !remainder(in: machine).heads.isEmpty || hasBatches(of: node, missingFrom: machine)
+    }
+
+    /// Whether the mark shows a batch of an author that a replica lacks.
+    func hasBatches(of author: NodeID, missingFrom machine: Channel.Node) -> Bool {
+        heads.contains { $0.author == author && !machine.contains(reference: $0) }
     }
 
     /// Whether a replica lacks the latest change of a role in this mark.

@@ -87,7 +87,8 @@ extension SharedChannel {
     /// Gives a node a role in a closed channel that this node has created, or changes its role.
     ///
     /// The call returns when the change is durable on this node; ``sync(with:)`` waits for the connected members. A
-    /// writer that becomes a reader loses the edits that neither this node nor a remaining writer had built on.
+    /// writer that becomes a reader loses the edits that neither this node nor a remaining writer had built on,
+    /// until it is a writer again; the members that had them report that in ``Health/warnings``.
     ///
     /// - Returns: Whether the role has changed.
     /// - Throws: ``MeshError/configuration(_:)`` unless this node is the creator, or if the key is the creator's.

@@ -42,7 +42,7 @@ extension SharedChannel {
         public let checkpointAuthor: NodeID?
         /// The checkpoint that has replaced the earlier history on this node, if any.
         public let checkpoint: Channel.CheckpointHeader?
-        /// Why deleted data remains on this node or it cannot take the data of a peer, and what to do about it.
+        /// Why deleted data remains, a peer's data is rejected or edits are withdrawn, and what to do about it.
         public let warnings: [String]
         /// The warning that says why this node cannot take the data of a peer.
         let syncProblem: String?
@@ -87,7 +87,8 @@ extension SharedChannel {
             checkpointAuthor = node.settings.checkpointAuthor
             checkpoint = node.checkpoint
             syncProblem = channel.syncProblem
-            warnings = [channel.erasure.warnings[.channelNotErased], syncProblem].compactMap { $0 }.sorted()
+            warnings = [channel.erasure.warnings[.channelNotErased], syncProblem, channel.withdrawalWarning].compactMap
+            { $0 }.sorted()
             isPaused = channel.isPaused
             lastSyncTimes = channel.lastSyncTimes
             clock = Dictionary(uniqueKeysWithValues: node.latestOperations.map { ($0.author, Int($0.number)) })

@@ -29,6 +29,7 @@ extension SharedChannel {
 
     /// Continues with what is left of a channel that is ``Health/Condition/recovering``, if no peer has the rest.
     ///
+    /// It also gives up the edits that a change of roles has withdrawn, and ends the warning about them.
     /// If this node's lost edits turn up later, they are kept, and the node is reported as an equivocator.
     public func acceptLoss() async throws(MeshError) { try await perform(.acceptLoss) }
 }

@@ -125,6 +125,11 @@ final class ClientPool {
         let route = try found.get()
         try Router.checkSegments(of: target, for: route)
         if head.hasUnknownExpectation { throw RequestError(status: 417, "the only expectation is 100-continue") }
+        if head.hasContentCoding, request.method != "GET" {
+            throw RequestError(
+                status: 415, "Content-Encoding is not supported; send the body as it is to be stored",
+                field: "Accept-Encoding: identity")
+        }
         if let name = head.conditionalField, request.method != "GET" {
             throw RequestError("the header \(name) is not supported; the store has ?expected= and ?absent")
         }

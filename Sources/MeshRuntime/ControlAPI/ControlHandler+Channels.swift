@@ -256,6 +256,8 @@ extension ControlHandler {
                 }
                 for key in before.keys.sorted() { try await output.write(line: Self.line(key, nil)) }
                 before = Dictionary(uniqueKeysWithValues: values)
+                // Each pass reads all keys, so the changes of a large map have to coalesce.
+                if values.count > 128 { try await Task.sleep(for: .microseconds(100 * min(values.count, 10_000))) }
             }
         }
     }

@@ -30,21 +30,37 @@ extension ControlHandler {
             }
             let key = try publicKey(request.text("add"), of: "\"add\"")
             handler.respond {
-                let isChanged = try await handler.mesh.channel(Bytes(request.path[1])).add(key, as: role)
+                let (isChanged, isBehind) = try await assign(
+                    role, to: key, in: handler.mesh.channel(Bytes(request.path[1])))
                 let peer = try? await handler.mesh.status.peerDetails.first { $0.contact?.key == key }
                 let isSupported = peer?.supportsClosedChannels.map { JSON.flag($0) }
-                return ["changed": .flag(isChanged), "supported": isSupported ?? .null]
+                return ["changed": .flag(isChanged), "supported": isSupported ?? .null, "incomplete": .flag(isBehind)]
             }
         },
         route("POST /channels/CHANNEL?remove=") { channel, request in
             let key = try publicKey(request.text("remove"), of: "\"remove\"")
-            // The member discards its mark when it learns of the removal.
-            let mark = channel.host.memberships.record(of: channel.name, by: key.id)?.progress ?? ProgressMark()
-            let isChanged = try await channel.remove(key)
-            let isBehind = try? await channel.inspect { mark.hasBatches(missingFrom: $0, on: key.id) }
-            return ["changed": .flag(isChanged), "incomplete": .flag(isChanged && isBehind == true)]
+            let (isChanged, isBehind) = try await assign(.outsider, to: key, in: channel)
+            return ["changed": .flag(isChanged), "incomplete": .flag(isBehind)]
         },
     ]
+
+    /// Changes a role, and returns whether it was another, and whether that may cost edits which this node lacks.
+    private static func assign(_ role: Channel.Role, to key: PublicKey, in channel: SharedChannel) async throws
+        -> (isChanged: Bool, isBehind: Bool)
+    {
+        // The members replace their marks when they learn of the change.
+        let marks = channel.host.memberships.marks(in: channel.name)
+        let isChanged = try await channel.add(key, as: role)
+        guard isChanged, role != .writer else { return (isChanged, false) }
+        let isBehind = try? await channel.inspect { machine in
+            let writers = (machine.roster?.entries ?? []).filter { $0.role == .writer }.map(\.member.id)
+            let missing = (marks[key.id]?.heads ?? []).filter { !machine.contains(reference: $0) }
+            // Any head may imply the member's own batches. A reader still relays those that a writer has built on.
+            return missing.contains { role == .outsider || !writers.contains($0.author) }
+                || marks.values.contains { $0.hasBatches(of: key.id, missingFrom: machine) }
+        }
+        return (true, isBehind == true)
+    }
 
     /// Adds for each route of `/channels/CHANNEL` the same one for `/closed-channels/CREATOR/CHANNEL`.
     ///

@@ -16,7 +16,7 @@ extension ControlHandler {
 
     private func remove(_ node: NodeID) {
         guard node != mesh.id else { return reply(HTTPResponse(400, "a node cannot remove itself; use POST /leave")) }
-        mesh.post(.remove(node, replyToExclusion(of: node, flag: "removed")))
+        exclude(node, flag: "removed") { .remove(node, $0) }
     }
 
     private func trust(_ request: HTTPRequest) {
@@ -25,35 +25,32 @@ extension ControlHandler {
             let contact = try Contact(text)
             let done: Reply<Bool> = { [reply] in reply(makeResponse(to: $0) { HTTPResponse(["changed": .flag($0)]) }) }
             guard request.method == "DELETE" else { return mesh.post(.trust(.trust(contact), done)) }
-            let (key, revoked) = (contact.key, replyToExclusion(of: contact.key.id, flag: "changed"))
-            mesh.post(request.has("force") ? .trust(.revoke(key), revoked) : .revokeUnlessNeeded(key, revoked))
+            let (key, isForced) = (contact.key, request.has("force"))
+            exclude(key.id, flag: "changed") { isForced ? .trust(.revoke(key), $0) : .revokeUnlessNeeded(key, $0) }
         } catch {
             reply(HTTPResponse(400, "\(error)"))
         }
     }
 
-    /// Returns a reply that also tells of the channels that only the excluded node may have.
-    private func replyToExclusion(of node: NodeID, flag: String) -> Reply<Bool> {
-        let lost = node == mesh.id ? [] : mesh.channels.memberships.channels(onlyOn: node)
-        let unknownCount = node == mesh.id ? 0 : mesh.channels.memberships.unknownChannelCount(on: node)
-        let marks = node == mesh.id ? [:] : mesh.channels.memberships.marks(of: node)
-        return { [reply, channels = mesh.channels] result in
-            let finish: Reply<[StoredChannel]> = { stored in
-                let behind = ((try? stored.get()) ?? []).filter { channel in
-                    guard let machine = channel.machine, !lost.contains(channel.name) else { return false }
-                    return marks[channel.name]?.hasBatches(missingFrom: machine, on: node) == true
-                }
-                reply(
-                    makeResponse(to: result) {
-                        HTTPResponse(
-                            .object([
-                                (flag, .flag($0)), ("lostChannels", .list(lost.map { .bytes($0) })),
-                                ("unknownClosedChannels", .count(unknownCount)),
-                                ("incompleteChannels", .list(behind.map { .bytes($0.name) })),
-                            ]))
-                    })
+    /// Removes or revokes a node, and responds also with the channels in which only that node may have had edits.
+    private func exclude(
+        _ node: NodeID, flag: String, _ request: @escaping @Sendable (@escaping Reply<Bool>) -> Request
+    ) {
+        respond { [mesh] in
+            // Every node discards the records of a revoked one.
+            let census = try await ChannelCensus(of: node, on: mesh)
+            let isChanged = try await mesh.submit(request)
+            for name in census.lost + census.incomplete {
+                mesh.problems.report(
+                    .editsLost, subject: "\(name)",
+                    "channel \(name) may have lost edits, which only the folder of the revoked node \(node) is known "
+                        + "to have; \"mesh backup --offline\" saves them")
             }
-            if marks.isEmpty { finish(.success([])) } else { channels.post(.stored(nil, finish)) }
+            return .object([
+                (flag, .flag(isChanged)), ("lostChannels", .list(census.lost.map { .bytes($0) })),
+                ("unknownClosedChannels", .count(census.unknownCount)),
+                ("incompleteChannels", .list(census.incomplete.map { .bytes($0) })),
+            ])
         }
     }
 }

@@ -38,16 +38,16 @@ extension Mesh {
     /// The replicated log needs no such step, because the remaining voters commit the removal after all its entries.
     private func depart(force: Bool) async throws(MeshError) {
         mailbox.beginDeparture()
-        let (answers, answer) = AsyncStream.makeStream(of: Result<[Bytes], MeshError>.self)
+        let (answers, answer) = AsyncStream.makeStream(of: Result<[UnconfirmedChannel], MeshError>.self)
         // Even a forced departure must keep other nodes from handing their data to this one.
         channels.post(.depart { answer.yield($0) })
         guard !force else { return }
         do throws(MeshError) {
             try checkForLoss()
             let writeCount = try await GossipHandOver(mesh: self).run()
-            let names = try (await answers.first { _ in true } ?? .failure(.cancelled)).get()
+            let unconfirmed = try (await answers.first { _ in true } ?? .failure(.cancelled)).get()
             try checkForLoss()
-            try checkHandOver(writeCount: writeCount, channels: names)
+            try checkHandOver(writeCount: writeCount, channels: unconfirmed)
         } catch {
             cancelDeparture()
             throw error
@@ -66,7 +66,7 @@ extension Mesh {
         throw .configuration("the node has not left, because \(problem.text); to leave anyway, add --force")
     }
 
-    private func checkHandOver(writeCount: Int, channels names: [Bytes]) throws(MeshError) {
+    private func checkHandOver(writeCount: Int, channels: [UnconfirmedChannel]) throws(MeshError) {
         var reasons: [String] = []
         if writeCount > 0 {
             reasons.append(
@@ -74,27 +74,40 @@ extension Mesh {
                     + "\(writeCount)), so the node has not left; resume it if it is paused, start another node, "
                     + "and try again after \"mesh sync\"")
         }
-        let own = channels.signer.identity?.publicKey
-        let foreign = names.filter { ClosedChannelName(qualified: $0).map { $0.creator != own } == true }
-        let others = names.filter { !foreign.contains($0) }
-        func list(_ names: [Bytes]) -> String {
+        for obstacle in UnconfirmedChannel.Obstacle.allCases {
+            let names = channels.filter { $0.obstacle == obstacle }.map(\.name)
+            guard !names.isEmpty else { continue }
             let shown = names.prefix(10).map { ClosedChannelName(qualified: $0)?.description ?? "channel \($0)" }
-            return shown.joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
-        }
-        if !others.isEmpty {
-            reasons.append(
-                "no other member has confirmed that it has all of \(list(others)), so the node has not left; "
-                    + "join each on another node and resume it if it is paused, "
-                    + "or discard it with \"mesh channel delete\"")
-        }
-        if !foreign.isEmpty {
-            reasons.append(
-                "the creator has not confirmed that it has all of \(list(foreign)), so the node has not left; "
-                    + "connect to the creator, or to all other members if it has left, and resume the channel if it "
-                    + "is paused, or discard it with \"mesh channel delete\"")
+            let list = shown.joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
+            let (cause, remedy) = Self.explain(obstacle, in: list)
+            reasons.append("\(cause), so the node has not left; \(remedy) discard it with \"mesh channel delete\"")
         }
         guard !reasons.isEmpty else { return }
         throw .configuration(reasons.joined(separator: "; also, ") + "; to leave anyway, add --force")
+    }
+
+    private static func explain(_ obstacle: UnconfirmedChannel.Obstacle, in list: String) -> (String, remedy: String) {
+        let gone = "resume the channel if it is paused, run \"mesh remove\" for a node that is gone for good, or"
+        return switch obstacle {
+        case .anyMember:
+            (
+                "no other member has confirmed that it has all of \(list)",
+                "join each on another node and resume it if it is paused, or"
+            )
+        case .creator: ("the creator has not confirmed that it has all of \(list)", "connect to the creator, \(gone)")
+        case .allMembers:
+            (
+                "the creator is gone, and not every other member has confirmed that it has all of \(list)",
+                "connect to the other members, \(gone)"
+            )
+        case .restoredCopy:
+            ("no other node can take the restored copy of \(list)", "copy its contents to a new channel, and")
+        case .withdrawnEdits:
+            (
+                "this node has the only copy of its withdrawn edits in \(list)",
+                "have the creator make it a writer again, give them up with \"mesh channel accept-loss\", or"
+            )
+        }
     }
 }
 

@@ -116,6 +116,8 @@ struct ClosedChannelTests {
         while let next = await counter.next(), next.value != 0 {}
         let streams = try await group[2].streams
         #expect(streams == ["s"])
+        #expect(try await group[2].health.warnings.count == 1)
+        try await LinkedNodes.wait { try await group[1].health.warnings.first?.contains("may be withdrawn") == true }
         try await group[0].stream("s").append("later", until: .heldBy(1))
         #expect(await follower.next()?.value == "later")
         for index in [0, 2] { #expect(try await group.entries(index) == ["kept", "later"]) }
@@ -123,6 +125,33 @@ struct ClosedChannelTests {
 
         try await group[0].remove(group.keys[2])
         #expect(await follower.next() == nil)
+        await group.nodes.stop()
+    }
+
+    @Test("The edits that a demotion withdraws are reported, and return with a promotion", arguments: [true, false])
+    func demotion(isPromoted: Bool) async throws {
+        let group = try await Group(3)
+        for index in [1, 2] { try await group.assign(.writer, to: index) }
+        try await group[0].pause()
+        try await group[1].stream("s").append("unseen", until: .heldBy(1))
+        try await group[0].add(group.keys[1], as: .reader)
+        try await group[0].resume()
+        try await group[0].sync()
+        for (index, author) in [(1, "this node"), (2, "\(group.nodes[1].id)")] {
+            #expect(try await group.entries(index) == [])
+            #expect(try await group[index].health.warnings.map { $0.contains("edits of \(author) ") } == [true])
+            #expect(group.nodes[index].problems.current.map(\.kind.name) == ["channel-edits-withdrawn"])
+        }
+        await expectRefusal("has withdrawn edits") { try await group[1].leave() }
+        if !isPromoted { for index in [1, 2] { try await group[index].acceptLoss() } }
+        try await group.assign(.writer, to: 1)
+        try await group[1].stream("s").append("next", until: .heldBy(2))
+        for index in 0..<3 {
+            #expect(try await group.entries(index) == (isPromoted ? ["unseen", "next"] : ["next"]))
+            let health = try await group[index].health
+            #expect(health.warnings == [] && health.equivocators == [])
+            #expect(group.nodes[index].problems.current == [])
+        }
         await group.nodes.stop()
     }
 

@@ -26,6 +26,8 @@ struct ControlProtocolTests {
                 let response = try await client.ask(line, fields, body: "second")
                 #expect(response.status == 400 && response.body.contains(hint), "\(line): \(response)")
             }
+            #expect(try await client.ask("PUT /store/k", ["Content-Encoding: gzip"], body: "second").status == 415)
+            #expect(try await client.ask("PUT /store/plain", ["Content-Encoding: Identity"], body: "x").status == 200)
             #expect(try await client.ask("GET /store/k").body == "first")
             #expect(try await client.ask("GET /state/k").status == 404)
             #expect(try await client.ask("PUT /store/new?absent=true", body: "x").status == 200)

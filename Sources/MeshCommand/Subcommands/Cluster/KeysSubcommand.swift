@@ -19,7 +19,7 @@ enum KeysSubcommand {
             and --revoke need a running node. A revoked node also loses its vote in the replicated log, so --revoke
             refuses unless a majority of the remaining voters is up. The setting "admins" limits both options to
             certain nodes. Trust does not merge two clusters: each keeps its own replicated log.
-            --revoke warns of channels that had no other member, but does not wait for the revoked node's edits.
+            --revoke warns of channel edits that no other node has confirmed, but does not wait for them.
             """,
         exitStatuses: [
             .success: "the key was printed, trusted or revoked",

@@ -49,8 +49,8 @@ enum RemoveSubcommand {
         guard !names.isEmpty || count > 0 || !incomplete.isEmpty else { return }
         if !incomplete.isEmpty {
             Terminal.error(
-                "mesh: warning: \(node) had edits that this node lacks, which are lost unless another member has them, "
-                    + "in these channels: \(incomplete.joined(separator: ", "))")
+                "mesh: warning: \(node) had edits that no connected node has confirmed, which are lost unless another "
+                    + "member has them, in these channels: \(incomplete.joined(separator: ", "))")
         }
         if !names.isEmpty {
             Terminal.error("mesh: warning: only \(node) had these channels: \(names.joined(separator: ", "))")

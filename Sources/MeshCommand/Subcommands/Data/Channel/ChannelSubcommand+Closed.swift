@@ -57,14 +57,20 @@ extension ChannelSubcommand {
                         "mesh: warning: \(key.id) runs a release without closed channels, "
                             + "and gets nothing until it is upgraded")
                 }
-                guard isChanged, !trusted.contains(key) else { continue }
-                Terminal.error("mesh: warning: \(key.id) is not a trusted peer, and gets nothing until it is one")
+                if isChanged, !trusted.contains(key) {
+                    Terminal.error("mesh: warning: \(key.id) is not a trusted peer, and gets nothing until it is one")
+                }
             } else if !isChanged {
                 status = failure("\(key.id) is not a member, so nothing was removed")
             } else if !request.isJSON {
                 Terminal.print("\(key.id) is removed")
             }
-            if json["incomplete"]?.bool == true {
+            guard json["incomplete"]?.bool == true else { continue }
+            if role != nil {
+                Terminal.error(
+                    "mesh: warning: \(key.id) has made edits that this node lacks, which may be withdrawn; to keep them, "
+                        + "make it a writer again, run \"mesh sync\" while it is connected, and then make it a reader")
+            } else {
                 Terminal.error(
                     "mesh: warning: \(key.id) has edits that this node lacks; its own may be withdrawn, and those of "
                         + "other writers are lost unless another member has them; to keep them, add it again, run "

@@ -79,7 +79,7 @@ enum ChannelSubcommand {
               join FOLDER CHANNEL                                  become a member, even of an empty channel
               leave FOLDER CHANNEL                                 remove the local copy once it has been handed over
               delete FOLDER CHANNEL                                remove the local copy at once
-              accept-loss FOLDER CHANNEL                           go on with what is readable of a damaged channel
+              accept-loss FOLDER CHANNEL                           go on without edits that are lost or withdrawn
               checkpoint FOLDER CHANNEL                            on the checkpoint author: erase deleted data now
               pause FOLDER CHANNEL                                 stop syncing until "resume" or a restart
               resume FOLDER CHANNEL                                sync again

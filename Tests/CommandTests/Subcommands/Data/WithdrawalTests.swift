@@ -1,0 +1,93 @@
+import Foundation
+import MeshCore
+import Testing
+
+@Suite("Edits that a removal or a demotion costs are reported, and nothing else is")
+struct WithdrawalTests {
+    private let nodes: NodeProcesses
+
+    init() throws {
+        nodes = try NodeProcesses(["a", "b", "c"])
+        for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
+    }
+
+    /// Runs `mesh`, and returns its output followed by its diagnostics; a status of `nil` accepts any.
+    @discardableResult
+    private func run(_ line: String, status: Int32? = 0, at location: SourceLocation = #_sourceLocation) throws
+        -> String
+    {
+        let result = try MeshCommand.run(line.split(separator: " ").map(String.init), folder: nodes.folder)
+        if let status { #expect(result.status == status, "\(line): \(result.error)", sourceLocation: location) }
+        return result.output + result.error
+    }
+
+    /// Repeats a command until it prints a text.
+    private func wait(_ line: String, for text: String, at location: SourceLocation = #_sourceLocation) throws {
+        let end = ContinuousClock.now + .seconds(60)
+        while case let output = try run(line, status: nil), !output.contains(text) {
+            try #require(ContinuousClock.now < end, "\(output)", sourceLocation: location)
+            usleep(200_000)
+        }
+    }
+
+    @Test("A removal asks the members of the channels that the removing node has not joined")
+    func unjoinedChannels() throws {
+        for name in ["whole", "partial"] {
+            try run("channel append b \(name) s first")
+            try run("channel join c \(name)")
+        }
+        try run("sync c")
+        try run("channel pause b partial")
+        let id = try #require(nodes.json("/status", of: "c")?["id"]?.string)
+        // Only b hears of the edit.
+        #expect(nodes.stop("a") == 0)
+        try run("channel append c partial s only")
+        #expect(nodes.stop("c") == 0)
+        try nodes.start("a")
+        try wait("sync a --peer \(try #require(nodes.json("/status", of: "b")?["id"]?.string))", for: "match")
+        #expect(try run("remove a \(id)").contains("in these channels: partial\n"))
+        try run("backup a saved")
+    }
+
+    @Test("A demotion warns, and the edits outlast a restart of their author")
+    func demotion() throws {
+        try run("channel create a q")
+        try run("channel add a q writer b")
+        try run("sync a")
+        try run("channel pause a q --creator a")
+        try run("channel append b q s unseen --creator a")
+        // A node reports its progress when it stops.
+        #expect(nodes.stop("b") == 0)
+        try nodes.start("b")
+        try wait("channel read b q s --creator a", for: "unseen")
+        #expect(try run("channel add a q reader b").contains("may be withdrawn"))
+        try run("channel resume a q --creator a")
+        try wait("channel status b", for: "has withdrawn edits of this node")
+        #expect(try run("leave b", status: 2).contains("withdrawn edits"))
+        #expect(nodes.stop("b") == 0)
+        try run("channel add a q writer b")
+        try nodes.start("b")
+        try wait("channel read a q s --creator a", for: "unseen")
+        try run("channel status b")
+    }
+
+    @Test("A creator that is set back does not wait for an empty batch that only it had")
+    func lostSeal() throws {
+        try run("channel create a q")
+        try run("channel add a q writer b")
+        try run("channel append a q s first --creator a --held 1")
+        #expect(nodes.stop("a") == 0)
+        try FileManager.default.copyItem(atPath: nodes.path("a/log"), toPath: nodes.path("copy"))
+        try nodes.start("a")
+        try wait("channel members b q --creator a", for: "creator\tonline")
+        try run("channel append b q s second --creator a --held 1")
+        #expect(nodes.stop("b") == 0)
+        // The creator seals the edit in its next round, and tells c how far it has got when it stops.
+        try wait("channel status a --json", for: "\"edits\":4")
+        #expect(nodes.stop("a") == 0)
+        try FileManager.default.removeItem(atPath: nodes.path("a/log"))
+        try FileManager.default.moveItem(atPath: nodes.path("copy"), toPath: nodes.path("a/log"))
+        for name in ["a", "b"] { try nodes.start(name) }
+        try wait("channel read a q s --creator a", for: "second")
+    }
+}
