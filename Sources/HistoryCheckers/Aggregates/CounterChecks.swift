@@ -43,7 +43,9 @@ extension History {
     }
 
     /// Checks that each final read is the sum of the acknowledged adds and any of the others, like Maelstrom's
-    /// `pn-counter`. Without reads that are marked as final, the last read counts.
+    /// `pn-counter`.
+    ///
+    /// Without reads that are marked as final, the last read counts.
     func checkFinalSums(initial: Int64, _ budget: Budget) throws(FormatError) -> Report {
         let (calls, isFinal) = (try counterCalls(initial: initial), finalMarks)
         let (adds, reads) = (calls.filter { $0.kind == .add }, calls.filter { $0.kind == .read })

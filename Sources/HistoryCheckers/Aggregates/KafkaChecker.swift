@@ -225,7 +225,9 @@ struct KafkaChecker {
         if unseen > 0 { report.notChecked.append("whether the last messages survived: \(unseen) were never polled") }
     }
 
-    /// No listed offset exceeds those that were committed. Servers may list 0 for a key without a commit.
+    /// No listed offset exceeds those that were committed.
+    ///
+    /// Servers may list 0 for a key without a commit.
     private mutating func checkCommits() {
         var (keys, limits) = (Numbering(), [Int64]())
         let lists = history.indices.filter { verbs[$0] == .listCommitted && history.records[$0].outcome == .ok }

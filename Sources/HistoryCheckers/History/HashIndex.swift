@@ -46,7 +46,9 @@ struct HashIndex: Sendable {
     }
 }
 
-/// Numbers values, or pairs of values, from zero in the order of their first appearance. It replaces a dictionary.
+/// Numbers values, or pairs of values, from zero in the order of their first appearance.
+///
+/// It replaces a dictionary.
 struct Numbering: Sendable {
     private var index: HashIndex = HashIndex()
     /// The entries, by number.

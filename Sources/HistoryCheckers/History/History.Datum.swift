@@ -1,5 +1,7 @@
 extension History {
-    /// An EDN or JSON value. Literals work: `nil`, `true`, `3`, `"text"`, `[1, 2]` and `["a": 1]`.
+    /// An EDN or JSON value.
+    ///
+    /// Literals work: `nil`, `true`, `3`, `"text"`, `[1, 2]` and `["a": 1]`.
     public enum Datum: Hashable, Sendable {
         case null
         case bool(Bool)

@@ -3,7 +3,9 @@ extension History {
     public struct Report: Equatable, Sendable, CustomStringConvertible {
         /// What was checked, such as `linearizable` or `set-full`.
         public var property: String
-        /// The evidence against the property. A checker reports a few examples of each kind of anomaly.
+        /// The evidence against the property.
+        ///
+        /// A checker reports a few examples of each kind of anomaly.
         public var anomalies: [Anomaly] = []
         /// Why the absence of anomalies decides nothing, such as an exhausted budget; `nil` if it does.
         public var unknownReason: String?
@@ -102,6 +104,10 @@ extension History {
         /// What is wrong.
         public var message: String
 
+        package init(line: Int, column: Int, message: String) {
+            (self.line, self.column, self.message) = (line, column, message)
+        }
+
         /// The position and the message.
         public var description: String { "\(line):\(column): \(message)" }
     }
@@ -118,9 +124,13 @@ extension History {
 
     /// A bound on the work of a check.
     public struct Budget {
-        /// The most steps that a search may take before the verdict is `unknown`. Steps are the same on every machine.
+        /// The most steps that a search may take before the verdict is `unknown`.
+        ///
+        /// Steps are the same on every machine.
         public var steps: UInt64
-        /// Called regularly during long work. Returning `false` stops the check with the verdict `unknown`.
+        /// Called regularly during long work.
+        ///
+        /// Returning `false` stops the check with the verdict `unknown`.
         public var progress: (Progress) -> Bool
 
         /// Creates a budget.

@@ -91,7 +91,9 @@ extension History {
         return checker
     }
 
-    /// The state is an array with the value of each register. As in Knossos, a read of `nil` matches any value.
+    /// The state is an array with the value of each register.
+    ///
+    /// As in Knossos, a read of `nil` matches any value.
     func multiRegisterChecker(initial: Datum?, _ budget: Budget) throws(FormatError) -> OrderChecker {
         _ = try verbs(among: [.transaction, .read, .write], "txn")
         var (registers, calls) = (Numbering(), [Call]())

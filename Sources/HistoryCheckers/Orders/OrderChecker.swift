@@ -40,8 +40,10 @@ struct OrderChecker {
         return report("linearizable", decide(parts, isRealTime: true, limit: budget.steps), keyCount: parts.count)
     }
 
-    /// Sequential consistency needs one order for all keys. Two cheaper tests come first: a linearizable history has
-    /// such an order, and a history in which one key has none does not.
+    /// Sequential consistency needs one order for all keys.
+    ///
+    /// Two cheaper tests come first: a linearizable history has such an order, and a history in which one key has none
+    /// does not.
     mutating func checkSequentialConsistency() throws(History.FormatError) -> History.Report {
         (steps, isStopped) = (0, false)
         var (processes, ends) = (Numbering(), [Int](repeating: -1, count: calls.count))
@@ -70,7 +72,9 @@ struct OrderChecker {
         return groups.map { members in members.map { calls[$0] } }
     }
 
-    /// Searches each part until `steps` reaches `limit`. A hard part leaves a share of the budget to the others.
+    /// Searches each part until `steps` reaches `limit`.
+    ///
+    /// A hard part leaves a share of the budget to the others.
     private mutating func decide(_ parts: [[Call]], isRealTime: Bool, limit: UInt64) -> Decision {
         var result = Decision.found
         var nextReport = steps

@@ -12,7 +12,9 @@ extension History {
         package var quotesStrings: Bool = false
     }
 
-    /// Translates the operations that may have taken effect. Their times are positions in the history, from 1.
+    /// Translates the operations that may have taken effect.
+    ///
+    /// Their times are positions in the history, from 1.
     package func registerOperations(_ model: Linearizability.Model) throws(FormatError) -> RegisterOperations {
         for record in records where record.process == .null {
             throw error(at: record.invocation, "this line has no process")
