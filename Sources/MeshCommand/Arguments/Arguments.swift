@@ -36,16 +36,17 @@ struct Arguments: Sendable {
                 hint: Suggestion.text(for: parts[0], among: names)
                     ?? "\"mesh \(subcommand.name) --help\" lists the options.")
         }
-        guard values[option.name] == nil else { throw UsageError("\(option.name) is given twice") }
+        let earlier = values[option.name].map { $0 + "," }
+        guard earlier == nil || option.isRepeatable else { throw UsageError("\(option.name) is given twice") }
         guard let placeholder = option.value else {
             guard parts.count == 1 else { throw UsageError("\(option.name) takes no value") }
             values[option.name] = ""
             return
         }
         if parts.count == 2 {
-            values[option.name] = parts[1]
+            values[option.name] = (earlier ?? "") + parts[1]
         } else if index < words.count {
-            values[option.name] = words[index]
+            values[option.name] = (earlier ?? "") + words[index]
             index += 1
         } else {
             throw UsageError("\(option.name) needs a value: \(option.name) \(placeholder)")

@@ -6,7 +6,6 @@ extension Plot {
 }
 
 private struct SVGWriter {
-    private static let panelWidth = 440.0
     private static let chartHeight = 250.0
     private static let margin = (left: 62.0, top: 34.0, right: 16.0, bottom: 44.0)
     private static let legendRow = 19.0
@@ -34,12 +33,12 @@ private struct SVGWriter {
         for row in stride(from: 0, to: plot.panels.count, by: columns) {
             let inRow = row..<min(row + columns, plot.panels.count)
             for (column, index) in inRow.enumerated() {
-                draw(plot.panels[index], legends[index], left: Double(column) * Self.panelWidth, top: top)
+                draw(plot.panels[index], legends[index], left: Double(column) * plot.panelWidth, top: top)
             }
             let rows = inRow.map { legends[$0].count }.max() ?? 0
             top += Self.margin.top + Self.chartHeight + Self.margin.bottom + Double(rows) * Self.legendRow + 14
         }
-        let width = Self.panelWidth * Double(columns)
+        let width = plot.panelWidth * Double(columns)
         let size = "\(number(width)) \(number(top))"
         return """
             <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 \(size)" width="\(number(width))" \
@@ -62,16 +61,23 @@ private struct SVGWriter {
     private mutating func draw(_ panel: Plot.Panel, _ legend: [[LegendEntry]], left: Double, top: Double) {
         let frame = Frame(
             left: left + Self.margin.left, top: top + Self.margin.top,
-            width: Self.panelWidth - Self.margin.left - Self.margin.right, height: Self.chartHeight,
+            width: plot.panelWidth - Self.margin.left - Self.margin.right, height: Self.chartHeight,
             x: panel.xScale, y: panel.yScale)
         body += "<g>\n"
         add("text", "panel", ["x": left + 16, "y": top + 20], panel.title)
+        for period in panel.periods {
+            let (start, end) = (frame.left(period.start), frame.left(period.end))
+            body += "<rect fill=\"#d4a72c\" fill-opacity=\".22\" x=\"\(number(start))\" y=\"\(number(frame.top))\" "
+            body += "width=\"\(number(max(end - start, 1)))\" height=\"\(number(frame.height))\">"
+            body += "<title>\(escaped(period.name))</title></rect>\n"
+        }
         drawAxes(panel, frame)
         // Draw the formulas first, underneath the measured curves.
         let styles = Double(Set(panel.curves.map { $0.style }).count)
-        for curve in panel.drawable where curve.kind != .measured { draw(curve, frame, offset: 0) }
+        let curves = panel.drawable
+        for curve in curves where !curve.kind.hasMarkers { draw(curve, frame, offset: 0) }
         // Markers with the same value on the horizontal axis are drawn side by side.
-        for curve in panel.drawable where curve.kind == .measured {
+        for curve in curves where curve.kind.hasMarkers {
             draw(curve, frame, offset: (Double(curve.style) - (styles - 1) / 2) * 4)
         }
         drawLegend(legend, left: frame.left, top: frame.bottom + Self.margin.bottom)
@@ -102,17 +108,19 @@ private struct SVGWriter {
         let positions = curve.points.map {
             (x: frame.left($0.x) + offset, y: frame.top($0.y), top: $0.top.map { frame.top($0) })
         }
-        let style = "c\(curve.style % Self.colours.count)"
-        let path = positions.map { "\(number($0.x)),\(number($0.y))" }.joined(separator: " ")
+        let style = Self.colourClass(curve)
         let kind = Self.lineClass(curve.kind)
         body += "<g><title>\(escaped(curve.name))</title>\n"
-        if positions.count > 1 { body += "<polyline class=\"\(kind) \(style)\" points=\"\(path)\"/>\n" }
-        if curve.kind == .measured {
+        if positions.count > 1, curve.kind != .scattered {
+            let path = positions.map { "\(number($0.x)),\(number($0.y))" }.joined(separator: " ")
+            body += "<polyline class=\"\(kind) \(style)\" points=\"\(path)\"/>\n"
+        }
+        if curve.kind.hasMarkers {
             for position in positions {
                 if let top = position.top, top < position.y - 1 {
                     line("whisker \(style)", position.x, position.y, position.x, top)
                 }
-                marker(curve.style, position.x, position.y)
+                marker(curve.style, style, position.x, position.y)
             }
         } else if positions.count == 1 {
             line("\(kind) \(style)", positions[0].x - 14, positions[0].y, positions[0].x + 14, positions[0].y)
@@ -120,17 +128,20 @@ private struct SVGWriter {
         body += "</g>\n"
     }
 
+    private static func colourClass(_ curve: Plot.Curve) -> String {
+        "c\((curve.colour ?? curve.style) % colours.count)"
+    }
+
     private static func lineClass(_ kind: Plot.Kind) -> String {
         switch kind {
-        case .measured: "curve"
+        case .measured, .scattered: "curve"
         case .theory: "theory"
         case .expectation: "theory dotted"
         }
     }
 
     /// Draws the style's marker: filled or hollow circle, square, triangle, diamond, cross or plus.
-    private mutating func marker(_ style: Int, _ x: Double, _ y: Double) {
-        let colour = "c\(style % Self.colours.count)"
+    private mutating func marker(_ style: Int, _ colour: String, _ x: Double, _ y: Double) {
         let (a, b) = (number(x), number(y))
         func path(_ steps: String, _ kind: String = "mark") -> String {
             "<path class=\"\(kind) \(colour)\" d=\"M\(a) \(b)\(steps)\"/>\n"
@@ -153,17 +164,20 @@ private struct SVGWriter {
         /// The style of a measured curve; `nil` for a predicted one.
         var style: Int?
         var kind: Plot.Kind
+        var colour: String = "plain"
         var width: Double { Double(name.count) * SVGWriter.characterWidth + 52 }
     }
 
     /// Wraps a panel's legend into rows, with an entry per measured curve and one per kind of prediction.
     private func legendRows(_ panel: Plot.Panel) -> [[LegendEntry]] {
         var entries: [LegendEntry] = []
-        for curve in panel.drawable where curve.kind == .measured {
-            entries.append(LegendEntry(name: curve.name, style: curve.style, kind: .measured))
+        let curves = panel.drawable
+        for curve in curves where curve.kind.hasMarkers {
+            entries.append(
+                LegendEntry(name: curve.name, style: curve.style, kind: curve.kind, colour: Self.colourClass(curve)))
         }
         for kind in [Plot.Kind.theory, .expectation] {
-            guard let first = panel.drawable.first(where: { $0.kind == kind }) else { continue }
+            guard let first = curves.first(where: { $0.kind == kind }) else { continue }
             entries.append(LegendEntry(name: first.name, style: nil, kind: kind))
         }
         var rows: [[LegendEntry]] = []
@@ -171,7 +185,7 @@ private struct SVGWriter {
         for entry in entries {
             if rows.isEmpty || entry.width > room {
                 rows.append([])
-                room = Self.panelWidth - Self.margin.left
+                room = plot.panelWidth - Self.margin.left
             }
             rows[rows.count - 1].append(entry)
             room -= entry.width
@@ -185,8 +199,8 @@ private struct SVGWriter {
             var x = left
             for entry in row {
                 if let style = entry.style {
-                    line("curve c\(style % Self.colours.count)", x, y, x + 28, y)
-                    marker(style, x + 14, y)
+                    if entry.kind == .measured { line("curve \(entry.colour)", x, y, x + 28, y) }
+                    marker(style, entry.colour, x + 14, y)
                 } else {
                     line("\(Self.lineClass(entry.kind)) plain", x, y, x + 28, y)
                 }

@@ -6,6 +6,8 @@ struct Plot: Sendable {
     /// A subtitle, which screen readers also use as the description.
     var summary: String
     var panels: [Panel]
+    /// The width of a panel in pixels.
+    var panelWidth: Double = 440
 
     /// Curves with common axes.
     struct Panel: Sendable {
@@ -13,6 +15,14 @@ struct Plot: Sendable {
         var x: Axis
         var y: Axis
         var curves: [Curve]
+        var periods: [Period] = []
+    }
+
+    /// A shaded range of the horizontal axis.
+    struct Period: Sendable {
+        var name: String
+        var start: Double
+        var end: Double
     }
 
     struct Axis: Sendable {
@@ -29,15 +39,21 @@ struct Plot: Sendable {
         var style: Int
         var kind: Kind
         var points: [Point]
+        /// A colour that is independent of the marker; `nil` for that of the style.
+        var colour: Int?
     }
 
     enum Kind: Sendable {
         /// Points with markers, joined by a solid line.
         case measured
+        /// Points with markers and no line.
+        case scattered
         /// A dashed line without markers.
         case theory
         /// A dotted line without markers, for a second prediction.
         case expectation
+
+        var hasMarkers: Bool { self == .measured || self == .scattered }
     }
 
     struct Point: Sendable {
@@ -65,6 +81,7 @@ extension Plot.Panel {
     private func scale(_ side: KeyPath<Plot.Point, Double>) -> Scale {
         let isX = side == \Plot.Point.x
         var values = curves.flatMap { $0.points.map { $0[keyPath: side] } }
+        if isX { values += periods.flatMap { [$0.start, $0.end] } }
         if !isX { values += curves.flatMap { $0.points.compactMap { $0.top } } }
         return Scale(values, isLogarithmic: isX ? x.isLogarithmic : y.isLogarithmic, startsAtZero: !isX)
     }

@@ -30,7 +30,7 @@ struct Subcommand: Sendable {
         PlaygroundSubcommand.definition,
         FuzzSubcommand.definition, ShrinkSubcommand.definition, DebugSubcommand.definition, ViewSubcommand.definition,
         TraceSubcommand.definition, DiffSubcommand.definition, BisectSubcommand.definition,
-        NewSubcommand.definition, LinSubcommand.definition,
+        NewSubcommand.definition, HistorySubcommand.definition, LinSubcommand.definition,
         ConformanceSubcommand.definition, CrashMatrixSubcommand.definition,
         BenchSubcommand.definition,
         LanguageServerSubcommand.definition, CompletionsSubcommand.definition,
@@ -54,4 +54,6 @@ struct Option: Sendable {
     /// The placeholder for its value in the help text; `nil` for a flag.
     var value: String?
     var summary: String
+    /// Whether it may be given several times, in which case its values are joined with commas.
+    var isRepeatable: Bool = false
 }

@@ -2,55 +2,91 @@ import Foundation
 import MeshCore
 
 /// A node's process with buffers for non-blocking, line-based input and output.
+///
+/// This module is never optimised, so all work on single bytes is left to the C library.
 struct BufferedProcess {
-    private(set) var process: ProgramProcess
+    let process: ProgramProcess
+    /// The input, of which the first `sentCount` bytes have been written.
     private var unsent: [UInt8] = []
+    private var sentCount: Int = 0
+    /// The output that has not been returned as lines.
     private var arrived: [UInt8] = []
-    private var isFirst = true
-    /// The length of the incomplete last line.
-    var unfinished: Int { arrived.count }
+    /// Whether `arrived` may contain whole lines, because it was taken over.
+    private var hasLines: Bool = false
 
     init(_ command: String) throws(ContractViolation) { process = try ProgramProcess(command) }
 
     /// Takes over a process together with its unread output.
-    init(_ process: ProgramProcess) {
-        self.process = process
-        arrived = process.rest
-    }
+    init(_ process: ProgramProcess) { (self.process, arrived, hasLines) = (process, process.rest, true) }
 
     var output: Int32 { process.output }
     var input: Int32 { process.input }
-    var isWriting: Bool { !unsent.isEmpty }
+    var isWriting: Bool { unsent.count > 0 }
+    /// The length of the incomplete last line.
+    var unfinished: Int { arrived.count }
 
-    mutating func send(_ line: Data) {
+    /// Adds a line to the input, which ``flush()`` writes.
+    mutating func append(line: [UInt8]) {
         unsent += line
+        unsent.append(10)
+    }
+
+    mutating func send(_ bytes: [UInt8]) {
+        unsent += bytes
         flush()
     }
 
     /// Writes as much as the pipe accepts without blocking.
     mutating func flush() {
-        guard !unsent.isEmpty else { return }
-        // A program that has exited is detected when its output closes.
-        let count = process.write(unsent)
-        if count > 0 { unsent.removeFirst(count) }
+        guard isWriting else { return }
+        let count = unsafe unsent.withUnsafeBytes { buffer in
+            unsafe write(input, buffer.baseAddress?.advanced(by: sentCount), buffer.count - sentCount)
+        }
+        // A program that has closed its input gets no more; its exit is detected when its output closes.
+        sentCount = count >= 0 ? sentCount + count : errno == EPIPE ? unsent.count : sentCount
+        guard sentCount * 2 >= unsent.count else { return }
+        unsent = sentCount == unsent.count ? [] : Array(unsent[sentCount...])
+        sentCount = 0
     }
 
-    /// The lines that the program has written since the last call.
-    mutating func lines() throws(ContractViolation) -> [Data] {
-        let known = arrived.count
-        guard process.read(into: &arrived) else { throw process.termination() }
-        // The data already buffered contains no newline, unless it was taken over.
-        guard let end = arrived[(isFirst ? 0 : known)...].lastIndex(of: 10) else {
-            guard arrived.count <= ProgramProcess.byteLimit else {
-                throw ContractViolation(.rubbish, "wrote more than 64 MiB without the end of a line")
-            }
-            isFirst = isFirst && known == arrived.count
-            return []
+    /// The lines that the program has written since the last call, without empty ones.
+    mutating func lines() throws(ContractViolation) -> [[UInt8]] {
+        var isOpen = true
+        var endsLine = hasLines
+        let bytes = unsafe [UInt8](unsafeUninitializedCapacity: 65_536) { buffer, count in
+            let result = unsafe read(output, buffer.baseAddress, 65_536)
+            isOpen = result > 0 || (result < 0 && (errno == EAGAIN || errno == EINTR))
+            guard result > 0, let base = buffer.baseAddress else { return }
+            count = result
+            if unsafe memchr(base, 10, result) != nil { endsLine = true }
         }
-        isFirst = false
-        let lines = arrived[..<end].split(separator: 10).map { Data($0) }
-        arrived.removeFirst(end + 1)
+        guard isOpen else { throw process.termination() }
+        if arrived.count == 0 { arrived = bytes } else { arrived += bytes }
+        guard endsLine else {
+            guard arrived.count > ProgramProcess.byteLimit else { return [] }
+            throw ContractViolation(.rubbish, "wrote more than 64 MiB without the end of a line")
+        }
+        let (lines, rest) = Self.lines(in: arrived, keepsEmpty: false)
+        (arrived, hasLines) = (rest, false)
         return lines
+    }
+
+    /// Splits bytes into whole lines without their line breaks, and the rest.
+    static func lines(in bytes: [UInt8], keepsEmpty: Bool) -> (lines: [[UInt8]], rest: [UInt8]) {
+        unsafe bytes.withUnsafeBufferPointer { buffer in
+            guard var start = buffer.baseAddress else { return ([], []) }
+            var left = buffer.count
+            var lines: [[UInt8]] = []
+            while left > 0, let found = unsafe memchr(start, 10, left) {
+                let length = unsafe UnsafeRawPointer(found) - UnsafeRawPointer(start)
+                if length > 0 || keepsEmpty {
+                    unsafe lines.append(Array(UnsafeBufferPointer(start: start, count: length)))
+                }
+                unsafe start += length + 1
+                left -= length + 1
+            }
+            return (lines, left == 0 ? [] : unsafe Array(UnsafeBufferPointer(start: start, count: left)))
+        }
     }
 
     func signal(_ number: Int32) { _ = kill(-process.process, number) }

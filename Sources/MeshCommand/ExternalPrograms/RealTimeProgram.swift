@@ -35,7 +35,7 @@ final class RealTimeProgram: Sendable {
     /// Wraps a new process and sends it its first line.
     init(_ process: ProgramProcess, sent line: [UInt8]) {
         var state = State(process: BufferedProcess(process))
-        state.process?.send(Data(line))
+        state.process?.send(line)
         self.state = Mutex(state)
     }
 
@@ -87,7 +87,7 @@ final class RealTimeProgram: Sendable {
         state.withLock { state in
             if count < state.sent.count { return state.sent[count] == line }
             state.sent.append(line)
-            state.process?.send(Data(line.storage + [10]))
+            state.process?.send(line.storage + [10])
             return true
         }
     }
@@ -119,7 +119,7 @@ extension RealTimeProgram.State {
         guard process != nil else { return }
         process?.flush()
         do throws(ContractViolation) {
-            for line in try process?.lines() ?? [] { events.append((nil, .line(Bytes(Array(line))))) }
+            for line in try process?.lines() ?? [] { events.append((nil, .line(Bytes(line)))) }
         } catch {
             var fault = error
             fault.input = sent.last.map { "\($0)" } ?? ""

@@ -1,38 +1,90 @@
 import Foundation
+import HistoryCheckers
 import MeshCore
 
 /// The options of `mesh test`.
-struct TestOptions {
-    var workload = "lin-kv"
-    /// The shell command that starts a node.
-    var command: String
-    var nodeCount: Int
-    var timeLimit: Interval
-    var rate: Double
-    var clientCount: Int
-    /// The mean latency in milliseconds.
-    var latency: Double
-    var distribution: Distribution
-    var loss: Double
-    var faults: [TestNemesis.Kind]
-    var faultInterval: Interval
-    var topology: TestTopology
-    var model: ConsistencyModel
-    /// The fraction of requests that must succeed; `nil` for no requirement.
-    var availability: Double?
-    var recovery: Interval
-    var seed: UInt64
-    var showsErrors: Bool
-    var isJSON: Bool
-    var out: String?
-
+///
+/// Source: the names and defaults are those of Maelstrom's `core.clj` and Jepsen's `cli.clj`.
+final class TestOptions {
     enum Distribution: String, CaseIterable { case constant, uniform, exponential }
 
+    let workload: String
+    /// The shell command that starts a node.
+    let command: String
+    let nodes: [String]
+    let timeLimit: Interval
+    let testCount: Int
+    let rate: Double
+    let clientCount: Int
+    /// How long a client waits for a reply.
+    let requestTimeout: Interval
+    /// The mean latency in milliseconds.
+    let latency: Double
+    let distribution: Distribution
+    let loss: Double
+    let faults: [TestNemesis.Kind]
+    let faultInterval: Interval
+    let topology: TestTopology
+    let limits: WorkloadLimits
+    /// What transactions must satisfy; empty for the default.
+    let consistencyModels: [String]
+    /// The fraction of requests that must succeed; `nil` for no requirement.
+    let availability: Double?
+    let recovery: Interval
+    /// The seed of the first test.
+    let seed: UInt64
+    let showsErrors: Bool
+    let showsSent: Bool
+    let showsReceived: Bool
+    let isJSON: Bool
+    let out: String?
+
     init(_ arguments: Arguments) throws {
-        guard let name = arguments.value("-w") ?? arguments.value("--workload") else {
-            throw UsageError("\"mesh test\" needs a workload", hint: "write -w echo, or one of: \(TestWorkloads.list)")
-        }
+        let name = arguments.value("-w") ?? arguments.value("--workload") ?? "lin-kv"
         workload = try OptionValueParser.choice(name, "workload", among: TestWorkloads.names) { $0 }
+        command = try Self.command(arguments)
+        nodes = try Self.nodes(arguments)
+        timeLimit = try arguments.seconds("--time-limit", 60, from: 0)
+        testCount = try arguments.count("--test-count", 1, upTo: 1_000_000)
+        rate = try arguments.number("--rate", 5, in: 0...1e6)
+        guard rate == 0 || rate >= 0.001 else { throw UsageError("--rate must be 0, or at least 0.001") }
+        latency = try arguments.number("--latency", 0, in: 0...1e6)
+        requestTimeout = workload == "lin-kv" ? .milliseconds(Int64(max(10 * latency, 1_000))) : .seconds(5)
+        loss = try arguments.number("--p-loss", 0, in: 0...1)
+        faultInterval = try arguments.seconds("--nemesis-interval", 10, from: 0.01)
+        recovery = try arguments.seconds("--recovery", 10, from: 0)
+        seed = try arguments.value("--seed").map { try OptionValueParser.seed($0) } ?? .random(in: 1..<1_000_000)
+        clientCount = try Self.clients(arguments.value("--concurrency") ?? "1n", nodes.count)
+        distribution = try arguments.choice("--latency-dist", "distribution", .constant)
+        topology = try arguments.choice("--topology", "topology", .grid)
+        limits = WorkloadLimits(
+            keyCount: try arguments.count("--key-count", 10, upTo: 10_000),
+            transactionLength: try arguments.count("--max-txn-length", 4, upTo: 10_000),
+            writesPerKey: try arguments.count("--max-writes-per-key", 16, upTo: 1_000_000_000))
+        consistencyModels = arguments.list("--consistency-models")
+        if let error = History.transactionModelError(consistencyModels) { throw UsageError(error) }
+        faults = try arguments.list("--nemesis").map {
+            try OptionValueParser.choice($0, "fault", among: TestNemesis.Kind.allCases) { $0.rawValue }
+        }
+        availability = try arguments.value("--availability").map {
+            $0 == "total" ? 1 : try arguments.number("--availability", 1, in: 0...1)
+        }
+        showsErrors = arguments.has("--log-stderr")
+        showsSent = arguments.has("--log-net-send")
+        showsReceived = arguments.has("--log-net-recv")
+        isJSON = arguments.has("--json")
+        out = arguments.value("--out")
+        guard out != "" else { throw UsageError("--out needs the name of a folder") }
+    }
+
+    /// Whether all nodes have names such as `n1`, which are the only ones that a diagram can show.
+    var hasNumberedNodes: Bool { nodes.allSatisfy { Self.isNumbered($0, after: "n") } }
+
+    private static func isNumbered(_ name: String, after letter: Character) -> Bool {
+        name.first == letter && UInt32(name.dropFirst()) != nil
+    }
+
+    private static func command(_ arguments: Arguments) throws -> String {
         guard let bin = arguments.value("--bin") else {
             throw UsageError("\"mesh test\" needs a program", hint: "write --bin ./node")
         }
@@ -43,59 +95,33 @@ struct TestOptions {
                 "\(bin) \(isThere ? "is not executable" : "does not exist")",
                 hint: isThere ? "run \"chmod +x \(bin)\"" : nil)
         }
-        let path = bin.contains("/") ? bin : "./" + bin
-        command = ([path] + arguments.operands).map { Self.quoted($0) }.joined(separator: " ")
-        func number(_ option: String, _ defaultValue: Double, from least: Double, to most: Double) throws -> Double {
-            guard let text = arguments.value(option) else { return defaultValue }
-            guard let number = Double(text), number >= least, number <= most else {
-                throw UsageError("\(option) takes a number from \(least) to \(most), not \"\(text)\"")
+        let words = [bin.contains("/") ? bin : "./" + bin] + arguments.operands
+        return words.map { "'" + $0.replacingOccurrences(of: "'", with: "'\\''") + "'" }.joined(separator: " ")
+    }
+
+    /// The names of the nodes. `--node-count` overrides the others and counts from 0, but the default counts from 1.
+    private static func nodes(_ arguments: Arguments) throws -> [String] {
+        if arguments.has("--node-count") {
+            return (0..<(try arguments.count("--node-count", 1, upTo: 1_000))).map { "n\($0)" }
+        }
+        guard ["--nodes-file", "--nodes", "--node", "-n"].contains(where: arguments.has) else {
+            return (1...5).map { "n\($0)" }
+        }
+        let file = try arguments.value("--nodes-file").map { try Files.bytes($0, limit: 1 << 20) } ?? []
+        let names =
+            String(decoding: file, as: UTF8.self).split(whereSeparator: \.isWhitespace).map(String.init)
+            + ["--nodes", "--node", "-n"].flatMap(arguments.list)
+        guard (1...1_000).contains(names.count) else { throw UsageError("name between 1 and 1000 nodes") }
+        var seen = Set(MaelstromServices.names)
+        for name in names {
+            guard name.allSatisfy({ $0.isLetter || $0.isNumber || "-_.".contains($0) }) else {
+                throw UsageError("\"\(name)\" cannot name a node", hint: "use letters, digits, \"-\", \"_\" and \".\"")
             }
-            return number
+            guard seen.insert(name).inserted, !isNumbered(name, after: "c") else {
+                throw UsageError("\"\(name)\" is already the name of a node, a client or a service")
+            }
         }
-        func seconds(_ option: String, _ defaultValue: Double, from least: Double) throws -> Interval {
-            Interval(nanoseconds: Int64(try number(option, defaultValue, from: least, to: 86_400) * 1e9))
-        }
-        nodeCount = Int(try number("--node-count", 1, from: 1, to: 1_000))
-        timeLimit = try seconds("--time-limit", 10, from: 0)
-        rate = try number("--rate", 5, from: 0.001, to: 1e6)
-        latency = try number("--latency", 0, from: 0, to: 1e6)
-        loss = try number("--p-loss", 0, from: 0, to: 1)
-        let defaultInterval = min(10, Double(timeLimit.nanoseconds) / 4e9)
-        faultInterval = try seconds("--nemesis-interval", defaultInterval, from: 0.01)
-        recovery = try seconds("--recovery", 10, from: 0)
-        seed = try arguments.value("--seed").map { try OptionValueParser.seed($0) } ?? 1
-        clientCount = try Self.clients(arguments.value("--concurrency") ?? "1n", nodeCount)
-        distribution = try OptionValueParser.choice(
-            arguments.value("--latency-dist") ?? "constant", "distribution", among: Distribution.allCases
-        ) { $0.rawValue }
-        topology = try OptionValueParser.choice(
-            arguments.value("--topology") ?? "grid", "topology", among: TestTopology.allCases
-        ) {
-            $0.rawValue
-        }
-        model = try OptionValueParser.choice(
-            arguments.value("--consistency-models") ?? "strict-serializable", "consistency model",
-            among: ConsistencyModel.allCases
-        ) { $0.rawValue }
-        faults = try (arguments.value("--nemesis") ?? "").split(separator: ",").map {
-            try OptionValueParser.choice(String($0), "fault", among: TestNemesis.Kind.allCases) { $0.rawValue }
-        }
-        guard faults.isEmpty || faultInterval < timeLimit else {
-            throw UsageError(
-                "the first fault would come after \(faultInterval), at the end of the test",
-                hint: "write a longer --time-limit, or a shorter --nemesis-interval")
-        }
-        if let text = arguments.value("--availability") {
-            availability = text == "total" ? 1 : try number("--availability", 1, from: 0, to: 1)
-        }
-        showsErrors = arguments.has("--log-stderr")
-        isJSON = arguments.has("--json")
-        out = arguments.value("--out")
-        // Check the output folder up front, so that the test's result cannot be lost.
-        if let out {
-            try Files.makeFolder(out)
-            try Files.write([], to: "\(out)/trace.jsonl")
-        }
+        return names
     }
 
     /// Parses a client count: `10`, or `4n` for four per node.
@@ -107,36 +133,39 @@ struct TestOptions {
         }
         return isPerNode ? count * nodes : count
     }
-
-    private static func quoted(_ word: String) -> String {
-        "'" + word.replacingOccurrences(of: "'", with: "'\\''") + "'"
-    }
 }
 
-/// The topologies that a Maelstrom `topology` message can describe.
-enum TestTopology: String, CaseIterable {
-    case grid, line, total, tree2, tree3, tree4
+extension Arguments {
+    fileprivate func number(_ option: String, _ defaultValue: Double, in range: ClosedRange<Double>) throws -> Double {
+        guard let text = value(option) else { return defaultValue }
+        guard let number = Double(text), range.contains(number) else {
+            let (least, most) = (TableFormat.plain(range.lowerBound), TableFormat.plain(range.upperBound))
+            throw UsageError("\(option) takes a number from \(least) to \(most), not \"\(text)\"")
+        }
+        return number
+    }
 
-    func neighbours(of nodes: [String]) -> [String: [String]] {
-        var result: [String: [String]] = [:]
-        for node in nodes { result[node] = [] }
-        func join(_ left: Int, _ right: Int) {
-            result[nodes[left]]?.append(nodes[right])
-            result[nodes[right]]?.append(nodes[left])
+    fileprivate func seconds(_ option: String, _ defaultValue: Double, from least: Double) throws -> Interval {
+        Interval(nanoseconds: Int64(try number(option, defaultValue, in: least...86_400) * 1e9))
+    }
+
+    fileprivate func count(_ option: String, _ defaultValue: Int, upTo most: Int) throws -> Int {
+        guard let text = value(option) else { return defaultValue }
+        guard let count = Int(text), (1...most).contains(count) else {
+            throw UsageError("\(option) takes a whole number from 1 to \(most), not \"\(text)\"")
         }
-        let width = Int(Double(nodes.count).squareRoot().rounded(.up))
-        for index in nodes.indices.dropFirst() {
-            switch self {
-            case .grid:
-                if index % width != 0 { join(index - 1, index) }
-                if index >= width { join(index - width, index) }
-            case .line: join(index - 1, index)
-            case .total: for other in 0..<index { join(other, index) }
-            case .tree2: join((index - 1) / 2, index)
-            case .tree3: join((index - 1) / 3, index)
-            case .tree4: join((index - 1) / 4, index)
-            }
-        }
-        return result
+        return count
+    }
+
+    fileprivate func choice<Value: CaseIterable & RawRepresentable<String>>(
+        _ option: String, _ kind: String, _ defaultValue: Value
+    ) throws -> Value {
+        guard let name = value(option) else { return defaultValue }
+        return try OptionValueParser.choice(name, kind, among: Array(Value.allCases)) { $0.rawValue }
+    }
+
+    /// The comma-separated words of an option's value.
+    fileprivate func list(_ option: String) -> [String] {
+        (value(option) ?? "").split { $0 == "," || $0.isWhitespace }.map(String.init)
     }
 }

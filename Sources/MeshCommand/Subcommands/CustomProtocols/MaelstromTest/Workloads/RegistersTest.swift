@@ -1,72 +1,61 @@
+import HistoryCheckers
 import MeshCore
-import Simulator
 
 /// `lin-kv`: reads, writes and compare-and-swaps of single keys are linearizable.
+///
+/// Deviation: Maelstrom writes the values 0 to 4. Unique values reveal more stale reads, and are faster to check.
 struct RegistersTest: TestWorkload {
-    /// The number of requests after which a key is retired, which keeps per-key histories short.
-    private static let requestsPerKey = 150
-    private static let keyCount = 4
-    private static let budget: UInt64 = 20_000_000
-
-    private var last: [Int: Int] = [:]
-
-    mutating func next(_ client: Int, _ number: Int, _ random: inout TestRandom) -> [String: Any] {
-        let key = number / (Self.requestsPerKey * Self.keyCount) * Self.keyCount + random.number(Self.keyCount)
-        switch random.number(4) {
-        case 0, 1: return ["type": "read", "key": key]
-        case 2: return ["type": "write", "key": key, "value": number]
-        case _:
-            // A single client always knows the value, so some swaps must expect another one on purpose.
-            let expected = (last[key] ?? 0) - (random.number(3) == 0 ? 1 : 0)
-            return ["type": "cas", "key": key, "from": expected, "to": number]
-        }
+    private struct Register {
+        var key: Int
+        /// The latest value seen, so that some compare-and-swaps succeed.
+        var value: Int?
+        var requestCount: Int = 0
+        var unknownCount: Int = 0
     }
 
-    /// Remembers the latest value seen for each key, so that some compare-and-swaps succeed.
+    /// A key is retired after this many requests or unknown outcomes, which keeps its history decidable.
+    private static let requestLimit: Int = 150
+    private static let unknownLimit: Int = 20
+
+    private var registers: [Register] = (0..<4).map { Register(key: $0) }
+    private var hasSwapped: Bool = false
+
+    var model: History.Model { .casRegister }
+    var reusesClients: Bool { true }
+
+    mutating func request(_ client: Int, _ number: Int, _ random: inout TestRandom) -> JSON {
+        let slot = random.number(registers.count)
+        if registers[slot].requestCount >= Self.requestLimit || registers[slot].unknownCount >= Self.unknownLimit {
+            registers[slot] = Register(key: registers[slot].key + registers.count)
+        }
+        registers[slot].requestCount += 1
+        var register = registers[slot]
+        let choice = random.number(4)
+        if choice < 2 { return ["type": "read", "key": .int(register.key)] }
+        // A pass needs one successful swap, which a short test must not miss by chance.
+        if !hasSwapped, choice == 3, let known = registers.first(where: { $0.value != nil }) { register = known }
+        if choice == 2 || (!hasSwapped && register.value == nil) {
+            return ["type": "write", "key": .int(register.key), "value": .int(number)]
+        }
+        // A single client always knows the value, so some swaps must expect another one on purpose.
+        let expected = (register.value ?? 0) - (hasSwapped && random.number(3) == 0 ? 1 : 0)
+        return ["type": "cas", "key": .int(register.key), "from": .int(expected), "to": .int(number)]
+    }
+
+    func result(of kind: String) -> ReplyMember? { kind == "read" ? ReplyMember("value", .any) : nil }
+
     mutating func didComplete(_ operation: TestOperation) {
-        guard operation.outcome == .succeeded, let key = operation.request["key"] as? Int else { return }
-        let value = operation.request["value"] ?? operation.request["to"] ?? operation.answer?["value"]
-        if let value = value as? Int { last[key] = value }
-    }
-
-    func check(_ history: [TestOperation]) -> [TestFinding] {
-        let checked = history.compactMap { operation in Self.operation(operation).map { ($0, operation) } }
-        let result = Linearizability.check(checked.map { $0.0 }, model: .register, budget: Self.budget)
-        switch result.verdict {
-        case .holds: return []
-        case .unknown(let key):
-            return [TestFinding("undecided", "the history of key \(key) is too long to decide: choose a lower --rate")]
-        case .broken(let example):
-            let state = example.state.map { "holds \($0)" } ?? "is absent"
-            let text =
-                "\(example.prefix.count) operations on key \(example.key) have a legal order, after which it \(state), "
-                + "and nothing explains the last of these:"
-            let shown = example.prefix.suffix(8) + [example.offender]
-            return [TestFinding("linearizable", text, shown.map { checked[$0].1 })]
+        guard let key = operation.request["key"]?.int else { return }
+        let slot = key % registers.count
+        guard registers[slot].key == key else { return }
+        switch operation.outcome {
+        case .succeeded:
+            let value = operation.request["value"] ?? operation.request["to"] ?? operation.reply?["value"]
+            // Only a value that was written is of use, and arithmetic on any other could overflow.
+            if let value = value?.int, value >= 0 { registers[slot].value = value }
+            if operation.kind == "cas" { hasSwapped = true }
+        case .unknown: registers[slot].unknownCount += 1
+        case .failed: break
         }
-    }
-
-    private static func operation(_ operation: TestOperation) -> Linearizability.Operation? {
-        func value(_ value: Any?) -> Linearizability.Value { .text(Bytes(MaelstromServices.text(value))) }
-        let request = operation.request
-        let isUnknown = operation.outcome == .unknown
-        let action: Linearizability.Action
-        switch (operation.kind, operation.code) {
-        case ("read", nil):
-            // Some programs answer `null` for a missing key.
-            let found = MaelstromServices.text(operation.answer?["value"])
-            action = isUnknown ? .unseenRead : .read(found == "null" ? nil : .text(Bytes(found)))
-        case ("read", 20?): action = .read(nil)
-        case ("write", _) where operation.outcome != .failed: action = .write(value(request["value"]))
-        case ("cas", 20?): action = .swap(expected: value(request["from"]), new: value(request["to"]), .saw(nil))
-        case ("cas", 22?): action = .swap(expected: value(request["from"]), new: value(request["to"]), .failed)
-        case ("cas", _) where operation.outcome != .failed:
-            action = .swap(
-                expected: value(request["from"]), new: value(request["to"]), isUnknown ? .unknown : .succeeded)
-        case (_, _): return nil
-        }
-        return Linearizability.Operation(
-            client: UInt64(operation.client + 1), key: Bytes(MaelstromServices.text(request["key"])), action,
-            called: operation.called.nanoseconds, returned: isUnknown ? nil : operation.returned?.nanoseconds)
     }
 }

@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 
 /// `broadcast` and `g-set`: every node eventually has every acknowledged value.
@@ -5,81 +6,29 @@ struct SetTest: TestWorkload {
     enum Kind { case broadcast, growOnlySet }
 
     private let kind: Kind
+    /// The next value; `nil` if the number of the request is the value.
+    private var nextValue: Int?
 
-    init(_ kind: Kind) { self.kind = kind }
+    init(_ kind: Kind, countsValues: Bool) { (self.kind, nextValue) = (kind, countsValues ? 0 : nil) }
 
-    private var adding: (type: String, field: String) {
-        kind == .broadcast ? ("broadcast", "message") : ("add", "element")
-    }
-    private var listing: String { kind == .broadcast ? "messages" : "value" }
+    var model: History.Model { .setFull }
 
-    func preparation(_ nodes: [String], _ topology: TestTopology) -> [(node: String, body: [String: Any])] {
-        guard kind == .broadcast else { return [] }
-        let neighbours = topology.neighbours(of: nodes)
-        return nodes.map { ($0, ["type": "topology", "topology": neighbours]) }
-    }
-
-    mutating func next(_ client: Int, _ number: Int, _ random: inout TestRandom) -> [String: Any] {
-        random.number(2) == 0 ? ["type": "read"] : ["type": adding.type, adding.field: number]
+    func setup(_ nodes: [String], _ topology: TestTopology) -> JSON? {
+        guard kind == .broadcast else { return nil }
+        let neighbours = zip(nodes, topology.neighbours(of: nodes)).map { ($0, JSON.texts($1)) }
+        return ["type": "topology", "topology": .object(neighbours)]
     }
 
-    func finalRequest(after last: TestOperation?) -> [String: Any]? { last == nil ? ["type": "read"] : nil }
-
-    private func values(_ read: TestOperation) -> [String]? {
-        (read.answer?[listing] as? [Any])?.map { MaelstromServices.text($0) }
+    mutating func request(_ client: Int, _ number: Int, _ random: inout TestRandom) -> JSON {
+        if random.number(2) == 0 { return ["type": "read"] }
+        let value = JSON.int(nextValue ?? number)
+        nextValue? += 1
+        return kind == .broadcast ? ["type": "broadcast", "message": value] : ["type": "add", "element": value]
     }
 
-    func check(_ history: [TestOperation]) -> [TestFinding] {
-        var asked: Set<String> = []
-        var refused: [String: TestOperation] = [:]
-        var acknowledged: [String: TestOperation] = [:]
-        for operation in history where operation.kind == adding.type {
-            let value = MaelstromServices.text(operation.request[adding.field])
-            if operation.outcome == .failed { refused[value] = operation }
-            asked.insert(value)
-            if operation.outcome == .succeeded { acknowledged[value] = operation }
-        }
-        var findings: [TestFinding] = []
-        for read in history where read.kind == "read" && read.outcome == .succeeded {
-            guard let values = values(read) else {
-                findings.append(TestFinding("values", "\(read.node) answered a read without \"\(listing)\"", [read]))
-                continue
-            }
-            if let unexpected = values.first(where: { !asked.contains($0) }) {
-                findings.append(TestFinding("values", "\(read.node) has \(unexpected), which nobody sent", [read]))
-            }
-            if let value = values.first(where: { refused[$0] != nil }), let add = refused[value] {
-                findings.append(TestFinding("values", "\(read.node) has \(value), which was refused", [add, read]))
-            }
-            guard read.isFinal else { continue }
-            let missing = Set(acknowledged.keys).subtracting(values)
-            guard let first = missing.min(by: { ($0.count, $0) < ($1.count, $1) }), let sent = acknowledged[first]
-            else { continue }
-            let text =
-                "\(read.node) lacks \(missing.count) of \(acknowledged.count) acknowledged values, such as \(first)"
-            findings.append(TestFinding("values", text, [sent]))
-        }
-        return Array(findings.prefix(5))
+    func result(of request: String) -> ReplyMember? {
+        request == "read" ? ReplyMember(kind == .broadcast ? "messages" : "value", .list) : nil
     }
 
-    /// For each value, the time from its acknowledgement or first read until the start of the last read that lacked it.
-    func stableLatencies(_ history: [TestOperation]) -> [Interval] {
-        guard history.contains(where: { $0.kind == "read" && $0.outcome == .succeeded }) else { return [] }
-        var known: [String: Instant] = [:]
-        var lastAbsent: [String: Instant] = [:]
-        for operation in history where operation.outcome == .succeeded {
-            guard let returned = operation.returned else { continue }
-            let seen =
-                operation.kind == "read"
-                ? values(operation) ?? [] : [MaelstromServices.text(operation.request[adding.field])]
-            for value in seen where returned < known[value] ?? .distantFuture { known[value] = returned }
-        }
-        for read in history where read.kind == "read" && read.outcome == .succeeded {
-            let present = Set(values(read) ?? [])
-            for value in known.keys where !present.contains(value) {
-                lastAbsent[value] = max(lastAbsent[value] ?? .zero, read.called)
-            }
-        }
-        return known.map { value, time in max((lastAbsent[value] ?? time) - time, .zero) }
-    }
+    func finalRead(after last: TestOperation?) -> JSON? { last == nil ? ["type": "read"] : nil }
 }

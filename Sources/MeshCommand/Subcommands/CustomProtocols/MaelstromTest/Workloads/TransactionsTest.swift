@@ -1,62 +1,42 @@
-import Foundation
+import HistoryCheckers
 import MeshCore
-
-/// The consistency models for transactions, from strongest to weakest.
-enum ConsistencyModel: String, CaseIterable {
-    /// A total order that respects real time.
-    case strictSerializable = "strict-serializable"
-    /// A total order.
-    case serializable
-    /// No transaction reads uncommitted writes.
-    case readCommitted = "read-committed"
-    /// Writes are ordered consistently.
-    case readUncommitted = "read-uncommitted"
-
-    /// Whether this model is at least as strong as `other`.
-    func includes(_ other: ConsistencyModel) -> Bool {
-        let order = Self.allCases
-        return (order.firstIndex(of: self) ?? 0) <= (order.firstIndex(of: other) ?? 0)
-    }
-}
 
 /// `txn-list-append` and `txn-rw-register`: transactions over several keys.
 struct TransactionsTest: TestWorkload {
-    enum Kind { case lists, registers }
+    /// In a scenario, a window of this many keys moves on by its own width in `windowLifetime` transactions.
+    private static let windowWidth: Int = 6
+    private static let windowLifetime: Int = 78
 
-    private static let keyCount = 6
-    private static let longest = 4
-    /// The number of transactions for which a key stays in use, which keeps lists short.
-    private static let lifetime = 78
+    let model: History.Model
+    let consistencyModels: [String]
+    private let longest: Int
+    private var keys: ActiveKeys?
 
-    private let kind: Kind
-    private let model: ConsistencyModel
+    init(_ model: History.Model, _ consistencyModels: [String], _ limits: WorkloadLimits?) {
+        self.consistencyModels = consistencyModels
+        (self.model, longest, keys) = (model, limits?.transactionLength ?? 4, limits.map { ActiveKeys($0) })
+    }
 
-    init(_ kind: Kind, _ model: ConsistencyModel) { (self.kind, self.model) = (kind, model) }
+    var reusesClients: Bool { true }
 
-    mutating func next(_ client: Int, _ number: Int, _ random: inout TestRandom) -> [String: Any] {
-        var steps: [[Any]] = []
-        for step in 0...random.number(Self.longest) {
-            let key = number * Self.keyCount / Self.lifetime + random.number(Self.keyCount)
-            guard random.number(2) == 0 else {
-                steps.append(["r", key, NSNull()])
-                continue
+    mutating func request(_ client: Int, _ number: Int, _ random: inout TestRandom) -> JSON {
+        var steps: [JSON] = []
+        let length = 1 + random.number(longest)
+        while steps.count < length {
+            let key = keys?.read(&random) ?? Self.windowKey(number, &random)
+            if random.number(2) == 0 {
+                let write = keys?.write(&random) ?? (key: key, value: number * 10 + steps.count)
+                steps.append(.list([model == .listAppend ? "append" : "w", .int(write.key), .int(write.value)]))
+            } else {
+                steps.append(.list(["r", .int(key), .null]))
             }
-            steps.append([kind == .lists ? "append" : "w", key, number * 10 + step])
         }
-        return ["type": "txn", "txn": steps]
+        return ["type": "txn", "txn": .list(steps)]
     }
 
-    func check(_ history: [TestOperation]) -> [TestFinding] {
-        var analysis = TransactionHistory(history, areLists: kind == .lists)
-        analysis.checkReads(model)
-        if analysis.findings.isEmpty, let cycle = analysis.graph(model).cycle() {
-            var finding = TestFinding(
-                model.rawValue,
-                "\(cycle.count) transactions have no order: each of these comes before the next, "
-                    + "and the last before the first")
-            finding.evidence = cycle.map { (analysis.transactions[$0.vertex].operation, ", \($0.reason)") }
-            analysis.findings.append(finding)
-        }
-        return Array(analysis.findings.prefix(5))
+    private static func windowKey(_ number: Int, _ random: inout TestRandom) -> Int {
+        number * windowWidth / windowLifetime + random.number(windowWidth)
     }
+
+    func result(of kind: String) -> ReplyMember? { ReplyMember("txn", model == .listAppend ? .listSteps : .steps) }
 }

@@ -1,26 +1,12 @@
+import HistoryCheckers
 import MeshCore
 
 /// `unique-ids`: no id is given out twice.
 struct UniqueIDsTest: TestWorkload {
-    mutating func next(_ client: Int, _ number: Int, _ random: inout TestRandom) -> [String: Any] {
-        ["type": "generate"]
-    }
+    var model: History.Model { .uniqueIDs }
+    var reusesClients: Bool { true }
 
-    func check(_ history: [TestOperation]) -> [TestFinding] {
-        // Strings would compare equal if they differ only in Unicode normalisation.
-        var owners: [Bytes: TestOperation] = [:]
-        var findings: [TestFinding] = []
-        for operation in history where operation.outcome == .succeeded {
-            guard let id = operation.answer?["id"] else {
-                findings.append(TestFinding("unique-ids", "an answer has no id", [operation]))
-                continue
-            }
-            let text = Bytes(MaelstromServices.text(id))
-            if let other = owners[text] {
-                findings.append(TestFinding("unique-ids", "the id \(text) was given out twice", [other, operation]))
-            }
-            owners[text] = operation
-        }
-        return Array(findings.prefix(3))
-    }
+    mutating func request(_ client: Int, _ number: Int, _ random: inout TestRandom) -> JSON { ["type": "generate"] }
+
+    func result(of kind: String) -> ReplyMember? { ReplyMember("id", .any) }
 }

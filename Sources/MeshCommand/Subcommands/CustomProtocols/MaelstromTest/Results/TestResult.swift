@@ -1,0 +1,149 @@
+import Foundation
+import HistoryCheckers
+import MeshCore
+
+/// The verdict and the statistics of a finished test.
+struct TestResult {
+    /// The number of requests by outcome.
+    struct Counts {
+        var succeeded: Int = 0
+        var failed: Int = 0
+        var unknown: Int = 0
+
+        var total: Int { succeeded + failed + unknown }
+
+        mutating func add(_ outcome: TestOperation.Outcome) {
+            switch outcome {
+            case .succeeded: succeeded += 1
+            case .failed: failed += 1
+            case .unknown: unknown += 1
+            }
+        }
+    }
+
+    /// The quantiles that are reported, with their names in the checker's report.
+    static let quantiles: [(name: String, share: Double, word: String)] = [
+        ("p50", 0.5, "median"), ("p95", 0.95, "p95"), ("p99", 0.99, "p99"), ("max", 1, "maximum"),
+    ]
+
+    let test: MaelstromTest
+    /// The checker's report; `nil` if nothing was checked.
+    private(set) var report: History.Report?
+    private(set) var findings: [TestFinding] = []
+    /// The requests of the workload, without the final reads.
+    private(set) var counts: Counts = Counts()
+    /// All requests by their type, in alphabetical order.
+    private(set) var kinds: [(name: String, counts: Counts)] = []
+    /// The ``quantiles`` of the time to a reply; empty if there was none.
+    private(set) var latencies: [Interval] = []
+    /// What the user should know although it is no failure.
+    private(set) var notes: [String] = []
+    private let isInterrupted: Bool
+
+    init(_ test: MaelstromTest, stop: StopFlag) {
+        self.test = test
+        if test.violation == nil {
+            var status = StatusLine()
+            let budget = History.Budget { progress in
+                status.show { "checking: \(progress.phase), \(Units.wall($0))" }
+                return true
+            }
+            let result = test.history.check(test.workload, budget: budget)
+            status.clear()
+            report = try? result.get()
+            findings = test.history.findings(of: result)
+        }
+        isInterrupted = stop.isRaised
+        count()
+        if test.violation == nil, !isAvailable {
+            let missed = test.history.operations.first { $0.outcome != .succeeded }
+            let text = "\(counts.succeeded) of \(counts.total) requests succeeded"
+            findings.append(TestFinding("availability", text, missed.map { [$0] } ?? []))
+        }
+        addNotes()
+    }
+
+    var status: ExitStatus {
+        if isInterrupted { return .interrupted }
+        if test.violation != nil { return .contractViolation }
+        if !findings.isEmpty { return .failure }
+        return unknownReason == nil ? .success : .unknown
+    }
+
+    /// Why the history proves nothing, if so.
+    var unknownReason: String? {
+        guard test.violation == nil else { return nil }
+        if counts.total == 0 { return "no request was sent" }
+        if test.hasEndlessFinalReads { return "the final polls never reached the end of the logs" }
+        guard let reason = report?.unknownReason else { return nil }
+        var lastReads: [String: TestOperation.Outcome] = [:]
+        for read in test.history.operations where read.isFinal { lastReads[read.node] = read.outcome }
+        let refusing = lastReads.filter { $0.value != .succeeded }.keys.sorted()
+        return refusing.isEmpty ? reason : "the final read failed at \(refusing.joined(separator: ", "))"
+    }
+
+    var isAvailable: Bool { Double(counts.succeeded) >= (test.options.availability ?? 0) * Double(counts.total) }
+
+    /// The ``quantiles`` of the time from a value's acknowledgement until all reads return it; empty for other models.
+    var stableLatencies: [Interval] {
+        let values = Self.quantiles.compactMap { quantile in
+            report?.counts.first { $0.name == "stable latency \(quantile.word) (ms)" }?.value
+        }
+        return values.count == Self.quantiles.count ? values.map { .milliseconds(Int64($0)) } : []
+    }
+
+    /// The nearest-rank ``quantiles`` of durations in nanoseconds; empty if there are none.
+    static func quantiles(of durations: [Int64]) -> [Interval] {
+        var sorted = durations
+        // The C library sorts several times faster than unspecialised generic code.
+        unsafe qsort(&sorted, sorted.count, MemoryLayout<Int64>.stride) { left, right in
+            let difference = unsafe (left?.load(as: Int64.self) ?? 0) - (right?.load(as: Int64.self) ?? 0)
+            return difference < 0 ? -1 : difference > 0 ? 1 : 0
+        }
+        guard !sorted.isEmpty else { return [] }
+        return quantiles.map { Interval(nanoseconds: sorted[Int((Double(sorted.count) * $0.share).rounded(.up)) - 1]) }
+    }
+
+    private mutating func count() {
+        var byKind: [String: Counts] = [:]
+        var durations: [Int64] = []
+        var undefined: (count: Int, first: TestOperation?) = (0, nil)
+        for operation in test.history.operations {
+            byKind[operation.kind, default: Counts()].add(operation.outcome)
+            if operation.undefinedMember != nil { undefined = (undefined.count + 1, undefined.first ?? operation) }
+            guard !operation.isFinal else { continue }
+            counts.add(operation.outcome)
+            guard operation.reply != nil, let returned = operation.returned else { continue }
+            durations.append((returned - operation.called).nanoseconds)
+        }
+        kinds = byKind.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+        latencies = Self.quantiles(of: durations)
+        guard let first = undefined.first, let member = first.undefinedMember else { return }
+        notes.append(
+            "\(Units.counted(undefined.count, "reply was", "replies were")) discarded, as in Maelstrom, for a member "
+                + "that the workload does not define, such as \"\(member)\" in \(first.text)")
+    }
+
+    private mutating func addNotes() {
+        guard test.violation == nil, !isInterrupted else { return }
+        let options = test.options
+        notes += report?.notes ?? []
+        let seconds = Double(options.timeLimit.nanoseconds) / 1e9
+        let expected = options.rate * seconds
+        // The delays between requests are random, so a short test can fall short by chance.
+        if Double(counts.total) < min(0.9 * expected, expected - 3 * expected.squareRoot()) {
+            notes.append(
+                "the rate was \(TableFormat.short(Double(counts.total) / seconds)) requests per second instead of "
+                    + "\(TableFormat.plain(options.rate)); each client waits for its reply, so try a higher "
+                    + "--concurrency")
+        }
+        if test.strayReplies.count > 0 {
+            notes.append(
+                "clients ignored \(Units.counted(test.strayReplies.count, "message", "messages")); "
+                    + test.strayReplies.first)
+        }
+        if options.nodes.count == 1, options.faults.contains(where: \.affectsNetwork) {
+            notes.append("a single node cannot be partitioned")
+        }
+    }
+}
