@@ -4,7 +4,7 @@ import MeshCore
 struct UnconfirmedChannel: Sendable {
     /// Who has yet to confirm that it has everything, or why nobody can.
     enum Obstacle: CaseIterable {
-        case anyMember, creator, allMembers, restoredCopy, withdrawnEdits
+        case anyMember, creator, allMembers, noMemberLeft, withdrawnEdits
     }
 
     let name: Bytes
@@ -66,11 +66,13 @@ extension HostedChannel {
         return members.filter { $0 != machine.id && !isGone($0) && answers[$0]?.answer != .absent }
     }
 
-    fileprivate func obstacle(given answers: [NodeID: ChannelComparison.Progress]) -> UnconfirmedChannel.Obstacle {
+    func obstacle(given answers: [NodeID: ChannelComparison.Progress]) -> UnconfirmedChannel.Obstacle {
         if !storage.withdrawn.kept.isEmpty { return .withdrawnEdits }
-        if standing == .restored { return .restoredCopy }
+        if standing == .restored { return .noMemberLeft }
         let successors = successors(given: answers)
-        return successors.isEmpty ? .anyMember : successors.first == closed?.creator.id ? .creator : .allMembers
+        // Only the creator could add a member.
+        if successors.isEmpty { return closed == nil || isCreator ? .anyMember : .noMemberLeft }
+        return successors.first == closed?.creator.id ? .creator : .allMembers
     }
 
     fileprivate var hasEditsToHandOver: Bool {

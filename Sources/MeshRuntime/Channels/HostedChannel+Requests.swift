@@ -157,8 +157,8 @@ extension HostedChannel {
 
     private func refusal(after handOver: ChannelComparison) -> String {
         let missing = handOver.successors.filter { handOver.progress[$0]?.answer != .hasBatches }
-        if standing == .restored {
-            return "channel \(name) is a restored copy that no other node can take, so nothing was removed; "
+        if obstacle(given: handOver.progress) == .noMemberLeft {
+            return "no other member is left to take channel \(name), so nothing was removed; "
                 + "copy its contents to a new channel, and discard it with \"mesh channel delete\""
         }
         guard let closed, !missing.isEmpty else {

@@ -100,8 +100,8 @@ extension Mesh {
                 "the creator is gone, and not every other member has confirmed that it has all of \(list)",
                 "connect to the other members, \(gone)"
             )
-        case .restoredCopy:
-            ("no other node can take the restored copy of \(list)", "copy its contents to a new channel, and")
+        case .noMemberLeft:
+            ("no other member is left to take \(list)", "copy its contents to a new channel, and")
         case .withdrawnEdits:
             (
                 "this node has the only copy of its withdrawn edits in \(list)",

@@ -193,6 +193,8 @@ struct ClosedChannelTests {
         try await group[3].resume()
         #expect(try await group[1].leave())
         for index in [2, 3] { #expect(try await group.entries(index) == ["mine"]) }
+        #expect(try await group[2].leave())
+        await expectRefusal("no other member is left") { try await group[3].leave() }
         await group.nodes.stop()
     }
 
