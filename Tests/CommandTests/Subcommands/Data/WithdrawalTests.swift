@@ -44,7 +44,7 @@ struct WithdrawalTests {
         try run("channel append c partial s only")
         #expect(nodes.stop("c") == 0)
         try nodes.start("a")
-        try wait("sync a --peer \(try #require(nodes.json("/status", of: "b")?["id"]?.string))", for: "match")
+        try wait("sync a --peer \(try #require(nodes.json("/status", of: "b")?["id"]?.string))", for: "same gossip")
         #expect(try run("remove a \(id)").contains("in these channels: partial\n"))
         try run("backup a saved")
     }
