@@ -109,6 +109,11 @@ extension SharedDatabase {
                 let values = try values(of: before, row.table)
                 if row.shownKey == nil { row.shown = values }
                 if before.entries.contains(where: isUnseenWrite) { try recordLostRow(values, row) }
+                for loser in before.losers where isUnseenWrite(loser) {
+                    var lost = values
+                    lost[loser.column] = try value(of: loser, in: before)
+                    try recordLostRow(lost, row)
+                }
             }
             guard joined.contains(where: { isUnseenWrite($0) && !before.entries.contains($0) }) else { return }
             var update = RowState()
@@ -128,7 +133,12 @@ extension SharedDatabase {
         guard !losers.isEmpty else { return }
         let known = before.isAlive ? before.losers : []
         for loser in losers where !known.contains(loser) {
-            if case .custom = row.table.columns[loser.column].rule, loser.rank == .write { continue }
+            if case .custom(let expression) = row.table.columns[loser.column].rule, loser.rank == .write,
+                let winner = state.winner(.value, loser.column),
+                connection.merge(loser.value, winner.value, by: expression) != .none
+            {
+                continue
+            }
             try recordConflict(row, column: SQLValue(loser.column), lost: .null, loser.version)
         }
     }

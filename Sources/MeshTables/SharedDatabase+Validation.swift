@@ -36,8 +36,7 @@ extension SharedDatabase {
                 warnings += renumberingWarnings(table, all, keys)
                 if try connection.hasRows("SELECT 1 FROM \(name) LIMIT 1") { hasRows = true }
             }
-            let isNull = table.keyNames.map { "\(quoted($0)) IS NULL" }.joined(separator: " OR ")
-            let count = try connection.integer("SELECT count(*) FROM \(name) WHERE \(isNull)")
+            let count = try table.nullKeyCount(connection)
             if count > 0 {
                 warnings.append("\(table.name): rows with NULL in their key are not shared; it has \(count)")
             }
@@ -91,6 +90,9 @@ extension Connection {
         guard let definition = try TableDefinition(table.name, self) else { return [.noTable(table.name)] }
         if Bookkeeping.columns.contains(where: { $0.table == table.name.folded }) { return [.nameClash(table.name)] }
         if definition.isVirtual { return [.unsupported(table: table.name, "no rows of its own")] }
+        if try hasRows("SELECT 1 FROM pragma_table_list(?) WHERE type = 'shadow'", [SQLValue(definition.name)]) {
+            return [.unsupported(table: table.name, "the internal data of a virtual table")]
+        }
         guard !definition.key.isEmpty else { return [.noKey(table: table.name)] }
         var errors: [TablesError] = []
         let readError = try definition.readError(self)
@@ -100,7 +102,7 @@ extension Connection {
                     table: table.name, "a constraint, index or trigger that only its application can run (\(error))"))
         }
         let names = table.counters + table.sets + table.merges.keys.sorted()
-        for name in names {
+        for (position, name) in names.enumerated() where !names[..<position].contains(name) {
             guard let index = definition.index(of: name) else {
                 errors.append(.noColumn(table: table.name, column: name))
                 continue

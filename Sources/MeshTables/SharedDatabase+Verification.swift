@@ -73,6 +73,21 @@ extension SharedDatabase {
         }
     }
 
+    /// The shared tables that have rows with NULL in their key, which are not shared, and the number of those rows.
+    package var unsharedRowCounts: [(table: String, count: Int)] {
+        get throws(TablesError) {
+            try withCurrentState { () throws(TablesError) in
+                var counts: [(table: String, count: Int)] = []
+                for table in tables {
+                    guard let definition = table.layout?.definition else { continue }
+                    let count = try definition.nullKeyCount(connection)
+                    if count > 0 { counts.append((table.name, count)) }
+                }
+                return counts
+            }
+        }
+    }
+
     /// Returns a hash of each row of a table, for set reconciliation with a replica.
     package func rowHashes(of table: String) throws(TablesError) -> [UInt64] {
         try withCurrentState { () throws(TablesError) in

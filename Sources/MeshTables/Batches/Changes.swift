@@ -93,7 +93,7 @@ struct ChangeWriter {
         writer.number(tables.count)
         for table in tables {
             writer.signed(table.id)
-            table.description.encode(into: &writer)
+            table.description.abbreviated.encode(into: &writer)
         }
         let all = blocks + [Self.block(rows.bytes)]
         var bytes = writer.take()

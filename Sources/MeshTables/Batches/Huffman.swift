@@ -21,18 +21,19 @@ enum Huffman {
         var output = [UInt8](repeating: 0, count: headerSize + (bitCount + 7) / 8)
         guard output.count < input.count else { return writer.bytes(Bytes(input)) }
         for index in 0..<headerSize { output[index] = UInt8(lengths[2 * index] | lengths[2 * index + 1] << 4) }
-        let codes = codes(for: lengths)
+        var codes = codes(for: lengths)
+        for symbol in 0..<256 { codes[symbol] = codes[symbol] << 4 | lengths[symbol] }
         var (bits, count, position) = (0, 0, headerSize)
         var span = output.mutableSpan
         for byte in input {
-            bits |= codes[Int(byte)] &<< count
-            count &+= lengths[Int(byte)]
-            while count >= 8 {
-                span[position] = UInt8(truncatingIfNeeded: bits)
-                (bits, count, position) = (bits &>> 8, count &- 8, position &+ 1)
-            }
+            let code = codes[Int(byte)]
+            bits |= (code >> 4) &<< count
+            count &+= code & 15
+            guard count >= 32 else { continue }
+            for index in 0..<4 { span[position &+ index] = UInt8(truncatingIfNeeded: bits &>> (8 &* index)) }
+            (bits, count, position) = (bits &>> 32, count &- 32, position &+ 4)
         }
-        if count > 0 { span[position] = UInt8(truncatingIfNeeded: bits) }
+        for index in 0..<(count + 7) / 8 { span[position + index] = UInt8(truncatingIfNeeded: bits >> (8 * index)) }
         writer.bytes(Bytes(output))
     }
 

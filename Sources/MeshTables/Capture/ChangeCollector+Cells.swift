@@ -11,7 +11,7 @@ extension ChangeCollector {
         return Entry(column: field.id, kind: .value, rank: rank, version: version, tag: shared.origin, value: shared.id)
     }
 
-    private func overwrite(_ column: Int, in state: RowState, _ entries: inout [Entry]) {
+    func overwrite(_ column: Int, in state: RowState, _ entries: inout [Entry]) {
         for entry in state[column] where entry.kind == .value && entry.isLive && entry.version.author != version.author
         {
             entries.append(entry.overwritten)
@@ -40,9 +40,10 @@ extension ChangeCollector {
     ) throws(TablesError) {
         overwrite(field.id, in: seen, &entries)
         if field.rule == .counter, case .integer(let count) = value {
-            // The counter starts at zero, unless it was shared earlier with another value. A row that is shared later
-            // may be a copy of this one, and so must not add to it.
-            entries.append(Entry(column: field.id, kind: .value, rank: .preexisting, version: version, value: 0))
+            // The counter starts at zero, unless it was shared earlier with another value and not deleted. A row that
+            // is shared later may be a copy of this one, and so must not add to it.
+            let rank: Entry.Rank = seen.has(.deletion, Entry.wholeRow) ? .backfill : .preexisting
+            entries.append(Entry(column: field.id, kind: .value, rank: rank, version: version, value: 0))
             return addIncrement(of: field.id, from: 0, to: count, RowState(), tag: tag, to: &entries)
         }
         entries.append(try entry(value, field))
@@ -96,6 +97,11 @@ extension ChangeCollector {
             // The table has not shown what arrived while it could not be written, so that is concurrent.
             overwrite(
                 field.id, in: RowState(stored: state[field.id].filter { $0.value.isEquivalent(to: old) }), &entries)
+        } else if field.rule == .lastWriterWins, let winner = state.winner(.value, field.id), winner.rank == .write,
+            winner.version.author != version.author, try isMigrating(field.id, of: row.table)
+        {
+            // The writes of other computers remain as conflicts.
+            overwrite(field.id, in: RowState(stored: state[field.id].filter { $0.rank < .write }), &entries)
         } else {
             overwrite(field.id, in: state, &entries)
         }

@@ -19,6 +19,10 @@ final class ChangeCollector {
     private(set) var version: WriteVersion = .none
     /// The counters of that row at the time of a copy, if it was written both before and after it.
     private(set) var inheritedCounters: [Int: SQLValue]?
+    /// Whether that row was changed by a rebuild, which may have copied it before remote changes arrived.
+    private var isRebuilt: Bool = false
+    /// By table ID: whether all rows were touched; `nil` until it is needed.
+    private var isWhollyTouched: [Int64: Bool] = [:]
     /// The names of the new columns that already had other values than their default.
     var backfills: Set<String> = []
     /// The origins of the rows from before the sharing, and the IDs of the tables for which one is being computed.
@@ -71,6 +75,7 @@ final class ChangeCollector {
     ) throws(TablesError) {
         version = database.version(isInherited: touch.isInherited)
         inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
+        isRebuilt = !touch.isNoted && migrations[table.id] != nil && !database.transaction.isUpgrade
         let (shown, unshown) = stored
         guard let values else {
             if let shown { try delete(shown) }
@@ -78,7 +83,7 @@ final class ChangeCollector {
         }
         let (id, isNew) = try identity(of: touch, shown, table, layout)
         if let shown {
-            guard isNew, shown.id != id else { return try update(shown, to: values, layout) }
+            guard isNew, shown.id != id else { return try update(shown, to: values, layout, predecessor: predecessor) }
             try delete(shown)
         }
         let row =
@@ -93,6 +98,21 @@ final class ChangeCollector {
         try insert(row, values, tag: touch.insertion ?? version.stamp.rawValue, predecessor: predecessor, layout)
     }
 
+    /// Whether a write is the work of a migration, whose author does not know what other computers have written.
+    ///
+    /// Besides a rebuild, that is an update of all rows within a minute after their column was added.
+    func isMigrating(_ column: Int, of table: Table) throws(TablesError) -> Bool {
+        if isRebuilt || migrations[table.id]?.newColumns[column] != nil { return true }
+        let added = table.records[column].addTime
+        guard added > .zero, version.stamp.milliseconds < added.milliseconds + 60_000 else { return false }
+        if isWhollyTouched[table.id] == nil {
+            let count = touched[table.id]?.touches.count ?? 0
+            let query = "SELECT 1 FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1 OFFSET ?"
+            isWhollyTouched[table.id] = try !database.connection.hasRows(query, [SQLValue(count)])
+        }
+        return isWhollyTouched[table.id] == true
+    }
+
     // MARK: - Rows
 
     private func delete(_ row: Row) throws(TablesError) {
@@ -102,6 +122,12 @@ final class ChangeCollector {
         {
             // The table has not shown the latest changes of the row.
             try database.recordLostRow(try database.values(of: row.state, row.table), row)
+        } else if isRebuilt, !row.table.isAppendOnly,
+            row.state.entries.contains(where: {
+                $0.isLive && $0.rank == .write && $0.kind == .value && $0.version.author != version.author
+            })
+        {
+            try database.recordLostRow(row.shown, row)
         }
         row.shownKey = nil
         if row.table.isAppendOnly {
@@ -146,6 +172,10 @@ final class ChangeCollector {
             row.shown[field.id] = .some(values[index])
             if isPreexisting {
                 entries.append(try entry(values[index], field, rank: .preexisting))
+            } else if field.rule == .counter, predecessor != nil, !row.state.isAlive {
+                // Two computers that make the same change of the key must not add up the values that they carry over.
+                overwrite(field.id, in: seen, &entries)
+                entries.append(try entry(values[index], field))
             } else {
                 try addInsertion(of: values[index], field, over: seen, tag: insertion.tag, to: &entries)
             }
@@ -163,7 +193,9 @@ final class ChangeCollector {
         try database.save(row)
     }
 
-    private func update(_ row: Row, to values: [SQLValue], _ layout: TableLayout) throws(TablesError) {
+    private func update(_ row: Row, to values: [SQLValue], _ layout: TableLayout, predecessor: EncodedKey? = nil)
+        throws(TablesError)
+    {
         let migration = migrations[row.table.id]
         var entries: [Entry] = []
         var isChanged = false
@@ -177,7 +209,11 @@ final class ChangeCollector {
                 let tag = row.state.winner(.value, field.id)?.tag
                 if try sharedID(new, in: field).origin != tag { try addWrite(of: new, field, row, to: &entries) }
             } else if migration?.convertedColumns.contains(field.id) == true, old?.isEquivalent(to: new) == true {
-                // SQLite converted the value, and does the same on every computer that migrates.
+                // SQLite converted the value, and does the same on every computer that migrates. But it may also
+                // have converted a value that was written for the new type.
+                if try database.value(of: field.id, rule: field.rule, in: row.state) != old {
+                    database.transaction.markChanged(row)
+                }
             } else if row.table.isAppendOnly {
                 try revert(row, layout.key(of: values))
             } else {
@@ -186,7 +222,8 @@ final class ChangeCollector {
             row[shown: field.id] = .some(new)
             isChanged = true
         }
-        if !entries.isEmpty { try database.write(entries, to: row) }
+        let predecessor = predecessor == row.id ? nil : predecessor
+        if !entries.isEmpty || predecessor != nil { try database.write(entries, to: row, predecessor: predecessor) }
         if isChanged { try database.save(row) }
     }
 }

@@ -9,6 +9,8 @@ final class TouchedRows {
         /// Identifies the insertion that gave a row this key; `nil` if none was noted.
         var insertion: UInt64?
         var wasDeleted: Bool = false
+        /// Whether a trigger has noted the row, as opposed to a comparison.
+        var isNoted: Bool = false
         /// The key that the row had before updates changed it.
         var formerKey: [SQLValue]?
         /// Whether all notes are from before this file was copied or restored.
@@ -63,6 +65,7 @@ final class TouchedRows {
         if event == .update { lastUpdatedKey = key }
         if event != .deletion { mayHaveReplaced = true }
         guard let index = index(of: key) else { return }
+        touches[index].isNoted = true
         if !isInherited { touches[index].isInherited = false }
         if isInherited || event == .insertion || event == .keyChange {
             touches[index].inheritedCounters = isInherited ? [:] : nil

@@ -13,6 +13,7 @@ extension SharedDatabase {
 
     func upgradeFromFormat1() throws(TablesError) {
         guard !sidecar.isLocked else { throw .attachedByOlderVersion }
+        transaction.isUpgrade = true
         let triggers = try connection.triggers().filter { $0.owner != nil }
         var rows: [Row] = []
         (tables, storedTables) = ([], [:])

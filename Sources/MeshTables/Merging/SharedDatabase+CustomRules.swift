@@ -20,9 +20,9 @@ extension SharedDatabase {
 }
 
 extension Connection {
-    /// Merges two values, or returns the later one if the expression fails.
-    func merge(_ one: SQLValue, _ other: SQLValue, by expression: String) -> SQLValue {
-        (try? value(Self.merging(expression), [one, other])) ?? other
+    /// Merges two values, or returns `nil` if the expression fails.
+    func merge(_ one: SQLValue, _ other: SQLValue, by expression: String) -> SQLValue? {
+        try? value(Self.merging(expression), [one, other])
     }
 
     private static func merging(_ expression: String) -> String {

@@ -75,7 +75,9 @@ extension SharedDatabase {
             else { continue }
             var actions: [Action] = []
             let olds = relevant.map { change in parentIndices.map { change.old[$0] } }
-            for (change, rows) in zip(relevant, try children(of: olds, key, child)) where !rows.isEmpty {
+            let condition = changes[0].table.condition(on: key.childColumns, comparedAs: parentIndices)
+            for (change, rows) in zip(relevant, try children(of: olds, where: condition, key, child))
+            where !rows.isEmpty {
                 actions += try self.actions(for: change, on: rows, parentIndices, key, child, shared)
             }
             caused += try perform(actions, key, child, shared)
@@ -86,13 +88,15 @@ extension SharedDatabase {
     private func locator(of child: TableDefinition) -> [String] { child.hiddenRowid.map { [$0] } ?? child.keyNames }
 
     /// Returns the rows that refer to each parent, followed by their locators.
-    private func children(of parents: [[SQLValue]], _ key: ForeignKey, _ child: TableDefinition) throws(TablesError)
+    private func children(
+        of parents: [[SQLValue]], where condition: String, _ key: ForeignKey, _ child: TableDefinition
+    ) throws(TablesError)
         -> [[[SQLValue]]]
     {
         guard !locator(of: child).isEmpty else { return [] }
         let names = child.columns.map { $0.name } + locator(of: child)
         let select = "SELECT \(names.quotedList) FROM main.\(quoted(child.name)) WHERE"
-        let query = "\(select) \(key.childColumns.condition)"
+        let query = "\(select) \(condition)"
         if let error = try connection.compilationError(query) {
             notify("the foreign key of \(child.name) could not follow \(key.parent): \(error)")
             return []
@@ -177,7 +181,7 @@ extension SharedDatabase {
     private func perform(
         _ actions: [Action], _ key: ForeignKey, _ child: TableDefinition, _ shared: Table?
     ) throws(TablesError) -> [ParentChange] {
-        let row = "WHERE \(locator(of: child).condition)"
+        let row = "WHERE \(child.hiddenRowid.map { [$0].condition } ?? child.keyCondition)"
         let deletion = RowStatement("DELETE", "FROM main.\(quoted(child.name)) \(row)")
         let update = RowStatement("UPDATE", "main.\(quoted(child.name)) SET \(key.childColumns.assignments) \(row)")
         var (caused, pending): ([ParentChange], [Action]) = ([], actions)

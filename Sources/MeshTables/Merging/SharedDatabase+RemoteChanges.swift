@@ -18,6 +18,7 @@ extension SharedDatabase {
             guard hasNew else { return }
         }
         try withTransaction(peer: peer) { () throws(TablesError) in
+            try matchReusedNames(in: batches)
             for batch in batches where try !tryApply(batch) { try buffer(batch) }
             try applyBuffered()
         }
@@ -54,9 +55,38 @@ extension SharedDatabase {
         } else {
             try merge(try decoded { () throws(WireError) in try Changes(from: &reader) }, context: context)
         }
+        if !batch.isLegacy, batch.previous < transaction.progress[batch.author] { try resendRows(forgottenBy: batch) }
         try log(batch)
         try publish()
         return true
+    }
+
+    /// Sends the rows again that an author wrote before it was set back together with its sidecar file.
+    ///
+    /// Its version vector covers those batches, so it would never ask for them.
+    private func resendRows(forgottenBy batch: Batch) throws(TablesError) {
+        notify("\(batch.author) was set back without noticing; sending its earlier changes again. Run --verify")
+        let after = WriteVersion(stamp: batch.previous, author: batch.author).values
+        for found in try connection.all("SELECT batch FROM mesh_log WHERE stamp > ? AND author = ?", after) {
+            let earlier = try Batch(stored: found[0].bytes)
+            guard !earlier.isLegacy else { continue }
+            var reader = try earlier.body().changes
+            let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
+            let mappings = try mappings(for: changes)
+            try changes.forEachRow { change throws(TablesError) in
+                guard let table = mappings[change.table]?.table else { return }
+                let row = try row(change.id, of: table)
+                if !row.state.entries.isEmpty { try write(row.state.entries, to: row) }
+            }
+        }
+    }
+
+    private func mappings(for changes: Changes) throws(TablesError) -> [Int64: TableMapping] {
+        var mappings: [Int64: TableMapping] = [:]
+        for id in changes.tables.keys.sorted() {
+            if let remote = changes.tables[id] { mappings[id] = try mapping(for: remote) }
+        }
+        return mappings
     }
 
     func buffer(_ batch: Batch) throws(TablesError) {
@@ -103,11 +133,11 @@ extension SharedDatabase {
     /// - Returns: The local counterparts of the sender's tables.
     @discardableResult
     func merge(_ changes: Changes, context: SyncProgress) throws(TablesError) -> [Int64: TableMapping] {
-        var mappings: [Int64: TableMapping] = [:]
-        for (id, remote) in changes.tables.sorted(by: { $0.key < $1.key }) { mappings[id] = try mapping(for: remote) }
+        let mappings = try mappings(for: changes)
         // A sender that lacks compacted batches may still have rows that were deleted and freed here.
         let freed = try context.covers(compactedBatches()) ? nil : try freed
         var writer: TableWriter?
+        var moves: [(row: Row, source: EncodedKey)] = []
         try changes.forEachRow { change throws(TablesError) in
             guard let mapping = mappings[change.table] else { return }
             let row = try row(change.id, of: mapping.table)
@@ -118,23 +148,39 @@ extension SharedDatabase {
                 return
             }
             let entries = mapping.local(change.entries)
-            if isNew, change.predecessor == nil, entries.first?.kind == .insertion, !changes.isRepair,
+            if isNew, change.predecessor == nil, !changes.isRepair,
                 !row.table.isBehind, let layout = row.table.writableLayout, layout.isSelfContained
             {
                 if writer?.table !== row.table { writer = TableWriter(self, row.table, layout) }
                 if try writer?.insertAtOnce(entries, into: row) == true { return }
             }
             try merge(entries, into: row, context: context)
-            if let id = change.predecessor {
-                let moved = transaction.changedRow(id, of: mapping.table)
-                row.predecessor = moved?.shownKey == nil ? moved?.predecessor ?? id : id
-            }
+            if let source = change.predecessor { moves.append((row, source)) }
             guard changes.isRepair else { return }
             var theirs = RowState()
             theirs.join(entries)
             if theirs != row.state { try write(row.state.entries, to: row) }
         }
+        try recordMoves(moves, context: context)
         return mappings
+    }
+
+    /// Records whose place in the table each row takes over, given the key changes of one batch.
+    private func recordMoves(_ moves: [(row: Row, source: EncodedKey)], context: SyncProgress) throws(TablesError) {
+        var predecessors: [Row.Predecessor] = []
+        var sources: [Row] = []
+        for (row, id) in moves {
+            let source = try self.row(id, of: row.table)
+            let isSeen = (row.state.entries + source.state.entries).allSatisfy {
+                context.includes($0.version) || [.implicitWriter, .legacyWriter].contains($0.version.author)
+                    || $0.rank < .write
+            }
+            predecessors.append((source.predecessor?.id ?? id, isSeen && source.predecessor?.isExclusive != false))
+            sources.append(source)
+            transaction.markChanged(source)
+        }
+        for source in sources { source.predecessor = nil }
+        for (move, predecessor) in zip(moves, predecessors) { move.row.predecessor = predecessor }
     }
 
     func merge(_ entries: [Entry], into row: Row, context: SyncProgress) throws(TablesError) {
@@ -149,6 +195,8 @@ extension SharedDatabase {
         let before = row.state
         row.state.join(entries)
         if entries.contains(where: { $0.kind == .number }) { try recordNumber(of: row) }
+        // The entries of one insertion cannot conflict with each other.
+        if before.entries.isEmpty, entries.isOneInsertion { return }
         try recordConflicts(of: row, before: before, joined: entries)
     }
 }

@@ -41,13 +41,14 @@ extension SharedDatabase {
                 layout.key.contains(where: { layout.fields[$0].idSource != nil })
             else { continue }
             let highest = layout.hasAutomaticIDs ? try highestID(of: table, layout) : .max
+            let hasRows = try hasStoredRows(table)
             var claims: [EncodedKey: [Row]] = [:]
             var (contested, next): ([EncodedKey], Int64) = ([], highest)
             for row in rows where row.state.isAlive {
                 let key = try key(of: row)
                 let id = EncodedKey(key)
                 next = max(next, key[0].integer ?? 0)
-                if claims[id] == nil, row.shownKey != key, key[0].integer ?? 0 <= highest,
+                if claims[id] == nil, row.shownKey != key, hasRows,
                     let holder = try shownRow(key, of: table), transaction.changedRow(holder.id, of: table) == nil
                 {
                     claims[id] = [holder]

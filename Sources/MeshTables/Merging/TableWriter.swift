@@ -22,6 +22,8 @@ final class TableWriter {
     var connection: Connection { database.connection }
 
     private var deleted: [Row] = []
+    /// Copies of the rows that give up their place in the table for that of their predecessor.
+    private var vacated: [Row] = []
     private var alive: [Row] = []
     /// The reasons of the parked rows.
     private var parked: [EncodedKey: String] = [:]
@@ -94,13 +96,26 @@ final class TableWriter {
             if row.state.isAlive { alive.append(row) } else { deleted.append(row) }
             if let key = row.shownKey, !row.state.isAlive { leaving[EncodedKey(key)] = row }
         }
-        for row in alive where row.shownKey == nil && !leaving.isEmpty {
-            var source = row.predecessor.flatMap { database.transaction.changedRow($0, of: table) }
+        // All rows leave before any arrives, because keys may be shifted or swapped.
+        var moves: [(row: Row, key: [SQLValue], shown: [SQLValue?])] = []
+        for row in alive where row.predecessor != nil || row.shownKey == nil && !leaving.isEmpty {
+            var source = row.predecessor.flatMap { database.transaction.changedRow($0.id, of: table) }
             if source == nil, let other = leaving[EncodedKey(try database.key(of: row))], other.wasDuplicate {
                 source = other
             }
-            guard let source, source.shownKey != nil, !source.state.isAlive else { continue }
-            (row.shownKey, row.shown, source.shownKey) = (source.shownKey, source.shown, nil)
+            guard let source, source !== row, let key = source.shownKey,
+                row.predecessor?.isExclusive == true || row.shownKey == nil && !source.state.isAlive
+            else { continue }
+            moves.append((row, key, source.shown))
+            source.shownKey = nil
+        }
+        for (row, key, shown) in moves {
+            if row.shownKey != nil {
+                let copy = Row(table, row.id)
+                (copy.shownKey, copy.shown, copy.remoteContext) = (row.shownKey, row.shown, row.remoteContext)
+                vacated.append(copy)
+            }
+            (row.shownKey, row.shown) = (key, shown)
             successors.insert(row.id)
         }
     }
@@ -108,7 +123,7 @@ final class TableWriter {
     /// Merges and inserts a new row, so that a large batch need not be held in memory, or returns false.
     func insertAtOnce(_ entries: [Entry], into row: Row) throws(TablesError) -> Bool {
         guard database.transaction.changedRow(row.id, of: table) == nil, try !database.hasDeletedHashes,
-            entries.allSatisfy({ $0.version == entries[0].version && $0.isLive })
+            entries.isOneInsertion
         else { return false }
         row.state.join(entries)
         if try place(try target(of: row)) == nil { return true }
@@ -117,6 +132,10 @@ final class TableWriter {
     }
 
     func deleteRows() throws(TablesError) {
+        for row in vacated {
+            try run(deletion, row.shownKey ?? [])
+            try recordParentChange(of: row, to: nil)
+        }
         for row in deleted {
             if let key = row.shownKey {
                 try run(deletion, key)
@@ -152,12 +171,19 @@ final class TableWriter {
                 try run(insertion, target.values)
                 try recordArrival(of: row, target.values, isRenumbered: row.state.has(.number, Entry.wholeRow))
             } else if let key = row.shownKey, !target.changed.isEmpty {
-                let assignments = target.changed.map { layout.fields[$0].name }.assignments
+                // An index that triggers keep by id must follow a renumbering, even if they ignore updates of the id.
+                let isRenumbered =
+                    layout.hasTriggers && layout.key(of: target.values) != key && !successors.contains(row.id)
+                let changed = isRenumbered ? Array(layout.fields.indices) : target.changed
+                let assignments = changed.map { layout.fields[$0].name }.assignments
                 let update = RowStatement(
                     "UPDATE", "\(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)")
-                // A row whose deletion was not captured is left to the next comparison of the whole table.
-                guard try run(update, target.changed.map { target.values[$0] } + key) else {
+                guard try run(update, changed.map { target.values[$0] } + key) else {
+                    // The row was deleted without a note, and another may be about to take its key.
+                    row.shownKey = nil
+                    if table.isAppendOnly { return try place(try self.target(of: row)) }
                     try database.recordLostRow(try database.values(of: row.state, table), row)
+                    try database.write(row.state.deletion(), to: row)
                     try database.save(row)
                     return nil
                 }
@@ -201,6 +227,12 @@ final class TableWriter {
 
     func park(_ target: Target, _ reason: String) throws(TablesError) {
         let row = target.row
+        if let key = row.shownKey, let actual = try connection.row(key, layout), actual != shownValues(of: row) {
+            // A change that capture missed may be all that excludes the row, so it is tried again without it.
+            for (field, value) in zip(layout.fields, actual) { row[shown: field.id] = .some(value) }
+            try database.recordLostRow(row.shown, row)
+            database.transaction.touchedTables.insert(table.id)
+        }
         if let key = row.shownKey { try run(deletion, key) }
         (row.shownKey, row.shown) = (nil, [])
         try database.save(row)

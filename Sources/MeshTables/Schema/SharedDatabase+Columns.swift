@@ -47,6 +47,8 @@ extension SharedDatabase {
             }
             if let index = matches.first(where: { $0 == table.records[id].position }) ?? matches.first {
                 ids[index] = id
+                let (name, new) = (table.columns[id].names.current, definition.columns[index].name)
+                notify("after the rebuild, \(table.name).\(new) counts as \(name) renamed")
             }
         }
         if let id = vanished.first(where: { !ids.contains($0) }), let index = ids.firstIndex(of: nil) {
@@ -69,6 +71,9 @@ extension SharedDatabase {
     private func isRenamed(
         _ id: Int, of table: Table, to index: Int, of definition: TableDefinition, _ ids: [Int?], _ sample: [SampledRow]
     ) throws(TablesError) -> Bool {
+        // A peer that had renamed the column would not have it waiting as a new one.
+        let name = definition.columns[index].name.folded
+        let isAwaited = table.columns.contains { $0.presence == .awaited && $0.names.folded == name }
         let old = table.presentColumns
         let fill = try connection.evaluate(default: definition.columns[index].defaultValue)
         var (equal, different, hasOwnValue): ([SQLValue], Int, Bool) = ([], 0, false)
@@ -89,8 +94,8 @@ extension SharedDatabase {
             || hasOwnValue && predecessor == (index == 0 ? nil : ids[index - 1] ?? -1)
         let isInPlace = hasPlace && table.records[id].affinity == definition.columns[index].affinity
         // The values of a counter or set may all have changed since the rebuild.
-        if isInPlace, table.columns[id].rule != .lastWriterWins { return true }
-        return equal.count >= different && (isInPlace || Set(equal).count > 1)
+        if isInPlace, !isAwaited, table.columns[id].rule != .lastWriterWins { return true }
+        return equal.count >= different && (isInPlace && !isAwaited || Set(equal).count > 1)
     }
 
     /// Returns some of the rows that a table last held.
@@ -113,6 +118,8 @@ extension SharedDatabase {
         for (index, id) in zip(definition.key, table.key) { ids[index] = id }
         table.description.names.rename(to: definition.name)
         table.description.presence = .present
+        table.description.columnsDigest = definition.columns.map { SQLValue($0.name.folded) }.digest >> 36
+        if table.description.names.tokens.isEmpty { table.description.names.addTokens([newToken()]) }
         for id in table.presentColumns where !ids.contains(id) {
             if table.columns[id].rule != .lastWriterWins {
                 notify(
@@ -139,11 +146,13 @@ extension SharedDatabase {
                 let id = known ?? table.add(TableDescription.Column(names: names, presence: .present))
                 ids[index] = id
                 if table.wasCaptured { migration.newColumns[id] = try fill(of: column, in: definition) }
+                if table.wasCaptured { table.records[id].addTime = HybridLogicalClock.Stamp(wall: wallClock()) }
                 if table.wasCaptured, known != nil { table.isBehind = true }
             }
             guard let id = ids[index] else { continue }
             table.columns[id].names.rename(to: column.name)
             table.columns[id].presence = .present
+            if table.columns[id].names.tokens.isEmpty { table.columns[id].names.addTokens([newToken()]) }
             (table.records[id].position, table.records[id].affinity) = (index, column.affinity)
             for other in namesakes where other != id {
                 if table.columns[other].presence == .awaited { try absorb(column: other, into: id, of: table) }
@@ -152,6 +161,8 @@ extension SharedDatabase {
         }
         return migration
     }
+
+    private func newToken() -> UInt64 { .random(in: 0..<(1 << 28)) }
 
     private func fill(
         of column: TableDefinition.Column, in table: TableDefinition

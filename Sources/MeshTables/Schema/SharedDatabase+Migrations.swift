@@ -30,12 +30,15 @@ extension SharedDatabase {
                 found.records[id].hasOtherRule = false
             }
         }
+        let names = tables.filter { $0.description.presence == .present }.map { $0.name.folded }
+        let tablesDigest = names.sorted().map { SQLValue($0) }.digest >> 36
         for table in tables {
             table.description.namesakes = tables.filter {
                 $0.description.presence == .present && $0.description.names.follows(table.description.names)
             }.map { $0.name }
             // Peers learn of a rename or a drop even if no row changes.
             if table.wasCaptured, table.description != descriptions[table.id] { transaction.draft.describe(table) }
+            table.description.tablesDigest = tablesDigest
         }
         try loadLayouts()
         try saveTableNames()
@@ -122,7 +125,10 @@ extension SharedDatabase {
             return (successor, migration)
         }
         let isRenamed = definition.name.folded != table.name.folded
-        if isRenamed, table.wasCaptured { notify("the table \(table.name) is now shared as \(definition.name)") }
+        if isRenamed, table.wasCaptured {
+            let advice = "a new table \(table.name) is shared only once it is named again"
+            notify("the table \(table.name) is now shared as \(definition.name); \(advice)")
+        }
         let migration = try adopt(definition, ids: ids, in: table)
         for other in tables where other.description.presence == .awaited && isRenamed {
             guard other.name.folded == table.name.folded, other.description.hasSameKey(as: table.description) else {

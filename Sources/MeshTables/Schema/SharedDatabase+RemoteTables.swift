@@ -3,6 +3,7 @@ import MeshCore
 /// Matching another database's tables and columns with the local ones.
 ///
 /// Databases with equal schemas match by current names. Former names bridge the time in which only some have migrated.
+/// Where one column or table has taken the name of another, the tokens that earlier matches have exchanged decide.
 /// What matches nothing is stored as awaited, so no change ever has to wait as a whole.
 extension SharedDatabase {
     struct TableMapping {
@@ -38,7 +39,9 @@ extension SharedDatabase {
         }
         func hasName(_ table: Table) -> Bool { table.description.names.folded == remote.names.folded }
         func isPresent(_ table: Table) -> Bool { table.description.presence == .present }
-        if remote.namesakes.isEmpty {
+        if let known = counterpart(of: remote) {
+            candidates = [known] + candidates.filter { !isPresent($0) && !$0.isShared }
+        } else if remote.namesakes.isEmpty {
             // Here a new table has taken the name of one that the sender has not renamed yet.
             let renamed = candidates.filter {
                 isPresent($0) && $0.description.names.follows(remote.names)
@@ -59,6 +62,10 @@ extension SharedDatabase {
             }
             if remote.presence == .dropped { table.description.presence = .dropped }
         }
+        let tokens = remote.names.tokens.filter { token in
+            !tables.contains { $0.description.names.tokens.contains(token) }
+        }
+        table.description.names.addTokens(tokens)
         if hasName(table) {
             table.description.names.addFormer(remote.names.former.filter { sharedTable(named: $0) == nil })
         }
@@ -68,6 +75,16 @@ extension SharedDatabase {
             try absorb(other, into: table)
         }
         return TableMapping(table: table, columns: try columns(of: table, for: remote))
+    }
+
+    /// Returns the present table that was matched with a remote one before, or has its name in an equal schema.
+    private func counterpart(of remote: TableDescription) -> Table? {
+        guard remote.presence == .present else { return nil }
+        let present = tables.filter { $0.description.presence == .present && $0.description.hasSameKey(as: remote) }
+        return present.first { $0.description.names.sharesToken(with: remote.names) }
+            ?? present.first {
+                $0.description.tablesDigest == remote.tablesDigest && $0.name.folded == remote.names.folded
+            }
     }
 
     private func awaited(_ remote: TableDescription) -> TableDescription {
@@ -83,8 +100,28 @@ extension SharedDatabase {
     private func columns(of table: Table, for remote: TableDescription) throws(TablesError) -> [Int?] {
         var ids = [Int?](repeating: nil, count: remote.columns.count)
         for (remoteID, id) in zip(remote.key, table.key) { ids[remoteID] = id }
-        let open = remote.columns.indices.filter { ids[$0] == nil && remote.columns[$0].presence != .retired }
+        var open = remote.columns.indices.filter { ids[$0] == nil && remote.columns[$0].presence != .retired }
         let local = table.columns.indices.filter { !table.key.contains($0) && table.columns[$0].presence != .retired }
+        // Only a column that the sender does not have may share its counterpart with another.
+        var taken: Set<Int> = []
+        let hasSameColumns = remote.columnsDigest != 0 && remote.columnsDigest == table.description.columnsDigest
+        for remoteID in open {
+            let column = remote.columns[remoteID]
+            var found: Int?
+            if hasSameColumns {
+                found = column.presence == .present ? table.description.column(named: column.names.current) : nil
+            } else if let id = table.columns.firstIndex(where: { $0.names.sharesToken(with: column.names) }),
+                remote.hasReusedName(remoteID) || table.description.hasReusedName(id)
+            {
+                found = id
+            }
+            guard let found, !table.key.contains(found), taken.insert(found).inserted else { continue }
+            if table.columns[found].presence == .retired {
+                open.removeAll { $0 == remoteID }
+            } else {
+                ids[remoteID] = found
+            }
+        }
         let tests: [(_ local: TableDescription.Column, _ remote: TableDescription.Column) -> Bool] = [
             { Self.isRenamed($0, in: table.description, to: $1, in: remote) },
             { $0.presence == .present && $0.names.follows($1.names) && remote.column(named: $0.names.current) == nil },
@@ -93,8 +130,6 @@ extension SharedDatabase {
             { $0.presence == .present && $0.names.overlaps($1.names) },
             { $0.names.overlaps($1.names) },
         ]
-        // Only a column that the sender does not have may share its counterpart with another.
-        var taken: Set<Int> = []
         for test in tests {
             for remoteID in open where ids[remoteID] == nil {
                 let column = remote.columns[remoteID]
@@ -142,6 +177,9 @@ extension SharedDatabase {
 
     /// Updates a local column with what the sender knows about it.
     private func learn(_ column: TableDescription.Column, of remote: TableDescription, as id: Int, in table: Table) {
+        for token in column.names.tokens where !table.columns.contains(where: { $0.names.tokens.contains(token) }) {
+            table.columns[id].names.addTokens([token])
+        }
         if table.columns[id].presence == .awaited {
             if column.names.follows(table.columns[id].names) {
                 table.columns[id].names.rename(to: column.names.current)
@@ -169,6 +207,7 @@ extension SharedDatabase {
     func absorb(_ source: Table, into table: Table) throws(TablesError) {
         let rows = try allRows(of: source)
         let mapping = TableMapping(table: table, columns: try columns(of: table, for: source.description))
+        table.description.names.addTokens(source.description.names.takeTokens())
         try retire(source)
         for old in rows {
             let row = try row(old.id, of: table)
@@ -186,6 +225,8 @@ extension SharedDatabase {
             try join(moved, into: row)
             try save(row)
         }
+        let tokens = table.columns[source].names.takeTokens()
+        table.columns[id].names.addTokens(tokens)
         table.columns[source].presence = .retired
         table.isBehind = true
     }

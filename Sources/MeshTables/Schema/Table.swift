@@ -11,6 +11,8 @@ final class Table {
         var affinity: Affinity = .blob
         /// The latest timestamp at which the column was dropped here, or zero.
         var dropTime: HybridLogicalClock.Stamp = .zero
+        /// The time at which the column was last added here by a migration, or zero.
+        var addTime: HybridLogicalClock.Stamp = .zero
         /// Whether the last remote description had another merge rule.
         var hasOtherRule: Bool = false
     }
@@ -80,6 +82,7 @@ final class Table {
             writer.number(record.position)
             writer.byte(record.affinity.rawValue)
             writer.number(record.dropTime.rawValue)
+            writer.number(record.addTime.rawValue)
             writer.flag(record.hasOtherRule)
         }
         return Bytes(writer.take())
@@ -96,7 +99,8 @@ final class Table {
             records[id] = ColumnRecord(
                 position: Int(truncatingIfNeeded: try reader.number()),
                 affinity: Affinity(rawValue: try reader.byte()) ?? .blob,
-                dropTime: try HybridLogicalClock.Stamp(from: &reader), hasOtherRule: try reader.flag())
+                dropTime: try HybridLogicalClock.Stamp(from: &reader),
+                addTime: try HybridLogicalClock.Stamp(from: &reader), hasOtherRule: try reader.flag())
         }
     }
 }

@@ -54,6 +54,8 @@ struct TableDefinition {
     let hasConflictClause: Bool
     /// The columns and collations of the constraints through which `OR REPLACE` can delete a row with another key.
     private(set) var uniqueConstraints: [[(name: String, collation: String)]] = []
+    /// By column name: the collation of the primary key, or else of a unique index, which may differ from the column's.
+    private var collations: [String: String] = [:]
     /// Whether `OR REPLACE` can also delete rows through an index whose columns a trigger must not name, because that
     /// would make `DROP COLUMN` fail.
     private(set) var hasOtherUniqueIndex: Bool = false
@@ -90,6 +92,9 @@ struct TableDefinition {
         for index in try connection.all(query, [SQLValue(name)]) {
             let parts = try connection.all("SELECT name, coll FROM pragma_index_xinfo(?, 'main') WHERE key", [index[0]])
                 .map { (name: $0[0].string ?? "", collation: $0[1].string ?? "") }
+            for part in parts where index[1] == "pk" || collations[part.name] == nil && !keyNames.contains(part.name) {
+                collations[part.name] = part.collation
+            }
             if index[1] == "pk" {
                 hasRowidKey = false
                 // Replacing a row with an identical key is an update. Keys such as 1 and 1.0 are only equal.
@@ -106,15 +111,34 @@ struct TableDefinition {
 
     var keyNames: [String] { key.map { columns[$0].name } }
 
+    /// An SQL condition that compares the key with parameters.
+    var keyCondition: String { condition(on: keyNames, comparedAs: key) }
+
+    /// Returns an SQL condition that compares columns with parameters, as the index on some of this table's does.
+    func condition(on names: [String], comparedAs indices: [Int]) -> String {
+        var parts: [String] = []
+        for (name, index) in zip(names, indices) {
+            parts.append(
+                "\(quoted(name)) = ?" + (collations[columns[index].name].map { " COLLATE \(quoted($0))" } ?? ""))
+        }
+        return parts.joined(separator: " AND ")
+    }
+
     func index(of column: String) -> Int? {
         let folded = column.folded
         return columns.firstIndex { $0.name.folded == folded }
     }
 
+    /// Returns the number of rows with NULL in their key.
+    func nullKeyCount(_ connection: Connection) throws(TablesError) -> Int {
+        let isNull = keyNames.map { "\(quoted($0)) IS NULL" }.joined(separator: " OR ")
+        return Int(try connection.integer("SELECT count(*) FROM main.\(quoted(name)) WHERE \(isNull)"))
+    }
+
     /// Returns why a connection cannot read rows by their key, such as a missing collation.
     func readError(_ connection: Connection) throws(TablesError) -> String? {
         let list = columns.map { $0.name }.quotedList
-        return try connection.compilationError("SELECT \(list) FROM main.\(quoted(name)) WHERE \(keyNames.condition)")
+        return try connection.compilationError("SELECT \(list) FROM main.\(quoted(name)) WHERE \(keyCondition)")
     }
 
     /// Returns why a connection cannot write rows, such as a missing function in a trigger, index or constraint.
@@ -122,8 +146,8 @@ struct TableDefinition {
         let (table, names) = ("main.\(quoted(name))", columns.map { $0.name })
         let statements = [
             "INSERT INTO \(table) (\(names.quotedList)) VALUES (\(placeholders(names.count)))",
-            "UPDATE \(table) SET \(names.assignments) WHERE \(keyNames.condition)",
-            "DELETE FROM \(table) WHERE \(keyNames.condition)",
+            "UPDATE \(table) SET \(names.assignments) WHERE \(keyCondition)",
+            "DELETE FROM \(table) WHERE \(keyCondition)",
         ]
         connection.enableTriggers(true)
         for statement in statements {

@@ -6,7 +6,25 @@ struct Names: Equatable {
     /// The former names, folded.
     private(set) var former: [String] = []
 
+    /// Random numbers that stay with the table or column when another takes its name: first that of this database, and
+    /// then those of its counterparts in other databases.
+    private(set) var tokens: [UInt64] = []
+
     init(_ name: String) { self.current = name }
+
+    /// Whether both were matched with each other before, or with a third.
+    func sharesToken(with other: Names) -> Bool { tokens.contains { other.tokens.contains($0) } }
+
+    mutating func addTokens(_ more: [UInt64]) {
+        for token in more where tokens.count < 32 && !tokens.contains(token) { tokens.append(token) }
+    }
+
+    /// Removes and returns the tokens after the first few.
+    @discardableResult
+    mutating func takeTokens(after count: Int = 0) -> [UInt64] {
+        defer { tokens = Array(tokens.prefix(count)) }
+        return Array(tokens.dropFirst(count))
+    }
 
     var folded: String { current.folded }
 
@@ -58,6 +76,26 @@ struct TableDescription: Equatable {
     /// The column IDs of the primary key.
     var key: [Int] = []
 
+    /// Digests of the names of the present columns in their order, and of the names of all present tables.
+    var columnsDigest: UInt64 = 0
+    var tablesDigest: UInt64 = 0
+
+    /// The description that batches carry, in which two tokens are enough for a peer to know one.
+    var abbreviated: TableDescription {
+        var description = self
+        description.names.takeTokens(after: 2)
+        for id in columns.indices { description.columns[id].names.takeTokens(after: 2) }
+        return description
+    }
+
+    /// Whether another column has or had one of the names of a column, so that names alone do not identify it.
+    func hasReusedName(_ id: Int) -> Bool {
+        columns.indices.contains { other in
+            other != id && !(columns[id].names.former.isEmpty && columns[other].names.former.isEmpty)
+                && !columns[other].names.tokens.isEmpty && columns[other].names.overlaps(columns[id].names)
+        }
+    }
+
     /// Whether both tables have the same key columns, under any of their names.
     func hasSameKey(as other: TableDescription) -> Bool {
         key.count == other.key.count
@@ -72,12 +110,17 @@ struct TableDescription: Equatable {
 }
 
 extension Names: WireCodable {
-    func encode(into writer: inout WireWriter) { writer.strings([current] + former) }
+    func encode(into writer: inout WireWriter) {
+        writer.strings([current] + former)
+        writer.number(tokens.count)
+        for token in tokens { writer.number(token) }
+    }
 
     init(from reader: inout WireReader) throws(WireError) {
         let names = try reader.strings()
         guard let first = names.first else { throw .invalid("a table or column without a name") }
         (current, former) = (first, Array(names.dropFirst()))
+        for _ in 0..<(try reader.count(limit: 32)) { tokens.append(try reader.number()) }
     }
 }
 
@@ -96,6 +139,8 @@ extension TableDescription: WireCodable {
         names.encode(into: &writer)
         presence.encode(into: &writer)
         writer.strings(namesakes)
+        writer.number(columnsDigest)
+        writer.number(tablesDigest)
         writer.number(columns.count)
         for column in columns {
             column.names.encode(into: &writer)
@@ -109,6 +154,7 @@ extension TableDescription: WireCodable {
     init(from reader: inout WireReader) throws(WireError) {
         self.init(names: try Names(from: &reader), presence: try Presence(from: &reader))
         namesakes = try reader.strings()
+        (columnsDigest, tablesDigest) = (try reader.number(), try reader.number())
         for _ in 0..<(try reader.count(each: 4, limit: 32_768)) {
             let (names, presence) = (try Names(from: &reader), try Presence(from: &reader))
             columns.append(Column(names: names, presence: presence, rule: try MergeRule(from: &reader)))

@@ -47,7 +47,7 @@ final class TableLayout {
         self.key = definition.key
         self.cells = names.indices.filter { !definition.key.contains($0) }
         self.quotedName = "main.\(quoted(definition.name))"
-        self.keyCondition = definition.keyNames.condition
+        self.keyCondition = definition.keyCondition
         self.selectAll = "SELECT \(names.quotedList) FROM \(quotedName)"
         self.selectRow = "\(selectAll) WHERE \(keyCondition)"
         self.insertion = "INTO \(quotedName) (\(names.quotedList)) VALUES (\(placeholders(names.count)))"

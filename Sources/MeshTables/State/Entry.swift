@@ -92,6 +92,11 @@ extension [Entry] {
     /// The kind that stands for a value equal to that of the previous entry, as copies of one file produce.
     private static let repeatedValue: UInt8 = 7
 
+    /// Whether the entries are an insertion and the values that came with it.
+    var isOneInsertion: Bool {
+        first?.kind == .insertion && indices.allSatisfy { self[$0].isLive && self[$0].version == self[0].version }
+    }
+
     func encodeEntries(into writer: inout WireWriter) {
         writer.number(count)
         for index in indices {

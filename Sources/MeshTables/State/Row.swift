@@ -11,6 +11,9 @@ final class Row {
         let id: EncodedKey
     }
 
+    /// The row whose key an update changed, and whether no other write to either row was concurrent with that.
+    typealias Predecessor = (id: EncodedKey, isExclusive: Bool)
+
     let table: Table
     /// The identity of the row on all replicas.
     let id: EncodedKey
@@ -23,7 +26,7 @@ final class Row {
     var wasShown: Bool = false
 
     /// The row that this one continues, because a remote update changed its key.
-    var predecessor: EncodedKey?
+    var predecessor: Predecessor?
     /// What the author of the latest remote change had seen.
     var remoteContext: SyncProgress?
 

@@ -104,7 +104,7 @@ extension SharedDatabase {
         if case .custom(let expression) = rule, winner.rank == .write, !isCounter {
             let values = entries.filter { $0.kind == .value && $0.isLive && $0.rank == .write }
                 .sorted { $0.version < $1.version }.map { $0.value }
-            return values.dropFirst().reduce(values[0]) { connection.merge($0, $1, by: expression) }
+            return values.dropFirst().reduce(values[0]) { connection.merge($0, $1, by: expression) ?? $1 }
         }
         return try value(of: winner, in: state)
     }

@@ -12,7 +12,7 @@ struct Sidecar {
         var inode: UInt64
         /// The timestamp of the author's last batch; a database that lacks it was restored.
         var stamp: HybridLogicalClock.Stamp = .zero
-        /// The Unix time in milliseconds of the last note that was collected here.
+        /// The Unix time in milliseconds up to which notes were collected here.
         var noteTime: Int64 = 0
     }
 
@@ -70,9 +70,9 @@ struct Sidecar {
         content?.noteTime = Int64(truncatingIfNeeded: numbers[3])
     }
 
-    mutating func advance(to stamp: HybridLogicalClock.Stamp, noteTime: Int64?) {
+    mutating func advance(to stamp: HybridLogicalClock.Stamp, noteTime: Int64) {
         guard var new = content else { return }
-        (new.stamp, new.noteTime) = (stamp, noteTime ?? new.noteTime)
+        (new.stamp, new.noteTime) = (stamp, noteTime)
         if new != content { save(new) }
     }
 

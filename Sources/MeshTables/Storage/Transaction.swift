@@ -7,6 +7,9 @@ final class Transaction {
     /// Whether a deferred transaction has met work that needs the write lock.
     var needsLock: Bool = false
 
+    /// Whether the file is being upgraded from format 1, whose notes of unsent changes are gone.
+    var isUpgrade: Bool = false
+
     var progress: SyncProgress = SyncProgress()
     /// The progress before any remote change of this transaction.
     var earlierProgress: SyncProgress = SyncProgress()

@@ -40,10 +40,26 @@ final class ChangeFeed: Sendable {
         var client = try ControlClient(folder: channel.folder, timeout: .seconds(1) * 31_536_000)
         updates.withLock { $0 = Updates(hasReconnected: true) }
         try client.streamLines("\(channel.path)?keys&follow") { line in
-            guard let change = try? JSON(parsing: line), let key = change["key"]?.string else { return true }
-            updates.withLock { $0.values[key] = change["value"]?.string ?? "" }
+            guard let (key, value) = Self.change(in: line) else { return true }
+            updates.withLock { $0.values[key] = value }
             return !isCancelled.load(ordering: .relaxed)
         }
+    }
+
+    /// Returns the key and the value in a line of the feed.
+    private static func change(in line: [UInt8]) -> (key: String, value: String)? {
+        // A long value is Base64 without escapes, and is not worth the time that the parser needs for it.
+        let head = Array(line.prefix(128))
+        if line.count > 1_024, line.suffix(2).elementsEqual(#""}"#.utf8),
+            unsafe memchr(line, Int32(UInt8(ascii: "\\")), line.count) == nil,
+            let quote = head.lastIndex(of: UInt8(ascii: "\"")),
+            let change = try? JSON(parsing: Array(head[...quote] + line.suffix(2))), change["value"]?.string == "",
+            let key = change["key"]?.string
+        {
+            return (key, String(decoding: line[(quote + 1)..<(line.count - 2)], as: UTF8.self))
+        }
+        guard let change = try? JSON(parsing: line), let key = change["key"]?.string else { return nil }
+        return (key, change["value"]?.string ?? "")
     }
 
     /// Ends the thread at the next change.

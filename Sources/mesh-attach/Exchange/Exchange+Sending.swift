@@ -112,13 +112,15 @@ extension Exchange {
         new.compacted = try database.compacted
         new.snapshotSource =
             peers.statuses.sorted { $0.key < $1.key }.first { !progress.covers($0.value.compacted) }?.key
-        // The status must fit in one channel batch; the values of any further names are kept.
+        // The status must fit in one channel batch. Without these, values are kept longer or need a verification.
         new.unusedNames = Array(database.unusedNames.sorted().prefix(1_000))
+        if case let names = database.reusedNames, names.count <= 8_000 { new.reusedNames = names }
         new.time = Clocks.unixTime
         // Local changes alone need no report, because peers see them in the envelopes.
         let hasChanged =
             new.compacted != status.compacted || new.progress.without(id) != status.progress.without(id)
-            || new.unusedNames != status.unusedNames || new.time > status.time + 86_400
+            || new.unusedNames != status.unusedNames || new.reusedNames != status.reusedNames
+            || new.time > status.time + 86_400
         let isDue = hasChanged && Clocks.now - sent.statusTime > Self.statusInterval
         return !sent.hasStatus || new.snapshotSource != status.snapshotSource || isDue ? new : nil
     }

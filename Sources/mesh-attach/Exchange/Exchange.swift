@@ -31,6 +31,8 @@ final class Exchange {
     /// The batches and the snapshot that have not been passed to the database yet.
     private var received: [Batch] = []
     private var snapshot: Bytes?
+    /// The peers' descriptions of reused names that the database has been given.
+    private var matchedNames: Set<Bytes> = []
     /// The messages about peers and their changes that have been printed.
     private var printed: Set<String> = []
 
@@ -138,6 +140,11 @@ final class Exchange {
 
     /// Passes the received changes to the database, which also retries those that wait for a table or column.
     func applyReceived() throws {
+        for names in peers.statuses.values.map({ $0.reusedNames }) where !names.isEmpty && !received.isEmpty {
+            guard !matchedNames.contains(names) else { continue }
+            _ = try decodingError { try database.match(reusedNames: names) }
+            matchedNames.insert(names)
+        }
         // In this order, few batches have to wait for another one.
         received.sort { $0.stamp < $1.stamp }
         if try decodingError(of: { try database.apply(received) }) != nil {

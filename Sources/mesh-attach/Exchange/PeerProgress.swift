@@ -22,6 +22,8 @@ struct PeerProgress: Equatable, WireCodable {
     var incarnation = UInt64.random(in: 0...UInt64(UInt32.max))
     /// The format of the database's batches and snapshots; the status of format 1 ends before this field.
     var format: UInt64 = currentFormat
+    /// The descriptions that a new database needs to read batches from before a name was reused.
+    var reusedNames: Bytes = Bytes()
     /// Hashes of the names of the tables and columns that the database has dropped or unshared, in ascending order.
     var unusedNames: [UInt64] = []
 
@@ -54,6 +56,7 @@ struct PeerProgress: Equatable, WireCodable {
         writer.number(time)
         writer.number(incarnation)
         writer.number(format)
+        writer.bytes(reusedNames)
         for hash in unusedNames { writer.fixed64(hash) }
     }
 
@@ -66,6 +69,8 @@ struct PeerProgress: Equatable, WireCodable {
         self.time = try reader.number()
         self.incarnation = try reader.number()
         self.format = reader.remaining > 0 ? try reader.number() : 1
-        while format == Self.currentFormat, reader.remaining > 0 { unusedNames.append(try reader.fixed64()) }
+        guard format == Self.currentFormat else { return }
+        self.reusedNames = try reader.bytes(limit: 65_536)
+        while reader.remaining > 0 { unusedNames.append(try reader.fixed64()) }
     }
 }

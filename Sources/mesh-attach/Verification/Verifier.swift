@@ -98,6 +98,10 @@ final class Verifier {
         let tables = try contents.digests(database, isPeriodic: false)?.tables ?? []
         requestTime = nil
         lines.append(("this database has \(Self.summary(of: tables))", false))
+        for (table, count) in try database.unsharedRowCounts {
+            lines.append(
+                ("\(table) also has \(Console.count(count, "row")) with NULL in the key, which Mesh ignores", false))
+        }
         if exchange.peers.statuses.isEmpty { fail("nothing was compared, because no other database is attached") }
         for (id, peer) in exchange.peers.statuses {
             if let reason = peer.incompatibility {
@@ -193,9 +197,11 @@ final class Verifier {
             fail("\(table) still differs from that of \(peer): \(advice)", isLogged: !previous.contains(table))
         }
         for table in outcome.otherColumns { fail("\(table) was not compared: it has other columns in \(peer)") }
-        for table in outcome.unshared { lines.append(("\(table) was not compared: \(peer) does not share it", false)) }
+        for table in outcome.unshared { fail("\(table) was not compared: \(peer) does not share it") }
         if outcome.equal.isEmpty, outcome.different.isEmpty { return fail("no table was compared with \(peer)") }
-        lines.append(("equal in \(peer): \(Self.summary(of: outcome.equal))", false))
+        guard !outcome.equal.isEmpty else { return }
+        let names = outcome.equal.map { $0.table }.joined(separator: ", ")
+        lines.append(("equal in \(peer): \(Self.summary(of: outcome.equal)) (\(names))", false))
     }
 
     private func reportMissedChanges() {

@@ -62,6 +62,81 @@ import Testing
         #expect(computers.text("b", "SELECT * FROM files") == "w")
     }
 
+    private static let keyChanges: [(String, String)] = [
+        ("UPDATE t SET id = 'a' WHERE id = 'b'", "a|of b z|of a"),
+        ("UPDATE t SET id = 'a' WHERE id = 'b'; UPDATE t SET id = 'b' WHERE id = 'z'", "a|of b b|of a"),
+        ("DELETE FROM t WHERE id = 'z'; UPDATE t SET id = 'a' WHERE id = 'b'", "a|of b"),
+        ("INSERT INTO t VALUES ('a', 1)", "b|of b z|of a"),
+    ]
+
+    @Test(arguments: keyChanges, [false, true])
+    func `Unshared children follow keys that are shifted, swapped or reused`(change: (String, String), isSplit: Bool)
+        throws
+    {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (id TEXT PRIMARY KEY, v); INSERT INTO t VALUES ('a', 1), ('b', 1);
+            CREATE TABLE files (id REFERENCES t ON UPDATE CASCADE ON DELETE CASCADE, note);
+            INSERT INTO files SELECT id, 'of ' || id FROM t
+            """, ["t"])
+        try computers.run("a", "PRAGMA foreign_keys = ON; UPDATE t SET id = 'z' WHERE id = 'a'")
+        if isSplit { _ = try computers["a"].progress }
+        try computers.run("a", "PRAGMA foreign_keys = ON; " + change.0)
+        try computers.expect("SELECT id, note FROM files JOIN t USING (id) ORDER BY id", change.1)
+        try computers.expect("SELECT count(*) FROM files WHERE id NOT IN (SELECT id FROM t)", "0")
+        #expect(try computers["b"].digests().tables == computers["a"].digests().tables)
+        #expect(try computers["b"].captureMissedChanges() == 0)
+    }
+
+    @Test func `The same change of a key on two computers does not double a counter`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id TEXT PRIMARY KEY, n); INSERT INTO t VALUES ('x', 10)",
+            [SharedTable("t", counters: ["n"])])
+        for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET id = upper(id)") }
+        for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET n = n + 1") }
+        try computers.expect("SELECT * FROM t", "X|12")
+    }
+
+    @Test func `A renumbering fires the triggers that maintain an index by id`() throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (id INTEGER PRIMARY KEY, v); CREATE TABLE words (id, v);
+            CREATE TRIGGER i AFTER INSERT ON t BEGIN INSERT INTO words VALUES (NEW.id, NEW.v); END;
+            CREATE TRIGGER u AFTER UPDATE OF v ON t BEGIN UPDATE words SET id = NEW.id, v = NEW.v WHERE id = OLD.id; END
+            """, ["t"])
+        for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
+        try computers.expect("SELECT * FROM words ORDER BY id", "1|a 2|b")
+    }
+
+    @Test func `A value that a merge expression fails on is listed`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id TEXT PRIMARY KEY, v); INSERT INTO t VALUES ('x', '{}')",
+            [SharedTable("t", merges: ["v": "json_patch(a, b)"])])
+        for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET v = '\(name)'") }
+        try computers.expect("SELECT v FROM t", "b")
+        #expect(try computers["b"].conflicts.map { $0.lost } == [["a"]])
+    }
+
+    @Test func `Keys and references are compared with the collation of the key`() throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (c COLLATE RTRIM, PRIMARY KEY (c COLLATE BINARY));
+            CREATE TABLE p (id TEXT PRIMARY KEY COLLATE NOCASE); CREATE TABLE files (id REFERENCES p ON DELETE CASCADE);
+            INSERT INTO p VALUES ('a'); INSERT INTO files VALUES ('A')
+            """, ["t", "p"])
+        try computers.run("a", "INSERT INTO t VALUES ('a'), ('a '); PRAGMA foreign_keys = ON; DELETE FROM p")
+        try computers.expect("SELECT count(*), (SELECT count(*) FROM files) FROM t", "2|0")
+    }
+
+    @Test func `A row whose deletion was not noted does not pass its updates to the row that takes its id`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, v)", ["t"])
+        for name in ["b", "a"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
+        try computers.run("a", "DELETE FROM t; DELETE FROM mesh_notes")
+        try computers.sync()
+        try computers.run("b", "UPDATE t SET v = 'new' WHERE v = 'a'")
+        try computers.expect("SELECT * FROM t", "1|b")
+    }
+
     @Test func `Counters and sets keep values that do not fit them`() throws {
         let computers = try Computers(
             "CREATE TABLE t (id TEXT PRIMARY KEY, n, tags)", [SharedTable("t", counters: ["n"], sets: ["tags"])])

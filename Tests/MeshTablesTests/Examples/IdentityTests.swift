@@ -103,6 +103,19 @@ import Testing
         try computers.expect("SELECT * FROM t", "l|ann|1")
     }
 
+    @Test func `A file that is set back together with its sidecar gets its later changes again`() throws {
+        let computers = try Computers(Self.stock, ["t"])
+        let sidecar = URL(fileURLWithPath: computers.path("a") + "-mesh")
+        let content = try Data(contentsOf: sidecar)
+        try computers.copy("a", over: "backup")
+        try computers.run("a", "DELETE FROM t")
+        try computers.sync()
+        try computers.copy("backup", over: "a")
+        try content.write(to: sidecar)
+        try computers.commit("a", "INSERT INTO t VALUES ('l', 1, 'new')")
+        try computers.expect("SELECT * FROM t", "l|1|new")
+    }
+
     @Test func `Rows from before the sharing count once, and lose against edits and deletions`() throws {
         let schema = Self.stock + ", ('gone', 1, 'old')"
         let computers = try Computers(schema, Self.counted)

@@ -101,6 +101,73 @@ import Testing
         try computers.expect("SELECT * FROM t ORDER BY id", "k|5 l|2")
     }
 
+    /// Migrations that reuse a name, the final schema and tables, and a query with its result.
+    private static let reuses: [(sql: String, schema: String, query: String, rows: String)] = [
+        (
+            "ALTER TABLE t RENAME title TO x; ALTER TABLE t RENAME n TO title; ALTER TABLE t RENAME x TO n",
+            "CREATE TABLE t (id TEXT PRIMARY KEY, n, title)", "SELECT n, title FROM t", "oat|7 tea|2"
+        ),
+        (
+            "ALTER TABLE t DROP n; ALTER TABLE t RENAME title TO n", "CREATE TABLE t (id TEXT PRIMARY KEY, n)",
+            "SELECT n FROM t", "oat tea"
+        ),
+        (
+            "ALTER TABLE t RENAME n TO old; ALTER TABLE t ADD n", "CREATE TABLE t (id TEXT PRIMARY KEY, title, old, n)",
+            "SELECT title, old, n FROM t", "oat|7| tea|2|"
+        ),
+        (
+            "ALTER TABLE t RENAME TO old; CREATE TABLE t (id TEXT PRIMARY KEY, title, n)",
+            "CREATE TABLE t (id TEXT PRIMARY KEY, title, n); CREATE TABLE old (id TEXT PRIMARY KEY, title, n)",
+            "SELECT title, (SELECT count(*) FROM t) FROM old", "oat|0 tea|0"
+        ),
+    ]
+
+    @Test(arguments: reuses.indices, [false, true])
+    func `A name that is reused confuses neither a late nor a new computer`(index: Int, getsSingleBatches: Bool) throws
+    {
+        let (sql, schema, query, rows) = Self.reuses[index]
+        let computers = try Computers(Self.schema, ["t"])
+        let tables: [SharedTable] = sql.contains("CREATE") ? ["t", "old"] : ["t"]
+        for name in ["a", "b"] {
+            if name == "b" { try computers.run("b", "UPDATE t SET title = 'oat', n = 7 WHERE id = 'k'") }
+            try computers.sync()
+            try computers.run(name, sql)
+            try computers[name].share(tables)
+        }
+        try computers.expect(query + " ORDER BY id", rows)
+        try computers.add("c", schema, tables)
+        if getsSingleBatches {
+            try computers["c"].match(reusedNames: computers["a"].reusedNames)
+            for batch in try computers["a"].batches(after: SyncProgress()) { try computers["c"].apply([batch]) }
+        }
+        try computers.expect(query + " ORDER BY id", rows)
+        #expect(try computers["c"].blockedReasons == [])
+    }
+
+    @Test func `Remote changes that a rebuild in several transactions undoes are listed`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        try computers.commit("a", "CREATE TABLE new (id TEXT PRIMARY KEY, title, n); INSERT INTO new SELECT * FROM t")
+        try computers.run("b", "INSERT INTO t VALUES ('m', 'rye', 3); UPDATE t SET n = 99 WHERE id = 'k'")
+        try computers.sync()
+        try computers.run("a", "DROP TABLE t; ALTER TABLE new RENAME TO t")
+        for conflict in try computers["a"].conflicts { try computers["a"].restore(conflict) }
+        try computers.expect("SELECT * FROM t ORDER BY id", "k|milk|99 l|tea|2 m|rye|3")
+    }
+
+    @Test(arguments: [false, true])
+    func `A write that a separate backfill or a new column of the same name overwrites is listed`(isReset: Bool) throws
+    {
+        let computers = try Computers(Self.schema, ["t"])
+        try computers.commit("a", "ALTER TABLE t ADD size")
+        try computers.run("a", "UPDATE t SET size = 'real' WHERE id = 'k'")
+        try computers.run("b", "ALTER TABLE t ADD size")
+        try computers.sync()
+        if isReset { try computers.commit("b", "ALTER TABLE t DROP size") }
+        try computers.run("b", isReset ? "ALTER TABLE t ADD size DEFAULT 0" : "UPDATE t SET size = 0")
+        try computers.expect("SELECT size FROM t", "0 0")
+        #expect(try computers["a"].conflicts.map { $0.lost } == [["real"]])
+    }
+
     @Test func `A late backfill loses against an edit of the new column`() throws {
         let computers = try Computers(Self.schema, ["t"])
         let rebuild = """

@@ -1,0 +1,45 @@
+package import MeshCore
+
+/// Preparing a new database for old batches, whose names mean other tables or columns in the latest schema.
+///
+/// It matches the latest descriptions first, and so learns the tokens by which it recognizes the older ones.
+extension SharedDatabase {
+    /// The descriptions of the tables in which one column has taken the name of another, or that share a name.
+    package var reusedNames: Bytes {
+        var changes = ChangeWriter()
+        for table in tables where hasReusedNames(table.description) { changes.describe(table) }
+        return changes.isEmpty ? Bytes() : changes.encoded(after: WireWriter())
+    }
+
+    /// Matches the ``reusedNames`` of a peer.
+    package func match(reusedNames bytes: Bytes) throws(TablesError) {
+        var reader = WireReader(bytes)
+        let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
+        try withTransaction { () throws(TablesError) in try matchReusedNames(in: changes) }
+    }
+
+    /// Matches the descriptions with reused names in some batches, starting with the latest.
+    func matchReusedNames(in batches: [Batch]) throws(TablesError) {
+        guard batches.count > 1 else { return }
+        for batch in batches.sorted(by: { $0.stamp > $1.stamp }) {
+            guard !batch.isLegacy, batch.stamp > transaction.progress[batch.author] else { continue }
+            var reader = try batch.body().changes
+            try matchReusedNames(in: try decoded { () throws(WireError) in try Changes(from: &reader) })
+        }
+    }
+
+    private func matchReusedNames(in changes: Changes) throws(TablesError) {
+        for id in changes.tables.keys.sorted() {
+            guard let remote = changes.tables[id], hasReusedNames(remote),
+                sharedTable(named: remote.names.current)?.description.columnsDigest == remote.columnsDigest
+            else { continue }
+            _ = try mapping(for: remote)
+        }
+    }
+
+    private func hasReusedNames(_ table: TableDescription) -> Bool {
+        guard table.presence == .present else { return false }
+        return !table.namesakes.isEmpty || table.columns.indices.contains(where: table.hasReusedName)
+            || table.names.former.contains { sharedTable(named: $0) != nil }
+    }
+}
