@@ -6,6 +6,8 @@ struct CycleSearch {
     private struct Visit {
         let vertex: Int32
         let hasAntiDependency: Bool
+        /// Whether the latest dependency is the order of a process, which further such edges only extend.
+        let isInSession: Bool
         /// The index of the previous visit, and the arc from it.
         let parent: Int32
         let arc: Int32
@@ -14,7 +16,7 @@ struct CycleSearch {
     private let graph: DependencyGraph
     private let view: LevelGraph
     private let labels: [Int32]
-    /// For each vertex, without and with an anti-dependency on the way, the latest search that reached it.
+    /// For each vertex and each combination of a visit's two flags, the latest search that reached it.
     private var stamps: [Int32]
     private var stamp: Int32 = 0
     private var visits: [Visit] = []
@@ -22,7 +24,7 @@ struct CycleSearch {
 
     init(_ graph: DependencyGraph, _ view: LevelGraph, labels: [Int32]) {
         (self.graph, self.view, self.labels) = (graph, view, labels)
-        stamps = [Int32](repeating: 0, count: 2 * view.vertexCount)
+        stamps = [Int32](repeating: 0, count: 4 * view.vertexCount)
     }
 
     /// The shortest cycle that is found with work proportional to the graph's size.
@@ -44,7 +46,7 @@ struct CycleSearch {
     {
         stamp += 1
         visits.removeAll(keepingCapacity: true)
-        var current = [Visit(vertex: Int32(root), hasAntiDependency: false, parent: -1, arc: -1)]
+        var current = [Visit(vertex: Int32(root), hasAntiDependency: false, isInSession: false, parent: -1, arc: -1)]
         var next: [Visit] = []
         var length = 0
         while !current.isEmpty, length < limit ?? .max {
@@ -52,7 +54,7 @@ struct CycleSearch {
             while let visit = current.popLast() {
                 let vertex = Int(visit.vertex)
                 if vertex == root && visit.parent >= 0 { return cycle(endingWith: visit) }
-                let state = 2 * vertex + (visit.hasAntiDependency ? 1 : 0)
+                let state = 4 * vertex + (visit.hasAntiDependency ? 2 : 0) + (visit.isInSession ? 1 : 0)
                 guard stamps[state] != stamp else { continue }
                 stamps[state] = stamp
                 visits.append(visit)
@@ -65,8 +67,13 @@ struct CycleSearch {
                     if kind == .rw && visit.hasAntiDependency { continue }
                     let target = Visit(
                         vertex: arc.to, hasAntiDependency: visit.hasAntiDependency || isSingle && kind == .rw,
+                        isInSession: kind == .process || kind == .link && visit.isInSession,
                         parent: Int32(visits.count - 1), arc: Int32(index))
-                    if kind == .link { current.append(target) } else { next.append(target) }
+                    if kind == .link || kind == .process && visit.isInSession {
+                        current.append(target)
+                    } else {
+                        next.append(target)
+                    }
                 }
             }
             swap(&current, &next)

@@ -179,7 +179,7 @@ struct DependencyGraph {
         addAntiDependencies(from: reads, to: unorderedVersions[key], table)
     }
 
-    /// Adds an anti-dependency from each read to each write, in linear space. Both lists are in ascending order.
+    /// Adds an anti-dependency from each read to each write, in linear space; both lists must be ascending.
     private mutating func addAntiDependencies(
         from reads: ArraySlice<Int32>, to writes: ArraySlice<Int32>, _ table: TransactionTable
     ) {

@@ -17,7 +17,7 @@ extension History {
             let (y, record) = (top + index * rowHeight, records[edge.from])
             let lines = record.line == record.invocation.line ? "line " : "lines \(record.invocation.line) to "
             let title =
-                "T\(index + 1)  " + (record.process == .null ? "" : "process \(values.text(record.process)), ")
+                "T\(index + 1): " + (record.process == .null ? "" : "process \(values.text(record.process)), ")
                 + "\(lines)\(record.line)" + (record.outcome == .ok ? "" : ", outcome unknown")
             let steps = values.text(record.outcome == .ok ? record.output : record.input, limit: 120)
             body +=

@@ -3,7 +3,7 @@
 /// Source: Adya, "Weak Consistency", 1999; for snapshot isolation, Cerone and Gotsman, "Analysing Snapshot Isolation",
 /// 2016; for monotonic atomic view, Bailis et al., "Highly Available Transactions", 2013.
 struct IsolationLevel: Equatable {
-    /// Which cycles are forbidden. Each case implies those before it.
+    /// Which cycles are forbidden; each case implies those before it.
     enum Base: Int, CaseIterable {
         case readUncommitted, readCommitted, monotonicAtomicView, snapshotIsolation, serializable
 
@@ -18,7 +18,7 @@ struct IsolationLevel: Equatable {
         }
     }
 
-    /// Which order of the clients counts as a dependency. Each case implies those before it.
+    /// Which order of the clients counts as a dependency; each case implies those before it.
     enum Order: Int, CaseIterable {
         case any, session, realTime
 
@@ -136,7 +136,10 @@ struct TransactionModel {
 
     /// Whether a history with this finding cannot meet the model.
     func forbids(_ finding: TransactionFinding) -> Bool {
-        lower.implies(finding.level) || alsoForbidden.contains(finding.name)
+        if lower.implies(finding.level) || alsoForbidden.contains(finding.name) { return true }
+        // The models that demand internal consistency also demand that a transaction is seen entirely or not at all.
+        let kinds = finding.cycles.joined().prefix(3).map { $0.kind }
+        return alsoForbidden.contains("internal") && (kinds == [.wr, .rw] || kinds == [.rw, .wr])
     }
 }
 

@@ -9,7 +9,7 @@ struct LevelGraph {
         let edge: Int32
     }
 
-    /// 1 if the nodes are split, otherwise 0. The node of a vertex is `vertex >> shift`.
+    /// 1 if the nodes are split, otherwise 0; the node of a vertex is `vertex >> shift`.
     let shift: Int
     private(set) var arcs: [Arc] = []
     private var bounds: [Int32] = [0]
@@ -19,6 +19,7 @@ struct LevelGraph {
     init(_ graph: DependencyGraph, kinds: UInt8, isSplit: Bool, includes: [Bool]) {
         shift = isSplit ? 1 : 0
         bounds.reserveCapacity(graph.nodeCount << shift + 1)
+        arcs.reserveCapacity(graph.edges.count + shift * graph.nodeCount)
         for vertex in 0..<graph.nodeCount << shift {
             let (node, isCommit) = (vertex >> shift, vertex & 1 == 1)
             var index = includes[node] ? graph.firstEdges[node] : -1
@@ -125,7 +126,7 @@ struct LevelGraph {
         while true {
             let order = cycle.indices.sorted { (cycle[$0].from, $0) < (cycle[$1].from, $1) }
             guard let (low, high) = zip(order, order.dropFirst()).first(where: { cycle[$0].from == cycle[$1].from })
-            else { return Array(cycle[order[0]...] + cycle[..<order[0]]) }
+            else { return joiningClientOrders(cycle[order[0]...] + cycle[..<order[0]]) }
             // The walk passes the start and the commit of a transaction separately. One of its two loops is forbidden.
             if cycle[low].kind == .rw && cycle[high - 1].kind == .rw {
                 cycle.removeSubrange(low..<high)
@@ -133,5 +134,18 @@ struct LevelGraph {
                 cycle = Array(cycle[low..<high])
             }
         }
+    }
+
+    /// Leaves out the transactions in the middle of a chain of process or real-time edges, since both are transitive.
+    private static func joiningClientOrders(_ edges: ArraySlice<CycleEdge>) -> [CycleEdge] {
+        var joined: [CycleEdge] = []
+        for edge in edges {
+            if edge.kind == joined.last?.kind && (edge.kind == .process || edge.kind == .realTime) {
+                joined[joined.count - 1].to = edge.to
+            } else {
+                joined.append(edge)
+            }
+        }
+        return joined
     }
 }

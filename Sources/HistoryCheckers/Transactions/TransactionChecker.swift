@@ -40,16 +40,25 @@ struct TransactionChecker {
     private mutating func findCycles() {
         let levels = IsolationLevel.all
         guard mayContinue("finding cycles", 0, of: UInt64(levels.count)) else { return }
-        let everything = [Bool](repeating: true, count: graph.nodeCount)
-        let components = LevelGraph(graph, kinds: .max, isSplit: false, includes: everything).components()
-        guard components.count > 0 else { return }
+        // Each order adds edges to the one before, so its cycles contain all of theirs.
+        var candidates = [[Bool]](repeating: [], count: IsolationLevel.Order.allCases.count)
+        var isCyclic = [Bool](repeating: true, count: graph.nodeCount)
+        for order in IsolationLevel.Order.allCases.reversed() {
+            let kinds = IsolationLevel(.serializable, order).edgeKinds | DependencyGraph.Kind.monotonic.bit
+            let components = LevelGraph(graph, kinds: kinds, isSplit: false, includes: isCyclic).components()
+            guard components.count > 0 else { break }
+            isCyclic = components.labels.map { $0 >= 0 }
+            candidates[order.rawValue] = isCyclic
+        }
         // For each transaction, a bit for each level that has found it on a cycle.
         var explained = [UInt16](repeating: 0, count: table.count)
-        for (index, level) in levels.enumerated() {
+        for (index, level) in levels.enumerated() where !candidates[level.order.rawValue].isEmpty {
             guard mayContinue("finding cycles", UInt64(index), of: UInt64(levels.count)) else { return }
+            // A cycle through the order of clients is worth reporting only if it rules out a further level.
+            if level.order != .any && isRuledOut(level) { continue }
             var weaker: UInt16 = 0
             for other in levels.indices where level.implies(levels[other]) { weaker |= 1 << other }
-            var includes = components.labels.map { $0 >= 0 }
+            var includes = candidates[level.order.rawValue]
             for transaction in 0..<table.count where includes[transaction] {
                 includes[transaction] =
                     explained[transaction] & weaker == 0

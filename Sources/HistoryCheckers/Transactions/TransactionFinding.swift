@@ -6,7 +6,7 @@ struct TransactionFinding {
     /// What happened; `T1` and `T2` stand for the first two `transactions`.
     let summary: String
     var transactions: [Int32] = []
-    /// Cycles of which every version order has at least one. The first one gives the anomaly its name.
+    /// Cycles of which every version order has at least one; the first one gives the anomaly its name.
     var cycles: [[CycleEdge]] = []
     /// How often it was found.
     var count: Int = 1

@@ -16,7 +16,7 @@ struct TransactionTable {
         var finalWrite: Int32 = -1
         /// For a read, the version that it saw: a final write of another transaction, `initial` or `noVersion`.
         var source: Int32 = noVersion
-        /// For a read of a list, the number of elements before the transaction's own. For an append, its index in the
+        /// For a read of a list, the number of elements before the transaction's own; for an append, its index in the
         /// longest read, or `unread`.
         var position: Int32 = unread
         let isWrite: Bool
@@ -47,8 +47,8 @@ struct TransactionTable {
     /// Whether all reads of a list are prefixes of the longest one, which has no duplicates.
     var isOrdered: [Bool] = []
     var findings: [TransactionFinding] = []
-    private var writeIndex: HashIndex = HashIndex()
-    private var writes: [Int32] = []
+    /// The writes of each key, sorted by value; unlike one hash table, these stay in the cache while a key is in use.
+    private var writes: Groups = Groups()
     private let names: (read: Value, write: Value)
 
     var count: Int { outcomes.count }
@@ -56,12 +56,10 @@ struct TransactionTable {
     init(_ history: History, areLists: Bool, initialValue: Value) throws(History.FormatError) {
         (self.history, self.areLists, self.initialValue) = (history, areLists, initialValue)
         names = (history.values.keyword("r"), history.values.keyword(areLists ? "append" : "w"))
-        var latestWrites: [Int32] = []
-        for index in history.records.indices {
-            try add(history.records[index])
-            latestWrites += repeatElement(-1, count: keys.count - latestWrites.count)
-            linkWrites(of: index, &latestWrites)
-        }
+        for index in history.records.indices { try add(history.records[index]) }
+        var latestWrites = [Int32](repeating: -1, count: keys.count)
+        for transaction in 0..<count { linkWrites(of: transaction, &latestWrites) }
+        indexWrites()
     }
 
     func stepRange(of transaction: Int) -> Range<Int> { Int(bounds[transaction])..<Int(bounds[transaction + 1]) }
@@ -70,9 +68,13 @@ struct TransactionTable {
 
     /// The step that wrote a value.
     func write(of value: Value, to key: Int32) -> Int32? {
-        writeIndex.find(HashIndex.mix(HashIndex.mix(0, UInt64(key)), value)) {
-            self[writes[$0]].key == key && self[writes[$0]].value == value
-        }.map { writes[$0] }
+        let range = writes.range(Int(key))
+        var (low, high) = (range.lowerBound, range.upperBound)
+        while low < high {
+            let middle = (low + high) / 2
+            if self[writes.members[middle]].value < value { low = middle + 1 } else { high = middle }
+        }
+        return low < range.upperBound && self[writes.members[low]].value == value ? writes.members[low] : nil
     }
 
     func text(_ value: Value) -> String { history.values.text(value, limit: 100) }
@@ -156,25 +158,34 @@ struct TransactionTable {
         return history.error(at: event, "expected a list of steps of the forms \(form), but found \(text(value))")
     }
 
-    /// Indexes the writes of a transaction, and connects each step with the writes of the same key.
+    /// Connects each step of a transaction with its writes of the same key.
     private mutating func linkWrites(of transaction: Int, _ latest: inout [Int32]) {
         let range = stepRange(of: transaction)
         for index in range {
             let step = steps[index]
             if latest[Int(step.key)] >= range.lowerBound { steps[index].previousWrite = latest[Int(step.key)] }
-            guard step.isWrite else { continue }
-            latest[Int(step.key)] = Int32(index)
-            let earlier = write(of: step.value, to: step.key)
-            if earlier != nil || !areLists && step.value == initialValue {
-                markAmbiguous(step, earlier)
-            } else {
-                writeIndex.add(HashIndex.mix(HashIndex.mix(0, UInt64(step.key)), step.value))
-                writes.append(Int32(index))
-            }
+            if step.isWrite { latest[Int(step.key)] = Int32(index) }
         }
         for index in range where latest[Int(steps[index].key)] >= range.lowerBound {
             steps[index].finalWrite = latest[Int(steps[index].key)]
         }
+    }
+
+    private mutating func indexWrites() {
+        var writes = Groups(steps.count, into: keys.count) { steps[$0].isWrite ? Int(steps[$0].key) : -1 }
+        for key in 0..<keys.count {
+            writes.sort(key) { (self[$0].value, $0) < (self[$1].value, $1) }
+            var previous: Int32?
+            for write in writes[key] {
+                if let previous, self[previous].value == self[write].value {
+                    markAmbiguous(self[write], previous)
+                } else if !areLists && self[write].value == initialValue {
+                    markAmbiguous(self[write], nil)
+                }
+                previous = write
+            }
+        }
+        self.writes = writes
     }
 
     private mutating func markAmbiguous(_ step: Step, _ earlier: Int32?) {

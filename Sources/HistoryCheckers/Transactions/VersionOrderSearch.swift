@@ -2,8 +2,8 @@
 ///
 /// The problem is NP-complete, but real time predicts most of the answer. The search keeps a topological order of the
 /// graph, which implies a version order. Where two neighboring versions contradict it, the search assumes an order for
-/// that pair and adds the resulting edges. A cycle reverses the latest assumption that it rests on. If it rests on none,
-/// the cycles that led to it prove that no order exists.
+/// that pair and adds the resulting edges. A cycle reverses the latest assumption that it rests on. If it rests on
+/// none, the cycles that led to it prove that no order exists.
 ///
 /// Source: Papadimitriou, "The Serializability of Concurrent Database Updates", 1979 (polygraphs); Ginsberg, "Dynamic
 /// Backtracking", 1993; Marchetti-Spaccamela et al., "Maintaining a Topological Order Under Edge Insertions", 1996.
@@ -21,7 +21,7 @@ struct VersionOrderSearch {
         let later: Int32
         /// The conflict that rules out the opposite order; -1 for a free choice.
         var conflict: Int32 = -1
-        /// For a forced assumption, the choices that force it. For a choice, the assumptions that it forces.
+        /// For a forced assumption, the choices that force it; for a choice, the assumptions that it forces.
         var related: [Int32] = []
         var isActive: Bool = true
     }
@@ -57,8 +57,8 @@ struct VersionOrderSearch {
     private var conflicts: [Conflict] = []
     private var assumedArcs: [AssumedArc] = []
     private var firstAssumedArcs: [Int32]
-    /// How the current search reached each vertex: the previous vertex or -1, and an arc or the complement of an assumed
-    /// one.
+    /// How the current search reached each vertex: the previous vertex or -1, and an arc or the complement of an
+    /// assumed one.
     private var origins: [(vertex: Int32, arc: Int32)]
     private var reached: [Int32] = []
     private var work: UInt64 = 0
@@ -151,7 +151,7 @@ struct VersionOrderSearch {
         pending.append(version)
     }
 
-    /// The next version of the key, if it starts before this one commits, or commits before a reader of this one starts.
+    /// The key's next version, if it starts before this one commits, or commits before a reader of this one starts.
     private mutating func contradictingSuccessor(of version: Int32) -> Int32? {
         let slot = Int(slots[Int(version)]) + 1
         guard slot < versions.range(Int(table[version].key)).upperBound else { return nil }
@@ -166,7 +166,7 @@ struct VersionOrderSearch {
         return nil
     }
 
-    /// Adds the edges of an assumption. On a cycle, it returns the choices that the cycle rests on, the latest last.
+    /// Adds the edges of an assumption; on a cycle, returns the choices that the cycle rests on, the latest last.
     private mutating func assume(_ assumption: Assumption) -> [Int32]? {
         let index = Int32(assumptions.count)
         assumptions.append(assumption)
@@ -185,7 +185,7 @@ struct VersionOrderSearch {
 
     /// Adds an arc of the latest assumption, and moves its target and all that follows from it behind its source.
     private mutating func insert(from source: Int, to target: Int, read: Int32) -> [Int32]? {
-        work += 8
+        work += 16
         assumedArcs.append(
             AssumedArc(
                 to: Int32(target), next: firstAssumedArcs[source], assumption: Int32(assumptions.count - 1), read: read)
