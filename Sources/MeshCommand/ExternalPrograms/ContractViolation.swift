@@ -1,4 +1,5 @@
 import MeshCore
+import ProgramProtocol
 import Synchronization
 
 /// A program's violation of the line protocol, as opposed to a bug in the distributed protocol that it implements.
@@ -17,6 +18,23 @@ struct ContractViolation: Error, Sendable {
     var errors = ""
 
     init(_ kind: Kind, _ text: String) { (self.kind, self.text) = (kind, text) }
+
+    /// - Parameter timeout: The time that the program had for the step.
+    init(_ error: StepError, timeout: Duration) {
+        func shown(_ line: ArraySlice<UInt8>) -> String {
+            Self.short(String(decoding: line.prefix(1_000), as: UTF8.self))
+        }
+        switch error {
+        case .closed: self.init(.exited, "closed its standard output")
+        case .silent(let tail):
+            let wrote = tail.isEmpty ? "" : "; the end of its output is \"\(shown(tail[...]))\""
+            self.init(.silent, "did not end a step within \(timeout)\(wrote)")
+        case .tooLong: self.init(.rubbish, "wrote more than 64 MiB in one step")
+        case .notAnObject(let line): self.init(.rubbish, "wrote a line that is no JSON object: \"\(shown(line))\"")
+        case .unknownEffect(let line): self.init(.unknown, "wrote an unknown effect: \"\(shown(line))\"")
+        case .malformed(let line, let reason): self.init(.unknown, "wrote \"\(shown(line))\", which \(reason)")
+        }
+    }
 
     /// The input and the last lines of standard error.
     var evidence: [String] {

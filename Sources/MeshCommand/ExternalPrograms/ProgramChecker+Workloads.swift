@@ -1,13 +1,17 @@
 import Foundation
+import HistoryCheckers
 import MeshCore
+import ProgramProtocol
 import Scenarios
 import Simulator
+import Synchronization
 
 /// A client call with its response, if any.
 struct RecordedCall: Sendable {
     var call: ProgramCall
     var context: EventContext
-    var answer: (body: Bytes, time: Instant)?
+    /// The response, and the number of calls that began before it.
+    var answer: (body: Bytes, time: Instant, callCount: Int)?
 
     var operation: TestOperation {
         var operation = call.operation(at: "\(context.node)", context.time, answeredBy: answer?.body)
@@ -17,26 +21,27 @@ struct RecordedCall: Sendable {
     }
 }
 
+/// Why the latest check of the workloads decided nothing.
+///
+/// A checker cannot change during its final check, which alone sees the final reads, so this is a reference.
+final class UndecidedCheck: Sendable {
+    let reason: Mutex<String?> = Mutex(nil)
+}
+
 // MARK: - Clients
 
 extension ProgramChecker {
     mutating func record(_ call: ProgramCall, _ context: EventContext) {
         callIndices[call.id] = calls.count
         calls.append(RecordedCall(call: call, context: context))
+        if call.workload.isChecked, !workloads.contains(call.workload) { workloads.append(call.workload) }
     }
 
-    func violation(of property: Property, atEndOf simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+    func workloadViolation(atEndOf simulation: borrowing Simulation<ProgramNode>) -> Violation? {
         // The final reads happen in a separate branch of the run.
         var branch = copy simulation
         var observer = FinalReadObserver(environment: self)
         return observer.checkWorkloads(&branch)
-    }
-
-    /// The workloads that clients have called, in order of their first call.
-    var workloadNames: [Bytes] {
-        var names: [Bytes] = []
-        for call in calls where !names.contains(call.call.workload) { names.append(call.call.workload) }
-        return names
     }
 
     /// Why the responses to one of the workloads prove nothing; `nil` if all were tested.
@@ -44,64 +49,79 @@ extension ProgramChecker {
         guard !calls.isEmpty else {
             return UntestedReason(reason: "no client called the program", advice: "add clients: \"workload program\"")
         }
-        for name in workloadNames {
-            let history = calls.filter { $0.call.workload == name }.map(\.operation)
-            guard let missing = (try? TestWorkloads.make("\(name)"))?.missingEvidence(in: history) else { continue }
+        guard !workloads.isEmpty else {
             return UntestedReason(
-                reason: "in \(name), \(missing)",
-                advice: "name a workload that the program serves, and let it run longer")
+                reason: "the operations are the program's own, and have no model",
+                advice: "name a \"model\" or one of Maelstrom's workloads, or check the nodes' states instead")
         }
-        return nil
+        return undecided.reason.withLock { $0 }.map {
+            UntestedReason(reason: $0, advice: "name a workload that the program serves, and let it run longer")
+        }
     }
 }
 
 extension FinalReadObserver {
     private var calls: [RecordedCall] { environment.calls }
 
-    /// How long `mesh test` waits without faults or requests before its final reads.
-    private static let recovery = Interval.seconds(10)
-
     fileprivate mutating func checkWorkloads(_ simulation: inout Simulation<ProgramNode>) -> Violation? {
         let (end, count) = (simulation.now, calls.count)
         guard checkResponses(&simulation) != nil else { return nil }
         // Some programs exchange state only every few seconds, so a value is lost only if it is still missing then.
-        environment.calls.removeSubrange(count...)
-        _ = RealTimeRunner.run(&simulation, until: end + Self.recovery - ProgramChecker.settlingTime, observing: &self)
+        // A queue stays drained, whereas other final reads are repeated.
+        if !environment.workloads.contains(where: { $0.model == .totalQueue }) {
+            environment.calls.removeSubrange(count...)
+        }
+        let recovery = (environment.published?.declaration ?? ProgramDeclaration()).settlingTime
+        let later = max(end + recovery - ProgramChecker.settlingTime, simulation.now)
+        _ = RealTimeRunner.run(&simulation, until: later, observing: &self)
         return checkResponses(&simulation)
     }
 
     private mutating func checkResponses(_ simulation: inout Simulation<ProgramNode>) -> Violation? {
         let running = simulation.nodes.filter { simulation.status(of: $0) == .running }
-        for name in environment.workloadNames {
-            guard let workload = try? TestWorkloads.make("\(name)") else { continue }
-            for node in running {
-                var last: TestOperation?
-                while let body = workload.finalRequest(after: last) {
-                    last = finalRead(node, Bytes(Array(CanonicalJSON.text(body))), name, &simulation)
-                    guard last == nil else { continue }
-                    let evidence = simulation.eventContext(at: node).evidence("is silent")
-                    return Violation(
-                        ProgramChecker.workload, "\(node) \(ContractViolation.noFinalResponse)", evidence: [evidence])
-                }
+        let known = environment.violations.count
+        var undecided: String?
+        for workload in environment.workloads {
+            for node in running where !makeFinalReads(of: workload, at: node, &simulation) {
+                if environment.violations.count > known { return environment.violations[known] }
+                let evidence = simulation.eventContext(at: node).evidence("is silent")
+                return Violation(
+                    ProgramChecker.workload, "\(node) \(ContractViolation.noFinalResponse)", evidence: [evidence])
             }
-            let history = calls.filter { $0.call.workload == name }.map { call in
-                var operation = call.operation
-                // An update that was acknowledged by a node that is down or cut off may never have left that node.
-                if operation.isEventualUpdate, operation.outcome == .succeeded, !running.contains(call.context.node) {
-                    operation.answer = nil
-                }
-                return operation
+            switch ProgramHistory(calls, of: workload, running: running).check() {
+            case .broken(let violation): return violation
+            case .unknown(let reason):
+                undecided = undecided ?? "in \(workload.model?.name ?? "\(workload.name)"), \(reason)"
+            case .holds: break
             }
-            if let finding = workload.check(history).first { return Self.violation(finding) }
         }
+        environment.undecided.reason.withLock { $0 = undecided }
         return nil
+    }
+
+    /// Returns whether a node answers the final reads of a workload.
+    private mutating func makeFinalReads(
+        of workload: ProgramWorkload, at node: NodeID, _ simulation: inout Simulation<ProgramNode>
+    ) -> Bool {
+        if let model = workload.model {
+            guard let name = model.finalOperation else { return true }
+            return finalRead(node, Bytes("{\"type\":\"\(name)\",\"client\":0,\"random\":0}"), workload, &simulation)
+                != nil
+        }
+        guard let generator = try? TestWorkloads.make("\(workload.name)") else { return true }
+        var last: TestOperation?
+        while let body = generator.finalRequest(after: last) {
+            last = finalRead(node, Bytes(Array(CanonicalJSON.text(body))), workload, &simulation)
+            if last == nil { return false }
+        }
+        return true
     }
 
     /// Sends a final read to a node, with up to three attempts.
     ///
     /// - Returns: The successful operation; `nil` if there is none.
     private mutating func finalRead(
-        _ node: NodeID, _ body: Bytes, _ workload: Bytes, _ simulation: inout Simulation<ProgramNode>
+        _ node: NodeID, _ body: Bytes, _ workload: ProgramWorkload, _ simulation: inout Simulation<ProgramNode>
     ) -> TestOperation? {
         for _ in 0..<3 {
             let id = UInt64.max - UInt64(calls.count)
@@ -114,16 +134,6 @@ extension FinalReadObserver {
             if calls[index].operation.outcome == .succeeded { return calls[index].operation }
         }
         return nil
-    }
-
-    private static func violation(_ finding: TestFinding) -> Violation {
-        let evidence = finding.evidence.map { operation, remark in
-            let node = NodeID(UInt64(operation.node.dropFirst()) ?? 0)
-            return Evidence(
-                event: operation.event, time: operation.called, node: node, operation.text + remark)
-        }
-        return Violation(ProgramChecker.workload, "\(finding.property): \(finding.text)", evidence: evidence)
-            .labeled(Bytes(finding.property))
     }
 }
 
@@ -154,5 +164,6 @@ extension ProgramChecker {
         simulation[node].program?.end()
         serviceReplies.removeAll { $0.node == node }
         eventCounts[node] = nil
+        published?.latest[node] = nil
     }
 }

@@ -1,5 +1,5 @@
-import Foundation
 import MeshCore
+import ProgramProtocol
 import Synchronization
 
 /// The inputs and responses of a node since its last start, and the process that produced them.
@@ -8,32 +8,30 @@ import Synchronization
 /// replays the inputs up to that point. The same inputs must then produce the same responses.
 final class ProgramIncarnation: Sendable {
     private struct LockedState: Sendable {
-        var lines: [[UInt8]] = []
-        var responses: [ProgramResponse] = []
+        var steps: [(line: [UInt8], response: ProgramResponse)] = []
         var process: ProgramProcess?
-        /// Whether the process can reset itself to serve another incarnation.
-        var isReusable = false
+        var parser: ResponseParser
+        /// Whether the process has served another incarnation before.
+        var isReused: Bool = false
+        /// The violation that ended the process.
+        var fault: ContractViolation?
     }
 
-    private let command: String
+    let command: String
+    private let nodes: [NodeID]
     private let state: Mutex<LockedState>
 
     /// The timeout for one response; the first gets longer, because the program may need to be compiled.
-    static let timeout = Mutex(Duration.seconds(10))
-    private static let startTimeout = Duration.seconds(60)
+    private static let stepTimeout: Duration = .seconds(10)
+    private static let startTimeout: Duration = .seconds(60)
 
-    init(_ command: String) {
-        self.command = command
-        self.state = Mutex(LockedState())
-    }
-
-    private init(_ command: String, _ state: sending LockedState) {
-        self.command = command
-        self.state = Mutex(state)
+    init(_ command: String, among nodes: [NodeID]) {
+        (self.command, self.nodes) = (command, nodes)
+        state = Mutex(LockedState(parser: ResponseParser(among: nodes)))
     }
 
     deinit {
-        let (process, isReusable) = state.withLock { ($0.process, $0.isReusable) }
+        let (process, isReusable) = state.withLock { ($0.process, $0.isReused || $0.parser.isReusable == true) }
         guard let process else { return }
         if isReusable { ProgramPool.put(process) } else { process.end() }
     }
@@ -42,68 +40,69 @@ final class ProgramIncarnation: Sendable {
     /// one.
     ///
     /// - Parameter isAwaited: Whether to wait until a real-time program is ready.
-    func response(
-        _ line: [UInt8], after position: Int, isAwaited: Bool = true,
-        _ read: ([ArraySlice<UInt8>]) throws(ContractViolation) -> ProgramResponse
-    ) -> (ProgramResponse, ProgramIncarnation) {
-        let other: ProgramResponse? = state.withLock { state in
-            if position == state.lines.count { return Self.next(line, command, isAwaited, &state, read) }
-            return state.lines[position] == line ? state.responses[position] : nil
-        }
-        if let other { return (other, self) }
-        let (lines, responses) = state.withLock { (Array($0.lines[..<position]), Array($0.responses[..<position])) }
-        var branch = LockedState()
-        for (index, past) in lines.enumerated() {
-            let response = Self.next(past, command, isAwaited, &branch, read)
-            guard response.isSame(as: responses[index]) else {
-                var fault = ContractViolation(.different, "answers the same inputs differently the second time")
-                fault.input = String(decoding: past, as: UTF8.self)
-                return (ProgramResponse(fault), ProgramIncarnation(command, branch))
+    func response(_ line: [UInt8], after position: Int, isAwaited: Bool) -> (ProgramResponse, ProgramIncarnation) {
+        let known: ProgramResponse? = state.withLock { state in
+            guard position == state.steps.count else {
+                return state.steps[position].line == line ? state.steps[position].response : nil
             }
+            let response = next(line, isFirst: position == 0, isAwaited, &state)
+            state.steps.append((line, response))
+            return response
         }
-        let response = Self.next(line, command, isAwaited, &branch, read)
-        return (response, ProgramIncarnation(command, branch))
+        if let known { return (known, self) }
+        let branch = ProgramIncarnation(command, among: nodes)
+        for (index, past) in state.withLock({ Array($0.steps[..<position]) }).enumerated()
+        where !branch.response(past.line, after: index, isAwaited: isAwaited).0.isSame(as: past.response) {
+            var fault = ContractViolation(.different, "answers the same inputs differently the second time")
+            fault.input = String(decoding: past.line, as: UTF8.self)
+            return (ProgramResponse(fault: fault), branch)
+        }
+        return branch.response(line, after: position, isAwaited: isAwaited)
     }
 
+    /// Starts the program as the first node, with an empty disk, unless it has been started.
+    func start() -> ProgramResponse {
+        let input = ProgramInput.start(nodes[0], among: nodes, ProgramDisk())
+        return response(input.line(now: .zero, random: 0), after: 0, isAwaited: true).0
+    }
+
+    /// Returns the response of a started program to an input that does not change its state, without recording it.
+    func query(_ line: [UInt8]) -> ProgramResponse { state.withLock { next(line, isFirst: false, true, &$0) } }
+
     /// Sends an input to the process, and kills the process if it violates the contract.
-    private static func next(
-        _ line: [UInt8], _ command: String, _ isAwaited: Bool, _ state: inout LockedState,
-        _ read: ([ArraySlice<UInt8>]) throws(ContractViolation) -> ProgramResponse
+    private func next(
+        _ line: [UInt8], isFirst: Bool, _ isAwaited: Bool, _ state: inout LockedState
     ) -> ProgramResponse {
-        let isFirst = state.lines.isEmpty
-        let stepTimeout = timeout.withLock { $0 }
-        let limit = isFirst ? max(startTimeout, stepTimeout) : stepTimeout
-        state.lines.append(line)
-        var response: ProgramResponse
         do throws(ContractViolation) {
             if isFirst, !isAwaited, RealTimeProgram.isKnown(command) {
-                let program = RealTimeProgram(try ProgramProcess(command), sent: line)
-                state.responses.append(ProgramResponse(program))
-                return ProgramResponse(program)
+                return ProgramResponse(program: RealTimeProgram(try ProgramProcess(command), sent: line))
             }
             if isFirst {
                 state.process = ProgramPool.take(command)
-                state.isReusable = state.process != nil
+                state.isReused = state.process != nil
                 if state.process == nil { state.process = try ProgramProcess(command) }
             }
-            guard let lines = try state.process?.exchange(line, timeout: limit) else { return ProgramResponse() }
-            if let process = state.process, isFirst, let last = lines.last, ProgramProcess.isMessage(last) {
+            let timeout = isFirst ? Self.startTimeout : Self.stepTimeout
+            guard let lines = try state.process?.exchange(line, timeout: timeout) else {
+                return ProgramResponse(fault: state.fault)
+            }
+            if isFirst, let process = state.process, let last = lines.last, ProgramProcess.isMessage(last) {
                 state.process = nil
                 RealTimeProgram.record(command, isRealTime: true)
-                response = ProgramResponse(RealTimeProgram(process, after: lines))
-            } else {
-                response = try read(lines)
+                return ProgramResponse(program: RealTimeProgram(process, after: lines))
             }
-            if isFirst, response.isReusable { state.isReusable = true }
+            do {
+                return ProgramResponse(effects: try state.parser.effects(in: lines))
+            } catch {
+                throw ContractViolation(error, timeout: timeout)
+            }
         } catch {
             var fault = error
             fault.input = String(decoding: line.dropLast(), as: UTF8.self)
             fault.errors = state.process?.errorText ?? ""
             state.process?.end()
-            state.process = nil
-            response = ProgramResponse(fault)
+            (state.process, state.fault) = (nil, fault)
+            return ProgramResponse(fault: fault)
         }
-        state.responses.append(response)
-        return response
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 import Scenarios
 
 // Support for nodes whose program was written for Maelstrom.
@@ -32,7 +33,8 @@ extension ProgramNode {
                 return outbox.output(.answer(KeyValueStore.Reply(to: request, nil)))
             }
             ask(.request(request), request.id, by: Int(truncatingIfNeeded: request.id >> 32), body, &outbox)
-        case .command(.operation(let operation)): ask(call(for: operation), &outbox)
+        case .command(.operation(let operation)):
+            do { ask(try call(for: operation), &outbox) } catch { fail(error, &outbox) }
         case .command(.call(let call)): ask(call, &outbox)
         case .command(.reply(let line)):
             // Another node's reply to a client of this node.
@@ -45,25 +47,6 @@ extension ProgramNode {
             }
         case .timer, .persisted, .restarted: break
         }
-    }
-
-    /// Generates the client request for an operation.
-    mutating func call(for operation: ProgramOperation) -> ProgramCall {
-        var generator = TestRandom(seed: random.bits(.programCall, operation.id))
-        let name = "\(operation.workload)"
-        var workload = workloads[name] ?? (try? TestWorkloads.make(name)) ?? EchoTest()
-        let body = workload.next(operation.client, operation.number, &generator)
-        workloads[name] = workload
-        return ProgramCall(
-            workload: operation.workload, client: operation.client, id: operation.id,
-            body: Bytes(Array(CanonicalJSON.text(body))))
-    }
-
-    /// Outputs the response to a call, and passes it to the workload.
-    mutating func answer(_ id: UInt64, _ body: Bytes, _ outbox: inout Effects) {
-        outbox.output(.answered(id, body))
-        guard let call = calls.removeValue(forKey: id) else { return }
-        workloads["\(call.workload)"]?.didComplete(call.operation(at: "\(self.id)", .zero, answeredBy: body))
     }
 
     // MARK: To the program
@@ -101,7 +84,8 @@ extension ProgramNode {
     }
 
     private mutating func send(_ source: String, _ body: Bytes, _ outbox: inout Effects) {
-        send(Bytes("{\"src\":\(Self.quoted(Bytes(source))),\"dest\":\"\(id)\",\"body\":\(Self.text(body))}"), &outbox)
+        let head = Array("{\"src\":".utf8) + JSON.text(source).encoded(.minimal) + ",\"dest\":\"\(id)\",\"body\":".utf8
+        send(Bytes(head + body.slice + "}".utf8), &outbox)
     }
 
     private mutating func send(_ line: Bytes, _ outbox: inout Effects) {
@@ -115,7 +99,7 @@ extension ProgramNode {
 
     private mutating func handleOutput(_ text: Bytes, _ outbox: inout Effects) {
         guard let line = MaelstromMessage(text) else {
-            return fail(ProgramProcess.invalidOutput(text.storage[...]), &outbox)
+            return fail(.malformedMessage(text.storage), &outbox)
         }
         guard node(line.source) != nil || line.source.hasPrefix("c") else {
             return fail(.forged(line.source), &outbox)
@@ -123,7 +107,7 @@ extension ProgramNode {
         let body = Bytes(Array(CanonicalJSON.text(line.body)))
         if let node = node(line.destination) {
             let source = line.source == "\(id)" ? Bytes() : Bytes(line.source)
-            return outbox.send(ProgramMessage(json: line.body, from: source), to: node)
+            return outbox.send(ProgramMessage(body, type: line.body["type"] as? String, from: source), to: node)
         }
         if MaelstromServices.names.contains(line.destination) { return outbox.output(.external(text)) }
         guard line.isForClient else {
@@ -200,9 +184,4 @@ enum LinKVTranslation {
         case let other?: Bytes(MaelstromServices.text(other))
         }
     }
-}
-
-extension Random.Purpose {
-    /// The random stream for client requests.
-    fileprivate static var programCall: Random.Purpose { Random.Purpose(0x3004) }
 }

@@ -1,5 +1,5 @@
-import Foundation
 import MeshCore
+import ProgramProtocol
 import Scenarios
 
 /// A node that delegates its steps to an external program over standard input and output.
@@ -23,7 +23,8 @@ struct ProgramNode: StateMachine {
     private var ticket: UInt64 = 0
     private var awaited: [(ticket: UInt64, name: Int64)] = []
     private(set) var term: UInt64?
-    private(set) var facts: [Fact] = []
+    private(set) var state: ProgramState?
+    private(set) var declaration: ProgramDeclaration?
     /// Whether the program has violated the contract.
     private var isDead = false
     /// The request generators, by workload name.
@@ -45,29 +46,40 @@ struct ProgramNode: StateMachine {
         nodes = plan.nodes
         operations = plan.operations
         random = plan.random
-        incarnation = ProgramIncarnation(plan.operand.description)
+        incarnation = ProgramIncarnation(plan.operand.description, among: plan.nodes)
     }
+
+    /// The command that starts the program.
+    var command: String { incarnation.command }
 
     mutating func restore(_ stable: ProgramDisk) { disk = stable }
 
     mutating func step(_ input: consuming Input<ProgramNode>, at now: Instant, into outbox: inout Effects) {
         guard !isDead else { return }
-        if program != nil, case .command(.request(let request)) = copy input, request.isAboutSession {
+        guard program == nil else {
+            guard case .command(.request(let request)) = copy input, request.isAboutSession else {
+                return stepRealTime(input, &outbox)
+            }
             return outbox.output(.answer(KeyValueStore.Reply(to: request, nil)))
         }
-        guard program == nil else { return stepRealTime(input, &outbox) }
-        guard let text = text(of: input, &outbox) else { return }
-        let bits = random.bits(.programInput, UInt64(position)) >> 11
-        let line = "{\"input\":\(text),\"now\":\(Self.milliseconds(now)),\"random\":\(bits)}\n"
-        // Do not wait for a restarting node, because the other nodes keep running in real time.
-        let (answer, incarnation) = incarnation.response(Array(line.utf8), after: position, isAwaited: now == .zero) {
-            [nodes] lines throws(ContractViolation) in try ProgramResponse(lines, among: nodes)
+        do throws(ContractViolation) {
+            guard let input = try translate(input, &outbox) else { return }
+            let line = input.line(now: now, random: random.bits(.programInput, UInt64(position)) >> 11)
+            let response: ProgramResponse
+            // Do not wait for a restarting node, because the other nodes keep running in real time.
+            (response, incarnation) = incarnation.response(line, after: position, isAwaited: now.nanoseconds == 0)
+            position += 1
+            program = response.program
+            // This module is not optimised, so an iterator would cost more than the effect.
+            var index = 0
+            while index < response.effects.count {
+                try perform(response.effects[index], at: now, &outbox)
+                index += 1
+            }
+            if let fault = response.fault { throw fault }
+        } catch {
+            fail(error, &outbox)
         }
-        self.incarnation = incarnation
-        position += 1
-        program = answer.program
-        for action in answer.actions { perform(action, at: now, &outbox) }
-        if let fault = answer.fault { fail(fault, &outbox) }
         if program != nil { prepare(&outbox) }
     }
 
@@ -76,76 +88,86 @@ struct ProgramNode: StateMachine {
         outbox.output(.fault(fault))
     }
 
-    /// Encodes an input as JSON members; `nil` if the program does not need it.
-    private mutating func text(of input: consuming Input<ProgramNode>, _ outbox: inout Effects) -> String? {
+    /// Returns the input for the program; `nil` if it does not need one.
+    private mutating func translate(
+        _ input: consuming Input<ProgramNode>, _ outbox: inout Effects
+    ) throws(ContractViolation) -> ProgramInput? {
         switch input {
-        case .restarted:
-            let names = nodes.map { "\"\($0)\"" }.joined(separator: ",")
-            let records = disk.records.map { Self.text($0.text) }.joined(separator: ",")
-            // A Maelstrom program reads this line as its "init" message, and its reply identifies it as one.
-            let body = "{\"type\":\"init\",\"msg_id\":1,\"node_id\":\"\(id)\",\"node_ids\":[\(names)]}"
-            return "\"start\",\"node\":\"\(id)\",\"nodes\":[\(names)],\"disk\":[\(records)],"
-                + "\"src\":\"c0\",\"dest\":\"\(id)\",\"body\":\(body)"
-        case .receive(let message, from: let peer):
-            return "\"message\",\"from\":\"\(peer)\",\"message\":\(Self.text(message.text))"
-        case .timer(let timer): return "\"timer\",\"timer\":\(Self.quoted(timer.name))"
+        case .restarted: return .start(id, among: nodes, disk)
+        case .receive(let message, from: let peer): return .message(message, from: peer)
+        case .timer(let timer): return .timer(timer)
         case .command(.request(let request)):
             requests[request.id] = (request.operation, requests[request.id] != nil)
-            return Self.text(of: request)
-        case .command(.operation(let operation)): return text(of: call(for: operation), &outbox)
-        case .command(.call(let call)): return text(of: call, &outbox)
+            return .request(request)
+        case .command(.operation(let operation)): return begin(try call(for: operation), &outbox)
+        case .command(.call(let call)): return begin(call, &outbox)
         case .command(.reply), .command(.event): return nil
         case .persisted(let ticket):
             guard let index = awaited.lastIndex(where: { $0.ticket <= ticket.rawValue }) else { return nil }
             let name = awaited[index].name
             awaited.removeFirst(index + 1)
-            return "\"durable\",\"ticket\":\(name)"
+            return .durable(ticket: name)
         }
     }
 
-    private mutating func text(of call: ProgramCall, _ outbox: inout Effects) -> String {
+    private mutating func begin(_ call: ProgramCall, _ outbox: inout Effects) -> ProgramInput {
         calls[call.id] = call
         outbox.output(.asked(call))
-        return "\"call\",\"id\":\"\(call.id)\",\"body\":\(Self.text(call.body))"
+        return .call(call.id, body: call.body)
     }
 
-    private static func text(of request: KeyValueStore.Request) -> String {
-        let stamp = request.commandID.map { "\"session\":\($0.session),\"sequence\":\($0.sequence)," } ?? ""
-        let head = "\"request\",\"id\":\"\(request.id)\",\(stamp)\"op\""
-        switch request.operation {
-        case .get(let key): return "\(head):\"get\",\"key\":\(quoted(key))"
-        case .put(let key, let value): return "\(head):\"put\",\"key\":\(quoted(key)),\"value\":\(quoted(value))"
-        case .delete(let key): return "\(head):\"delete\",\"key\":\(quoted(key))"
-        case .compareAndSwap(let key, let expected, let value):
-            let old = expected.map { quoted($0) } ?? "null"
-            return "\(head):\"cas\",\"key\":\(quoted(key)),\"expected\":\(old),\"value\":\(quoted(value))"
-        case .openSession: return "\(head):\"open\""
-        case .closeSession(let session): return "\(head):\"close\",\"session\":\(session)"
-        }
-    }
-
-    private mutating func perform(_ action: ProgramResponse.Action, at now: Instant, _ outbox: inout Effects) {
-        switch action {
+    private mutating func perform(
+        _ effect: ProgramEffect, at now: Instant, _ outbox: inout Effects
+    ) throws(ContractViolation) {
+        switch effect {
         case .send(let message, to: let peer): outbox.send(message, to: peer)
-        case .timer(let name, after: let delay?): outbox.setTimer(ProgramTimer(name: name), at: now + delay)
-        case .timer(let name, after: nil): outbox.cancelTimer(ProgramTimer(name: name))
-        case .persist(let text, let replacesAll, let name):
+        case .timer(let timer, after: let delay?): outbox.setTimer(timer, at: now + delay)
+        case .timer(let timer, after: nil): outbox.cancelTimer(timer)
+        case .persist(let record, let name):
             ticket += 1
             if let name { awaited.append((ticket, name)) }
-            outbox.persist(ProgramRecord(text, replacesAll: replacesAll), Ticket(ticket))
-        case .answer(let id, let result):
-            if let text = validationError(to: result, for: id) {
-                return fail(ContractViolation(.unknown, text), &outbox)
+            outbox.persist(record, Ticket(ticket))
+        case .answer(let id, let result): try answer(id, with: result, &outbox)
+        case .value(let id, let json, let result):
+            guard requests[id] == nil || result != nil else {
+                let text = "answered the request \(id) with \(ProgramMessage(json)), but it needs a value as it was put"
+                throw ContractViolation(.unknown, text + ": a text or null")
             }
-            results[id] = result
-            outbox.output(.answer(KeyValueStore.Reply(to: id, result)))
+            guard result == nil || calls[id]?.workload.isOwn == true else {
+                return try answer(id, with: result, &outbox)
+            }
+            answer(id, Bytes(Array("{\"type\":\"ok\",\"value\":".utf8) + json.slice + "}".utf8), &outbox)
         case .reply(let id, let body): answer(id, body, &outbox)
         case .note(let text): outbox.output(.note(text))
         case .agree(let subject, let value): outbox.output(.agree(subject: subject, value: value))
         case .broken(let text): outbox.output(.broken(text))
         case .leads(let term): self.term = term
-        case .facts(let facts): self.facts = facts
+        case .state(let text):
+            guard text != state?.text else { return }
+            state = ProgramState(text: text)
+            if declaration?.sharesState == true { outbox.output(.published(ProgramState(text: text))) }
+        case .declare(let text):
+            guard position == 1, declaration == nil else {
+                throw ContractViolation(.unknown, "may write \"declare\" only once, in its response to \"start\"")
+            }
+            let declared = try ProgramDeclaration(text)
+            declaration = declared
+            outbox.output(.declared(declared, text))
+            if declared.sharesState, let state { outbox.output(.published(state)) }
         }
+    }
+
+    /// Answers a key-value request, or an own operation in the short form.
+    private mutating func answer(
+        _ id: UInt64, with result: KeyValueStore.Result?, _ outbox: inout Effects
+    ) throws(ContractViolation) {
+        if calls[id]?.workload.isOwn == true {
+            // Maelstrom's code 11 means that the operation had no effect.
+            return answer(id, result == .done ? "{\"type\":\"ok\"}" : "{\"code\":11,\"type\":\"error\"}", &outbox)
+        }
+        if let text = validationError(to: result, for: id) { throw ContractViolation(.unknown, text) }
+        results[id] = result
+        outbox.output(.answer(KeyValueStore.Reply(to: id, result)))
     }
 
     /// Explains why a result is not a valid answer to a request; `nil` if it is valid.
@@ -165,19 +187,6 @@ struct ProgramNode: StateMachine {
         case .openSession: "answered the \"open\" \(id) without \"session\""
         case .put, .delete, .compareAndSwap, .closeSession: nil
         }
-    }
-
-    static func text(_ bytes: Bytes) -> String { String(decoding: bytes.slice, as: UTF8.self) }
-
-    /// Encodes bytes as a JSON string.
-    static func quoted(_ bytes: Bytes) -> String {
-        String(decoding: JSON.text(text(bytes)).encoded(.minimal), as: UTF8.self)
-    }
-
-    /// Formats a time in milliseconds, truncated to microseconds so that a floating-point number holds it exactly.
-    private static func milliseconds(_ now: Instant) -> String {
-        let (whole, rest) = max(now.nanoseconds / 1_000, 0).quotientAndRemainder(dividingBy: 1_000)
-        return rest == 0 ? "\(whole)" : "\(whole).\(String("\(1_000 + rest)".dropFirst()))"
     }
 }
 

@@ -1,4 +1,5 @@
 import MeshCore
+import ProgramProtocol
 import Scenarios
 
 /// An input to a node that comes from neither a peer, a timer nor the disk.
@@ -16,7 +17,7 @@ enum ProgramNodeInput: Traceable, FieldListable {
     var description: String {
         switch self {
         case .request(let request): "\(request)"
-        case .operation(let operation): "\(operation.workload)"
+        case .operation(let operation): "\(operation.name)"
         case .call(let call): "\(ProgramMessage(call.body))"
         case .reply(let line): "\(ProgramMessage(line))"
         case .event(.line(let line)): "writes \(ProgramMessage(line))"
@@ -28,7 +29,7 @@ enum ProgramNodeInput: Traceable, FieldListable {
         switch self {
         // No tag, because most programs receive no other kind of command.
         case .request(let request): request.list(into: &sink)
-        case .operation(let operation): sink.tag(1, operation.workload, operation.id)
+        case .operation(let operation): sink.tag(1, operation.name, operation.id)
         case .call(let call): sink.tag(2, call.id, call.body)
         case .reply(let line): sink.tag(3, line)
         case .event(.line(let line)): sink.tag(4, line)
@@ -37,17 +38,24 @@ enum ProgramNodeInput: Traceable, FieldListable {
     }
 }
 
-/// An operation of a Maelstrom workload, such as `broadcast`.
+/// An operation of `workload program`.
 struct ProgramOperation: Sendable {
-    var workload: Bytes
+    /// The word in the `mix`: an own operation, or a workload such as `broadcast`.
+    var name: Bytes
+    var key: Bytes
     var client: Int
     /// A number that is unique in the run, from which values are derived.
     var number: Int
     /// A number that is unique in the run, by which responses are matched.
     var id: UInt64
+    var bits: UInt64
+    /// The `model` and the `consistency` that the scenario states.
+    var model: Bytes?
+    var consistency: Bytes?
 
     init(_ operation: CustomOperation) {
-        workload = operation.name
+        (name, key, bits) = (operation.name, operation.key, operation.bits)
+        (model, consistency) = (operation.model, operation.consistency)
         client = operation.client
         id = operation.number
         number = LinKVTranslation.number(operation.value) ?? 0
@@ -56,7 +64,7 @@ struct ProgramOperation: Sendable {
 
 /// A request in Maelstrom's format, and the client that sent it.
 struct ProgramCall: Sendable {
-    var workload: Bytes
+    var workload: ProgramWorkload
     var client: Int
     var id: UInt64
     /// A JSON object with a `type`.

@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 import Synchronization
 
 /// A running program with its standard streams.
@@ -12,7 +13,7 @@ struct ProgramProcess: Sendable {
     let output: Int32
     /// An unlinked temporary file that collects its standard error.
     let errors: Int32
-    private(set) var rest: [UInt8] = []
+    private var pipes: StepPipes
     private var stepCount = 0
 
     /// Serializes process creation, so that concurrent children do not inherit each other's pipes.
@@ -28,6 +29,7 @@ struct ProgramProcess: Sendable {
             throw ContractViolation(.cannotStart, "cannot start: \(SystemError(code: errno))")
         }
         (process, input, output, errors) = streams
+        pipes = StepPipes(input: input, output: output)
         ProcessGroups.add(process)
     }
 
@@ -116,58 +118,33 @@ struct ProgramProcess: Sendable {
 
 extension ProgramProcess {
     /// The maximum output of one step, in bytes.
-    static let byteLimit = 64 << 20
+    static let byteLimit: Int = StepPipes.byteLimit
+
+    /// What the program wrote after the end of its last step.
+    var rest: [UInt8] { pipes.rest }
 
     /// Writes an input, and returns the lines up to the one that ends the step or is the first Maelstrom message.
     mutating func exchange(_ line: [UInt8], timeout: Duration) throws(ContractViolation) -> [ArraySlice<UInt8>] {
         stepCount += 1
         // A program that logs every step must not fill the disk.
         if stepCount % 10_000 == 0, lseek(errors, 0, SEEK_END) > 16 << 20 { clearErrors() }
-        let deadline = ContinuousClock.now + timeout
-        var written = 0
-        var searched = 0
-        var arrived = rest
-        var lines: [ArraySlice<UInt8>] = []
-        rest = []
-        while true {
-            if written < line.count {
-                written += write(line[written...])
-                if errno == EPIPE { throw termination() }
-            }
-            try wait(until: deadline, isWriting: written < line.count, timeout, arrived)
-            guard read(into: &arrived) else { throw termination() }
-            guard arrived.count <= Self.byteLimit else {
-                throw ContractViolation(.rubbish, "wrote more than 64 MiB in one step")
-            }
-            while let end = Self.lineEnd(arrived, from: searched) {
-                let answer = arrived[searched..<end]
-                searched = end + 1
-                if Self.endsStep(answer) || (stepCount == 1 && Self.isMessage(answer)) {
-                    rest = Array(arrived[searched...])
-                    return lines + [answer]
-                }
-                guard let first = answer.first else { continue }
-                guard first == 0x7b else { throw Self.invalidOutput(answer) }
-                if stepCount == 1, Self.isEcho(answer) {
-                    throw ContractViolation(.rubbish, "wrote its first input back instead of an answer")
-                }
-                lines.append(answer)
-            }
+        let lines: [ArraySlice<UInt8>]
+        var isLast: ((ArraySlice<UInt8>) -> Bool)?
+        if stepCount == 1 { isLast = { Self.isMessage($0) || Self.isEcho($0) } }
+        do {
+            lines = try pipes.exchange(line, timeout: timeout, isLast: isLast)
+        } catch {
+            if case .closed = error { throw termination() }
+            throw ContractViolation(error, timeout: timeout)
         }
+        if stepCount == 1, let last = lines.last, Self.isEcho(last) {
+            throw ContractViolation(.rubbish, "wrote its first input back instead of an answer")
+        }
+        return lines
     }
 
     static func invalidOutput(_ line: ArraySlice<UInt8>) -> ContractViolation {
-        let text = ContractViolation.short(String(decoding: line.prefix(1_000), as: UTF8.self))
-        return ContractViolation(.rubbish, "wrote a line that is no JSON object: \"\(text)\"")
-    }
-
-    /// Whether a line is `{"done":true}`, perhaps with more members.
-    private static func endsStep(_ line: ArraySlice<UInt8>) -> Bool {
-        let opening = line.prefix(12).filter { $0 != 0x20 }
-        if opening.starts(with: Array("{\"done\"".utf8)) { return true }
-        // Members can be in any order, and a message may also contain the word.
-        guard line.count < 200, Data(line).range(of: Data("\"done\"".utf8)) != nil else { return false }
-        return CanonicalJSON.object(line)?["done"] as? Bool == true
+        ContractViolation(.notAnObject(line), timeout: .zero)
     }
 
     /// Whether a line is a Maelstrom program's reply to `init`.
@@ -176,14 +153,6 @@ extension ProgramProcess {
     }
 
     private static func isEcho(_ line: ArraySlice<UInt8>) -> Bool { MaelstromMessage(Data(line))?.kind == "init" }
-
-    private static func lineEnd(_ bytes: [UInt8], from start: Int) -> Int? {
-        unsafe bytes.withUnsafeBytes { buffer in
-            guard start < buffer.count, let base = buffer.baseAddress else { return nil }
-            let found = unsafe memchr(base + start, 10, buffer.count - start)
-            return unsafe found.map { unsafe UnsafeRawPointer($0) - base }
-        }
-    }
 
     /// Writes as much as the pipe accepts without blocking.
     ///
@@ -194,21 +163,6 @@ extension ProgramProcess {
             unsafe Foundation.write(input, $0.baseAddress, $0.count)
         }
         return max(count ?? 0, 0)
-    }
-
-    private func wait(
-        until deadline: ContinuousClock.Instant, isWriting: Bool, _ timeout: Duration, _ arrived: [UInt8]
-    ) throws(ContractViolation) {
-        var waiting = [pollfd(fd: output, events: Int16(POLLIN), revents: 0)]
-        if isWriting { waiting.append(pollfd(fd: input, events: Int16(POLLOUT), revents: 0)) }
-        let left = deadline - ContinuousClock.now
-        let milliseconds = left.components.seconds * 1_000 + left.components.attoseconds / 1_000_000_000_000_000
-        guard milliseconds > 0 else {
-            let text = String(decoding: arrived.suffix(200), as: UTF8.self)
-            let wrote = text.isEmpty ? "" : "; the end of its output is \"\(ContractViolation.short(text))\""
-            throw ContractViolation(.silent, "did not end a step within \(timeout)\(wrote)")
-        }
-        _ = unsafe poll(&waiting, nfds_t(waiting.count), Int32(clamping: milliseconds))
     }
 
     /// Reads the available output, and returns whether the stream is still open.
@@ -237,7 +191,7 @@ extension ProgramProcess {
             }
             usleep(10_000)
         }
-        return ContractViolation(.exited, "closed its standard output")
+        return ContractViolation(.closed, timeout: .zero)
     }
 
     private static func status(of details: siginfo_t) -> Int32 {

@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 import Scenarios
 import Simulator
 
@@ -13,8 +14,19 @@ enum ProgramSubject: Subject {
     static var name: StaticString { "program" }
     static var operand: StaticString? { "the command that starts a node, such as \"python3 node.py\"," }
 
-    static let openKinds: DynamicMessageKinds? = DynamicMessageKinds(
-        names: { ProgramMessageKinds.names }, kind: { ProgramMessageKinds.kind(named: $0) })
+    static let openKinds: DynamicMessageKinds? = {
+        var open = DynamicMessageKinds(
+            names: { ProgramMessageKinds.names }, kind: { ProgramMessageKinds.kind(named: $0) })
+        open.defaultMix = { defaultMix(of: "\($0)") }
+        open.modelError = { ProgramWorkload.modelError($0) }
+        return open
+    }()
+
+    /// Equal shares of the workloads that a program declares; a program that cannot start fails in the run instead.
+    private static func defaultMix(of command: String) -> [Scenario.CustomShare] {
+        let workloads = ((try? ProgramDeclaration.of(command))?.workloads ?? []).filter { !$0.isKeyValue }
+        return workloads.map { Scenario.CustomShare($0.name, Ratio(millionths: 1_000_000 / Int64(workloads.count))) }
+    }
 
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> ProgramNode { ProgramNode(plan) }
 
@@ -41,62 +53,31 @@ enum ProgramSubject: Subject {
     }
 
     static func leads(_ machine: borrowing ProgramNode) -> UInt64? { machine.term }
-    static func facts(of machine: borrowing ProgramNode) -> [Fact] { machine.facts }
+    static func facts(of machine: borrowing ProgramNode) -> [Fact] { machine.state?.facts ?? [] }
     static func reseed(_ machine: inout ProgramNode, _ random: Random) { machine.random = random }
 }
 
-/// An arbitrary JSON value that the program sends to a peer.
-struct ProgramMessage: Equatable, NetworkMessage, FieldListable {
-    /// Canonical JSON with sorted keys, so that equal messages have equal bytes.
+/// The values that a program has published with `state`.
+struct ProgramState: Equatable, Sendable {
+    /// A canonical JSON object.
     var text: Bytes
-    /// The client whose request the node forwards unchanged; empty for the node's own messages.
-    var source = Bytes()
-    var kind = MessageKind(0)
 
-    var byteCount: Int { text.count }
-    var description: String { text.count > 100 ? "\(text.part(0..<100))..." : text.description }
-    func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(text, source) }
-
-    init(_ text: Bytes) { self.text = text }
-
-    init(json value: Any, from source: Bytes = Bytes()) {
-        (text, self.source, kind) = (
-            Bytes(Array(CanonicalJSON.text(value))), source, ProgramMessageKinds.kind(of: value)
-        )
+    var facts: [Fact] {
+        guard case .object(let members)? = CanonicalForm.parse(text.storage) else { return [] }
+        return members.sorted { $0.0 < $1.0 }.map { name, value in
+            var fact = Fact("", 0)
+            fact.name = Bytes(name)
+            fact.value =
+                value.literal.flatMap { Int64($0) }.map { .number($0) }
+                ?? .word(value.string.map { Bytes($0) } ?? Bytes(value.encoded(.minimal)))
+            return fact
+        }
     }
-}
 
-/// A timer, identified by the name that the program gave it.
-struct ProgramTimer: Hashable, Traceable, FieldListable {
-    var name: Bytes
-
-    var description: String { name.description }
-    func list<Sink: FieldSink>(into sink: inout Sink) { sink.field(name) }
-}
-
-/// A record on the disk of a node.
-struct ProgramRecord: Traceable, FieldListable, WireCodable {
-    var text: Bytes
-    /// Whether it replaces all records before it.
-    var replacesAll: Bool
-
-    var description: String { "\(replacesAll ? "save" : "append") \(ProgramMessage(text))" }
-    func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(replacesAll, text) }
-
-    init(_ text: Bytes, replacesAll: Bool) { (self.text, self.replacesAll) = (text, replacesAll) }
-    init(from reader: inout WireReader) throws(WireError) {
-        replacesAll = try reader.byte() != 0
-        text = try reader.bytes(limit: 1 << 26)
-    }
-}
-
-/// The records since the last one that replaced all earlier records.
-struct ProgramDisk: StableState {
-    private(set) var records: [ProgramRecord] = []
-
-    mutating func apply(_ record: consuming ProgramRecord) {
-        if record.replacesAll { records = [] }
-        records.append(record)
+    /// The values by name, as JSON.
+    var values: [(name: Bytes, value: Bytes)] {
+        guard case .object(let members)? = CanonicalForm.parse(text.storage) else { return [] }
+        return members.map { (Bytes($0), Bytes($1.encoded(.minimal))) }
     }
 }
 
@@ -117,6 +98,10 @@ enum ProgramOutput: Traceable, FieldListable {
     case answered(UInt64, Bytes)
     /// The program sent a line to a Maelstrom service, or to a client that called another node.
     case external(Bytes)
+    /// What a program declared, with the JSON text of it.
+    case declared(ProgramDeclaration, Bytes)
+    /// A program that has declared properties of its state published another state.
+    case published(ProgramState)
 
     var description: String {
         switch self {
@@ -128,6 +113,8 @@ enum ProgramOutput: Traceable, FieldListable {
         case .asked(let call): "asked by c\(call.client + 1)"
         case .answered(_, let body): "answer \(ProgramMessage(body))"
         case .external(let line): "\(ProgramMessage(line))"
+        case .declared(_, let text): "declare \(ProgramMessage(text))"
+        case .published(let state): "state \(ProgramMessage(state.text))"
         }
     }
 
@@ -141,6 +128,8 @@ enum ProgramOutput: Traceable, FieldListable {
         case .asked(let call): sink.tag(5, call.id)
         case .answered(let id, let body): sink.tag(6, id, body)
         case .external(let line): sink.tag(7, line)
+        case .declared(_, let text): sink.tag(8, text)
+        case .published(let state): sink.tag(9, state.text)
         }
     }
 }

@@ -36,7 +36,11 @@ extension ProgramSubject {
     static func simulate(
         _ simulation: inout Simulation<ProgramNode>, until end: Instant,
         observing observers: inout RunObservers<ProgramSubject>
-    ) -> Bool { RealTimeRunner.run(&simulation, until: end, observing: &observers) }
+    ) -> Bool {
+        // This is called for every event, and looking for real-time programs would cost more than a step.
+        guard !observers.propertyChecker.isStepped else { return simulation.run(until: end, observing: &observers) }
+        return RealTimeRunner.run(&simulation, until: end, observing: &observers)
+    }
 }
 
 /// Runs a simulation with real-time programs, in which virtual time never gets ahead of wall time.

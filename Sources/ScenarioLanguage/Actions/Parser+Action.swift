@@ -159,6 +159,21 @@ extension Parser: StatementCoder {
     mutating func number(_: UInt64, _ what: String) throws(Scenario.ParseError) -> UInt64 { try wholeNumber(what) }
     mutating func text(_: Bytes, _ what: String) throws(Scenario.ParseError) -> Bytes { try string(what) }
     mutating func key(_: Bytes) throws(Scenario.ParseError) -> Bytes { try key() }
+    mutating func name(_: Bytes, _ what: String) throws(Scenario.ParseError) -> Bytes { try name(what) }
+
+    mutating func numbers(_: [Scenario.SeedRange]) throws(Scenario.ParseError) -> [Scenario.SeedRange] {
+        var ranges: [Scenario.SeedRange] = []
+        repeat {
+            let token = current
+            let first = try wholeNumber("the number of an operation, such as 3 or 7..9")
+            let last = accept("..") ? try wholeNumber("the number of an operation") : first
+            guard first > ranges.last?.last ?? 0, first <= last else {
+                throw error("operations are numbered from 1, and listed in ascending order", at: token)
+            }
+            ranges.append(Scenario.SeedRange(first, last))
+        } while accept(",")
+        return ranges
+    }
 
     mutating func choice<Value: Equatable & Sendable>(
         _: Value, among cases: [(word: Bytes, value: Value)], _ what: String?

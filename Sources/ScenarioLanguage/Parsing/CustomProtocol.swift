@@ -21,8 +21,11 @@ extension Scenario {
         /// A description of the quoted operand after `run NAME`, or `nil` if the protocol takes none.
         public var operand: StaticString?
 
-        /// Whether a file may name any message kind, and any value as `state.NAME`.
+        /// Whether a file may name any message kind, any operation, and any value as `state.NAME`.
         package var hasOpenVocabulary = false
+
+        /// Validates the `model` and the `consistency` of a workload; `nil` if the protocol has no use for them.
+        package var modelError: (@Sendable (Workload) -> String?)?
 
         /// The prefix of such value names.
         package static var factPrefix: Bytes { "state." }
@@ -146,9 +149,20 @@ extension Parser {
     /// Parses a condition on a value of these nodes, such as `epoch == 3`, if one comes next.
     mutating func acceptFact(of subject: Scenario.Target) throws(Scenario.ParseError) -> Scenario.Condition? {
         guard let custom = vocabulary.custom else { return nil }
+        if !custom.facts.isEmpty || custom.hasOpenVocabulary, !custom.facts.contains("same"), accept("same") {
+            require(.own, for: tokens[position - 1])
+            let facts = custom.facts.map { (word: $0, value: $0) }
+            let example = custom.hasOpenVocabulary ? "state.text" : custom.facts[0]
+            return .same(subject, try choose(facts, "a value of the nodes, such as \(example)"))
+        }
         for fact in custom.facts where accept(fact) {
             require(.own, for: tokens[position - 1])
             let relation = try choose(Keywords.relations, "a comparison such as ==")
+            if relation == .equal, isAhead(fact, by: 1) {
+                let other = try target(.event)
+                try expect(fact)
+                return .same(.list([subject, other]), fact)
+            }
             if let token = current, token.kind == .number {
                 return .fact(subject, fact, relation, .number(try quantity(.number)))
             }
@@ -159,6 +173,11 @@ extension Parser {
 
     /// Reports workloads, faults and settings that the custom protocol does not support.
     mutating func checkCustomProtocol() {
+        for workload in scenario.workloads where workload.model != nil || workload.consistency != nil {
+            var text: String? = "only \"workload program\" has a \"model\" and a \"consistency\""
+            if workload.kind == .own, let modelError = vocabulary.custom?.modelError { text = modelError(workload) }
+            if let text { report(at: workload.location, length: 8, text) }
+        }
         guard let custom = vocabulary.custom, scenario.cluster.custom != nil else { return }
         for workload in scenario.workloads {
             guard let text = custom.validationError(to: workload.kind) else { continue }

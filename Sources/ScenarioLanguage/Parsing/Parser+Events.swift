@@ -88,6 +88,7 @@ extension Parser {
         for candidate in Keywords.nodeEvents where isAhead(candidate.word) { return true }
         for candidate in Keywords.memberships where isAhead(candidate.word) { return true }
         for fact in vocabulary.custom?.facts ?? [] where isAhead(fact) { return true }
+        if vocabulary.custom != nil, isAhead("same") { return true }
         return isAhead("knows") || isAhead("know") || isAhead("considers") || isAhead("consider")
     }
 }
@@ -212,7 +213,7 @@ extension Scenario.Condition {
         case .progress, .caughtUp, .voters, .asleep: [.raft]
         case .knows, .nobodyKnows: [.gossip]
         case .membership, .nobodySuspects: [.swim, .heartbeat]
-        case .fact: [.own]
+        case .fact, .same: [.own]
         case .compares, .converged, .protocolConverged, .among, .answered: []
         }
     }

@@ -70,6 +70,10 @@ extension Scenario.Workload: SettingList {
         if try c.hasSetting("on", target != nil) { target = try c.target(target ?? .all, as: .nodes) }
         c.nextLine(hasGaps: true)
         if try c.hasSetting("mix", !mix.isEmpty || !customMix.isEmpty) { (mix, customMix) = try c.mix(of: self) }
+        if try c.hasSetting("model", model != nil) { model = try c.name(model ?? Bytes(), "a model such as mutex") }
+        if try c.hasSetting("consistency", consistency != nil) {
+            consistency = try c.name(consistency ?? Bytes(), "a consistency model such as serializable")
+        }
         c.nextLine(hasGaps: false)
         if try c.hasSetting("from", from != nil) {
             from = try c.moment(from ?? .fixed(.zero), .time)
@@ -79,6 +83,8 @@ extension Scenario.Workload: SettingList {
             until = try c.moment(until ?? .fixed(.zero), .time)
             try c.checkWindow(from, until)
         }
+        c.nextLine(hasGaps: false)
+        if try c.hasSetting("only", !only.isEmpty) { only = try c.numbers(only) }
     }
 
     /// Rejects a setting about responses in a workload whose clients do not wait for any.
@@ -99,8 +105,16 @@ extension Parser {
             let shares = try shares(Keywords.operations, of: kind) { kind.operations.contains($0) }
             return (shares.map { Scenario.MixShare($0.operation, $0.share) }, [])
         }
-        let operations = (vocabulary.custom?.operations ?? []).map { (word: $0, value: $0) }
-        let shares = try shares(operations, of: kind) { _ in true }
+        var names = vocabulary.custom?.operations ?? []
+        if vocabulary.custom?.hasOpenVocabulary == true {
+            for index in position..<max(tokens.count - 1, position) where tokens[index].kind == .word {
+                let name = Bytes(bytes(of: tokens[index]))
+                // The keyword of a setting names an operation only if a share follows.
+                let isShareNext = source[tokens[index + 1].end - 1] == UInt8(ascii: "%")
+                if isShareNext || !WorkloadSection.words.contains(name) { names.append(name) }
+            }
+        }
+        let shares = try shares(names.map { (word: $0, value: $0) }, of: kind) { _ in true }
         return ([], shares.map { Scenario.CustomShare($0.operation, $0.share) })
     }
 

@@ -83,7 +83,7 @@ extension Scenario.Condition {
     /// Whether the condition can be true before any node has taken a step.
     fileprivate var mayHoldAtStart: Bool {
         switch self {
-        case .oneLeader, .leader, .progress, .knows, .voters, .asleep, .fact, .answered: return false
+        case .oneLeader, .leader, .progress, .knows, .voters, .asleep, .fact, .answered, .same: return false
         case .among(let condition, _): return condition.mayHoldAtStart
         case .protocolConverged: return true
         case .noLeader, .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects, .compares: return true

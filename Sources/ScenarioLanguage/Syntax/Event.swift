@@ -162,6 +162,9 @@ extension Scenario {
 
         /// Clients got a response to a request made since the event: `clients of n4 get answers`.
         case answered(Clients)
+
+        /// A value is equal on those of these nodes that are up: `all same epoch`.
+        case same(Target, Bytes)
     }
 
     /// The status of a node as seen by another node's failure detector.
@@ -275,6 +278,10 @@ extension Scenario.Condition {
             case .of(let nodes): clients = try .of(c.target(nodes, after: "of"))
             }
             return try c.words("get answers", .answered(clients))
+        case .same(let target, let name):
+            let target = try c.target(target, as: .event)
+            try c.words("same")
+            return try c.words(name, .same(target, name))
         case .fact(let target, let name, let relation, let value):
             let target = try c.target(target, as: .event)
             try c.words(name)

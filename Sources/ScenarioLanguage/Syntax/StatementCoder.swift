@@ -43,6 +43,10 @@ protocol StatementCoder {
     mutating func digest(_ value: UInt64) throws(Failure) -> UInt64
     /// The operation mix of a workload, for built-in and for custom operations.
     mutating func mix(of workload: Scenario.Workload) throws(Failure) -> ([Scenario.MixShare], [Scenario.CustomShare])
+    /// A list of numbers and ranges: `3, 7..9`.
+    mutating func numbers(_ ranges: [Scenario.SeedRange]) throws(Failure) -> [Scenario.SeedRange]
+    /// Any one word.
+    mutating func name(_ name: Bytes, _ what: String) throws(Failure) -> Bytes
 
     mutating func setting<Value>(
         _ setting: Scenario.Setting<Value>, _ dimension: Dimension
@@ -141,6 +145,13 @@ extension StatementCoder {
     }
 
     mutating func checker(_ name: Bytes) throws(Failure) -> Bytes { try words(name, name) }
+    mutating func name(_ name: Bytes, _ what: String) throws(Failure) -> Bytes { try words(name, name) }
+
+    mutating func numbers(_ ranges: [Scenario.SeedRange]) throws(Failure) -> [Scenario.SeedRange] {
+        let texts = ranges.map { $0.first == $0.last ? "\($0.first)" : "\($0.first)..\($0.last)" }
+        return try words(Bytes(texts.joined(separator: ", ")), ranges)
+    }
+
     mutating func digest(_ value: UInt64) throws(Failure) -> UInt64 { try words(Bytes(hexadecimal(value)), value) }
 
     mutating func mix(

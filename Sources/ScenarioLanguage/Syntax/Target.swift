@@ -122,6 +122,7 @@ extension Scenario.Condition {
             .nobodySuspects(let target), .answered(.of(let target)):
             target.isCountable ? nil : target
         case .leader(let target, _), .voters(let target): target.isRandom ? target : nil
+        case .same(let target, _): target.isRandom || target == .any ? target : nil
         case .among(let condition, _): condition.uncountableTarget
         case _: nil
         }

@@ -42,6 +42,15 @@ extension Scenario {
         /// The time at which the clients stop; `nil` means at the end of the run.
         public var until: Setting<Interval>?
 
+        /// The model that an external program's own operations are checked against, such as `mutex`.
+        package var model: Bytes?
+
+        /// The consistency model that an external program's replies must satisfy, such as `serializable`.
+        package var consistency: Bytes?
+
+        /// The operations that take place, numbered from 1 in the order in which they are due; empty means all.
+        package var only: [SeedRange] = []
+
         public var location = Location.none
 
         public init(_ kind: WorkloadKind) {

@@ -77,7 +77,7 @@ extension BasicRun {
         case .protocolConverged(.broadcast), .protocolConverged(.plumtree): kinds = [.broadcast]
         case .among(let condition, _): return writesUntilTheEnd(condition)
         case .oneLeader, .noLeader, .leader, .progress, .knows, .nobodyKnows, .membership, .nobodySuspects, .voters,
-            .compares, .fact, .protocolConverged, .answered:
+            .compares, .fact, .protocolConverged, .answered, .same:
             return []
         }
         guard scenario.workloads.contains(where: { kinds.contains($0.kind) && $0.until == nil }) else { return [] }

@@ -51,6 +51,10 @@ extension Shrinker {
     }
 
     private mutating func simplifyWorkload(_ index: Int) {
+        let mix = best.workloads[index].customMix
+        for share in mix where mix.count > 1 && Tested.openKinds != nil {
+            if attempt({ $0.workloads[index].customMix = [Scenario.CustomShare(share.operation, .one)] }) { break }
+        }
         for change in Scenario.Workload.simplifications where !isOver { attempt { change(&$0.workloads[index]) } }
         // Fewer operations: half the clients, half the rate, half the time, as often as possible.
         while let clients = best.workloads[index].clients?.value, clients > 1, !isOver {

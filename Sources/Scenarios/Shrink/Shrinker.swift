@@ -125,6 +125,7 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
             simplifyActions()
             simplifySettings()
             simplifyWorkloads()
+            dropOperations()
             roundTimes()
         }
     }
@@ -219,9 +220,10 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
 extension Shrinker {
     /// The limits on seeds and, approximately, on total events in the search for a shorter run.
     ///
-    /// A hundred runs that fail only at their end would cost more than the rest of the search.
+    /// A hundred runs that fail only at their end would cost more than the rest of the search. The events of an
+    /// external program are much slower than others.
     private static var seedLimit: UInt64 { 100 }
-    private static var searchEvents: UInt64 { 200_000 }
+    private static var searchEvents: UInt64 { Tested.openKinds == nil ? 200_000 : 20_000 }
 
     /// Looks for a seed with which a scenario fails after fewer events.
     ///

@@ -152,8 +152,11 @@ extension CustomDialect {
     }
 
     public static func obstacle(to condition: Scenario.Condition, in run: BasicRun<Tested>) -> UntestedReason? {
-        if case .converged = condition, let property = Tested.PropertyChecker.eventualProperties.first {
-            return run.untestedReason(forCustom: property)
+        if case .converged = condition, let property = Tested.convergenceProperties.first {
+            guard Tested.openKinds != nil, run.upNodes.allSatisfy({ Tested.facts(of: run.simulation[$0]).isEmpty })
+            else { return run.untestedReason(forCustom: property) }
+            // Without published values, the replies to the final reads tell whether programs have converged.
+            return Tested.PropertyChecker.eventualProperties.first.flatMap { run.untestedReason(forCustom: $0) }
         }
         guard Tested.openKinds != nil, case .fact(_, let name, _, _) = condition else { return nil }
         for node in run.simulation.nodes
@@ -188,6 +191,11 @@ extension CustomDialect {
             }
             return Phrase.group(others).map {
                 FailureContext(.lag, $0.nodes, Phrase.sentence($0.nodes, "has", "have") + " \($0.fact)")
+            }
+        case .same(let target, let name):
+            return run.values(of: name, at: target).map { group in
+                let value = group.value.map { "\(name) \($0.text)" } ?? "no \(name)"
+                return FailureContext(.lag, group.nodes, Phrase.sentence(group.nodes, "has", "have") + " \(value)")
             }
         case _: return []
         }
@@ -295,5 +303,16 @@ public enum CodeProperties {
     /// The property that `outbox.always(_:_:)` and `outbox.unreachable(_:)` assert; every scenario requires it.
     public static var assertions: Property {
         Property("assertions", "every assertion in the code of a machine is true")
+    }
+
+    /// What the checker of an external program is asked for the condition `converged`.
+    package static var converged: Property { Property("converged", "the running nodes have the same state") }
+}
+
+extension Subject {
+    /// The properties that define the condition `converged`.
+    static var convergenceProperties: [Property] {
+        // The eventual properties of a program let the run continue for a while, so they do not describe the present.
+        openKinds == nil ? PropertyChecker.eventualProperties : [CodeProperties.converged]
     }
 }

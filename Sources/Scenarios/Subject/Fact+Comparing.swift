@@ -47,6 +47,20 @@ extension BasicRun {
         return values[max((values.count * percent + 99) / 100 - 1, 0)]
     }
 
+    /// Groups the running nodes of a target by their value of a fact, which is `nil` for those that lack it.
+    func values(of name: Bytes, at target: Scenario.Target) -> [(value: Scenario.FactValue?, nodes: [NodeID])] {
+        var groups: [(value: Scenario.FactValue?, nodes: [NodeID])] = []
+        for node in runningNodes(of: target) {
+            let value = Tested.facts(of: simulation[node]).first { $0.isCalled(name) }?.value
+            if let index = groups.firstIndex(where: { $0.value == value }) {
+                groups[index].nodes.append(node)
+            } else {
+                groups.append((value, [node]))
+            }
+        }
+        return groups
+    }
+
     /// Returns whether the running nodes of a target have a fact that can be compared with a bound.
     func hasFact(_ name: Bytes, comparableWith bound: Scenario.FactValue, at target: Scenario.Target) -> Bool {
         holds(forRunning: target) { node in

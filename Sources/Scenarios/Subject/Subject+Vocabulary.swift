@@ -23,6 +23,7 @@ extension SubjectDialect {
         custom.faults = Tested.faults.map { Bytes(stringLiteral: $0) }
         custom.operand = Tested.operand
         custom.hasOpenVocabulary = Tested.openKinds != nil
+        custom.modelError = Tested.openKinds?.modelError
         custom.isStore = Tested.command(for: KeyValueStore.Request(id: 0, .get(key: Bytes()))) != nil
         var vocabulary = Scenario.Vocabulary.standard
         vocabulary.custom = custom

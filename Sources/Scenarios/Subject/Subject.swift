@@ -154,6 +154,10 @@ public struct DynamicMessageKinds: Sendable {
     /// The names so far, in the order of their numbers.
     let names: @Sendable () -> [Bytes]
     let kind: @Sendable (_ name: Bytes) -> MessageKind
+    /// The operations of a workload without a `mix`, which such machines also reveal only at run time.
+    package var defaultMix: @Sendable (_ operand: Bytes) -> [Scenario.CustomShare] = { _ in [] }
+    /// Validates the `model` and the `consistency` of a workload.
+    package var modelError: (@Sendable (Scenario.Workload) -> String?)?
 
     package init(names: @escaping @Sendable () -> [Bytes], kind: @escaping @Sendable (Bytes) -> MessageKind) {
         self.names = names
@@ -243,6 +247,11 @@ public struct CustomOperation: Sendable {
     public var client: Int
     /// The number of the operation, unique in the run.
     public var number: UInt64
+    /// Random bits that depend only on the seed, the workload and the number of the operation.
+    package var bits: UInt64
+    /// The `model` and the `consistency` of its workload.
+    package var model: Bytes?
+    package var consistency: Bytes?
 }
 
 /// The settings type for a subject that has no settings.

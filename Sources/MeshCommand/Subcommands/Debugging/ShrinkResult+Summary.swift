@@ -14,6 +14,10 @@ extension ShrinkResult {
         compare(original.timeline.count, scenario.timeline.count, "timeline lines")
         compare(original.cluster.nodeCount, scenario.cluster.nodeCount, "nodes")
         compare(original.workloads.count, scenario.workloads.count, "workloads")
+        let listed = scenario.workloads.flatMap(\.only).reduce(0) { $0 + $1.count }
+        if scenario.workloads.allSatisfy({ !$0.only.isEmpty }), listed > 0, scenario.workloads != original.workloads {
+            reductions.append("\(listed) \(listed == 1 ? "operation" : "operations") left")
+        }
         if scenario.end < original.end { reductions.append("\(original.end) -> \(scenario.end) duration") }
         let limit = isMinimal ? "" : isOutOfTime ? ", out of time" : ", out of budget"
         let effort = "(\(runs) \(runs == 1 ? "run" : "runs")\(limit))"

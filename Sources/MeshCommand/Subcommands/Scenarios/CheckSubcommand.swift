@@ -14,6 +14,7 @@ enum CheckSubcommand {
                 name: "--program", value: "COMMAND",
                 summary: "run a program in any language and show its first contract violation"
             ),
+            ProgramTrial.options[0], ProgramTrial.options[1],
         ],
         details: """
             Also warns about settings and expectations that the file's network, disks or duration rule out.
@@ -34,7 +35,8 @@ enum CheckSubcommand {
         run: { try run($0) })
 
     static func run(_ arguments: Arguments) throws -> ExitStatus {
-        if let command = arguments.value("--program") { return try ContractCheck.run(command) }
+        try ProgramTrial.validate(arguments)
+        if let command = arguments.value("--program") { return try ContractCheck.run(command, arguments) }
         guard !arguments.operands.isEmpty else { throw UsageError("\"mesh check\" needs a scenario file") }
         var invalidCount = 0
         let paths = try Files.find(arguments.operands)

@@ -6,7 +6,7 @@ import Simulator
 enum ContractCheck {
     /// A single node, a single node with crashes, then three nodes with every fault that a program must survive.
     ///
-    /// Each scenario is run twice to check determinism.
+    /// Each scenario is run twice to check determinism, for each workload of the program.
     private static let scenarios: [(title: String, text: String)] = [
         (
             "a node alone",
@@ -62,30 +62,76 @@ enum ContractCheck {
         ),
     ]
 
-    static func run(_ command: String) throws -> ExitStatus {
+    static func run(_ command: String, _ arguments: Arguments) throws -> ExitStatus {
         if RealTimeProgram.isStarted(by: command) {
             Terminal.print("\(Terminal.green("right")) it answers \"init\" like a Maelstrom program")
             Terminal.print("  nothing else was checked: \"mesh test -w WORKLOAD --bin PROGRAM\" tests what it does")
             return .success
         }
-        for trial in scenarios {
-            let text = "scenario \"\(trial.title)\"\n\(trial.text)\n"
-            var scenario = try CommandLineTool.current.parse(Array(text.utf8))
-            scenario.cluster.custom?.operand = Bytes(command)
-            var first = scenario.run(seed: 1, trace: .jsonLines)
-            var second = scenario.run(seed: 1, trace: .jsonLines)
-            _ = first.advance()
-            if let violation = first.report.violation { return printViolation(violation, in: trial.title) }
-            for case .broken(let violation) in first.report.outcomes.map(\.result) {
-                return printViolation(violation, in: trial.title)
+        let trial = try ProgramTrial(
+            command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
+        for workload in trial.workloads.isEmpty ? [nil] : trial.workloads as [ProgramWorkload?] {
+            for (title, text) in scenarios {
+                var scenario = try CommandLineTool.current.parse(Array("scenario \"\(title)\"\n\(text)\n".utf8))
+                scenario.cluster.custom?.operand = Bytes(command)
+                let faultEnd = scenario.end
+                if trial.needsQuietEnd(workload) { endFaults(of: &scenario) }
+                trial.fit(&scenario, to: workload, faultEnd: faultEnd)
+                let prefix = workload.map { trial.workloads.count == 1 && $0.isKeyValue ? "" : "\($0.name), " } ?? ""
+                if let status = check(scenario, prefix + title, isLast: title == scenarios.last?.title) {
+                    return status
+                }
             }
-            _ = second.advance()
-            guard first.report.digest == second.report.digest else {
-                return printDifference(first.takeTrace(), second.takeTrace(), in: trial.title)
-            }
-            printSuccess(first.report, in: trial.title)
         }
         return .success
+    }
+
+    /// Makes all faults end at what is now the end of a scenario.
+    private static func endFaults(of scenario: inout Scenario) {
+        let end = Scenario.Setting<Interval>.fixed(scenario.end)
+        scenario.timeline = scenario.timeline.map { statement in
+            guard case .event(var event) = statement, case .every(var repetition) = event.trigger else {
+                return statement
+            }
+            repetition.until = end
+            event.trigger = .every(repetition)
+            return .event(event)
+        }
+        if !scenario.network.conditions.isEmpty {
+            var rule = Scenario.LinkRule(conditions: scenario.network.conditions)
+            rule.conditions.latency = nil
+            (scenario.network.conditions.loss, scenario.network.conditions.duplicate) = (nil, nil)
+            scenario.timeline.append(.event(Scenario.TimelineEvent(.at(.fixed(.zero)), .degrade(rule))))
+        }
+        scenario.timeline.append(.event(Scenario.TimelineEvent(.at(end), .healEverything)))
+    }
+
+    /// Runs a scenario twice, and returns the exit status if the program fails.
+    ///
+    /// - Parameter isLast: Whether the scenario has several nodes, and so should test every declared property.
+    private static func check(_ scenario: Scenario, _ title: String, isLast: Bool) -> ExitStatus? {
+        var first = scenario.run(seed: 1, trace: .jsonLines)
+        var second = scenario.run(seed: 1, trace: .jsonLines)
+        _ = first.advance()
+        if let violation = first.report.violation { return printViolation(violation, in: title) }
+        for case .broken(let violation) in first.report.outcomes.map(\.result) {
+            return printViolation(violation, in: title)
+        }
+        _ = second.advance()
+        guard first.report.digest == second.report.digest else {
+            return printDifference(first.takeTrace(), second.takeTrace(), in: title)
+        }
+        if scenario.workloads.first?.kind == .kv {
+            printSuccess(first.report, in: title)
+        } else {
+            Terminal.print("\(Terminal.green("right")) \(title): \(first.report.events) inputs")
+        }
+        for outcome in first.report.outcomes where isLast {
+            guard case .unknown(let reason) = outcome.result else { continue }
+            let advice = outcome.untested.map { ": \($0.advice)" } ?? ""
+            Terminal.print("  \(Terminal.yellow("note")): \(outcome.expectation) was not tested: \(reason)\(advice)")
+        }
+        return nil
     }
 
     /// Shows the first step that differs.
@@ -104,7 +150,7 @@ enum ContractCheck {
         Terminal.print(
             "\(Terminal.green("right")) \(title): \(report.events) inputs, \(report.metrics.committed) answers")
         guard report.metrics.committed == 0 else { return }
-        Terminal.print("  no client got an answer: write {\"answer\":ID} for a \"request\", if it is a store")
+        Terminal.print("  no client got an answer: write {\"answer\":ID} for a \"request\", or declare \"workloads\"")
     }
 
     private static func printViolation(_ violation: Violation, in title: String) -> ExitStatus {

@@ -62,7 +62,7 @@ extension MeshCheckers {
         case .asleep:
             let awake = run.upNodes.filter { run.simulation[$0].raft?.isQuiescent == false }
             return awake.isEmpty ? [] : [FailureContext(.lag, awake, Phrase.sentence(awake, "is awake", "are awake"))]
-        case .fact, .among, .answered: return []
+        case .fact, .among, .answered, .same: return []
         }
     }
 }

@@ -33,7 +33,7 @@ extension Run {
                 }
             }
         case .voters(let target): return areVoters(target)
-        case .leader, .compares, .fact, .answered: return false
+        case .leader, .compares, .fact, .answered, .same: return false
         case .asleep: return areAsleep(upNodes)
         }
     }

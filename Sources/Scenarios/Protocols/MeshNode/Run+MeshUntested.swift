@@ -27,7 +27,7 @@ extension Run {
         case .progress:
             return recorder.proposals.lastDue != nil || checkers.raft.youngestProposal != nil
                 ? nil : noProposalReason
-        case .oneLeader, .noLeader, .leader, .voters, .compares, .asleep, .fact, .answered: return nil
+        case .oneLeader, .noLeader, .leader, .voters, .compares, .asleep, .fact, .answered, .same: return nil
         }
     }
 

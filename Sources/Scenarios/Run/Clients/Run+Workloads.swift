@@ -14,7 +14,9 @@ struct WorkloadState: Sendable {
     var steady: OperationCounts = OperationCounts()
     var nextClient = 0
 
-    var operationCount: UInt64 { all.due }
+    /// The number of the current operation, counting those that `only` leaves out.
+    var operationCount: UInt64 = 0
+
     var begunCount: UInt64 { all.begun }
     var clientRange: Range<Int> { firstClient..<firstClient + clientCount }
     /// Whether the clients wait for responses.
@@ -41,7 +43,10 @@ extension Scenario.Workload {
 extension BasicRun {
     /// Adds the clients of every workload and schedules their first operation.
     mutating func prepareWorkloads() {
-        for workload in scenario.workloads {
+        for var workload in scenario.workloads {
+            if workload.kind == .own, workload.customMix.isEmpty, let operand = scenario.cluster.custom?.operand {
+                workload.customMix = Tested.openKinds?.defaultMix(operand) ?? []
+            }
             let clients = Int(clamping: workload.clients?.value ?? 1)
             let keys = Int(clamping: workload.keys?.count.value ?? 10)
             var zipf: [UInt64] = []
@@ -68,6 +73,13 @@ extension BasicRun {
         let last = workloads[index].workload.until.map { .zero + $0.value } ?? end
         if now >= last { return }
         if next < last { agenda.add(.arrival(index), at: next) }
+        workloads[index].operationCount += 1
+        let (only, number) = (workloads[index].workload.only, workloads[index].operationCount)
+        guard only.isEmpty || only.contains(where: { $0.first <= number && number <= $0.last }) else {
+            // The other operations keep their clients.
+            _ = idleClient(index)
+            return
+        }
         let steady: UInt64 = isSteady ? 1 : 0
         workloads[index].all.due += 1
         workloads[index].steady.due += steady
@@ -261,6 +273,8 @@ extension BasicRun {
         }
         return CustomOperation(
             name: name, key: key(index), value: value(index), client: client,
-            number: ClientTracker.request(client: client, operation: workloads[index].operationCount))
+            number: ClientTracker.request(client: client, operation: workloads[index].operationCount),
+            bits: bits(index, 5), model: workloads[index].workload.model,
+            consistency: workloads[index].workload.consistency)
     }
 }

@@ -18,6 +18,7 @@ extension BasicRun {
             return holds(for: target) { isTrue(.answered(.of(.node($0))), since: since) }
         case .answered(let clients): return unanswered(clients, since: since)?.isEmpty ?? false
         case .converged where scenario.cluster.custom != nil: return customDivergence == nil
+        case .same(let target, let name): return hasObserver(for: condition) && values(of: name, at: target).count == 1
         case .among where !hasObserver(for: condition), .membership where !hasObserver(for: condition): return false
         case .oneLeader, .noLeader, .progress, .caughtUp, .converged, .knows, .nobodyKnows, .membership,
             .nobodySuspects, .voters, .asleep, .fact, .protocolConverged, .among:
@@ -43,7 +44,7 @@ extension BasicRun {
     ///
     /// The protocol's liveness properties define convergence. Without any, all running nodes must have the same facts.
     var customDivergence: String? {
-        let properties = Tested.PropertyChecker.eventualProperties
+        let properties = Tested.convergenceProperties
         for property in properties {
             if let violation = observers.propertyChecker.violation(of: property, atEndOf: simulation) {
                 return violation.text

@@ -34,6 +34,8 @@ extension BasicRun {
         case .nobodySuspects(let member): !candidates(of: member).isEmpty
         case .among(.converged, let observers), .among(.protocolConverged, let observers):
             runningNodes(of: observers).count > 1
+        case .same(let target, let name):
+            runningNodes(of: target).count > 1 && values(of: name, at: target).contains { $0.value != nil }
         case .among(_, let observers): !runningNodes(of: observers).isEmpty
         case .answered(let clients): unanswered(clients, since: since) != nil
         case .progress: isTrue(.progress, since: since) || hadWork(since: since ?? progressStart)

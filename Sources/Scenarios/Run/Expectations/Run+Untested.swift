@@ -160,7 +160,10 @@ extension BasicRun {
                 "the protocol has neither liveness properties nor facts to compare",
                 "add Checker.eventualProperties or Subject.facts(of:)")
         }
-        guard !Tested.operations.isEmpty, workloads.allSatisfy({ $0.begunCount == 0 }) else { return noMessagesReason }
+        // An external program may act on its own.
+        guard !Tested.operations.isEmpty, Tested.openKinds == nil, workloads.allSatisfy({ $0.begunCount == 0 }) else {
+            return noMessagesReason
+        }
         return UntestedReason("no client changed anything", "add clients: \"workload own\"")
     }
 
@@ -281,6 +284,9 @@ extension BasicRun {
     private func noObserverReason(for condition: Scenario.Condition) -> UntestedReason {
         switch condition {
         case .among(.converged, _), .among(.protocolConverged, _): noComparisonReason
+        case .same(let target, let name) where runningNodes(of: target).count > 1:
+            UntestedReason("no node has \(name)", "name a value that the nodes publish")
+        case .same: noComparisonReason
         case .progress: noProposalReason
         case .membership where upNodes.isEmpty, .nobodySuspects where upNodes.isEmpty: noRunningNodeReason
         case .membership, .nobodySuspects:
@@ -326,7 +332,7 @@ extension Scenario.Condition {
     /// Whether the condition quantifies over the running nodes, and so holds vacuously if there are none.
     var concernsRunningNodes: Bool {
         switch self {
-        case .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects, .protocolConverged, .among: true
+        case .caughtUp, .converged, .nobodyKnows, .membership, .nobodySuspects, .protocolConverged, .among, .same: true
         case .oneLeader, .noLeader, .leader, .progress, .compares, .knows, .voters, .asleep, .fact, .answered: false
         }
     }

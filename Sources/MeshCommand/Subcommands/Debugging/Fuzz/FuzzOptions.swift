@@ -53,7 +53,14 @@ struct FuzzOptions: Sendable {
             exploration = try Self.exploration(name)
             explorationName = name
         }
-        if let command = arguments.value("--program") { profile = .program(command) }
+        try ProgramTrial.validate(arguments)
+        if let command = arguments.value("--program") {
+            guard arguments.operands.isEmpty else {
+                throw UsageError("--program does not apply to scenario files", hint: "omit the files or --program")
+            }
+            profile = try .program(
+                command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
+        }
         out = arguments.value("--out")
         if let text = arguments.value("--shard") { shard = try Self.shard(text) }
         resumes = arguments.has("--resume")

@@ -13,7 +13,10 @@ enum FuzzPrinter {
 
     /// Formats a rate per second.
     static func perSecond(_ count: UInt64, _ wall: Duration) -> String {
-        Units.grouped(count * 1_000 / UInt64(max(wall / .milliseconds(1), 1)))
+        let hundredths = count * 100_000 / UInt64(max(wall / .milliseconds(1), 1))
+        // A run of an external program can take seconds.
+        guard count > 0, hundredths < 1_000 else { return Units.grouped(hundredths / 100) }
+        return "\(hundredths / 100).\(hundredths / 10 % 10)\(hundredths % 10)"
     }
 
     /// Prints one failure: the property, the size of the shrunk scenario, and the command that reproduces it.

@@ -38,30 +38,45 @@ struct ScenarioProfile: Sendable {
         return subjects.first { "\($0.vocabulary.custom?.name ?? "")" == name }?.generatorWarnings ?? []
     }
 
-    /// The prefix that precedes the command in the name of a ``program(_:)`` profile.
-    private static let programName = "program "
+    /// Takes apart the name of a program's profile: `program`, `:WORKLOAD` and `:MODEL` if given, and the command.
+    private static func parts(_ name: String) -> (command: String, choices: [String])? {
+        let head = name.prefix { $0 != " " }
+        let words = head.split(separator: ":").map(String.init)
+        guard words.first == "program", head.count < name.count else { return nil }
+        return (String(name.dropFirst(head.count + 1)), Array(words.dropFirst()))
+    }
 
-    static func isProgram(_ name: String) -> Bool { name.hasPrefix(programName) }
+    static func isProgram(_ name: String) -> Bool { parts(name) != nil }
 
     /// Looks up a profile by the name that a record stores.
     static func named(_ name: String) throws -> ScenarioProfile {
-        if isProgram(name) { return program(String(name.dropFirst(programName.count))) }
+        if let (command, choices) = parts(name) {
+            return try program(command, workload: choices.first, consistency: choices.dropFirst().first)
+        }
         return try OptionValueParser.choice(name, "profile", among: all) { $0.name }
     }
 
-    /// The command-line option that selects the profile with this name.
+    /// The command-line options that select the profile with this name.
     static func option(_ name: String) -> String {
-        isProgram(name) ? "--program \"\(name.dropFirst(programName.count))\"" : "--profile \(name)"
+        guard let (command, choices) = parts(name) else { return "--profile \(name)" }
+        return "--program \"\(command)\"" + zip(ProgramTrial.options, choices).map { " \($0.name) \($1)" }.joined()
     }
 
     /// The profile for an external program, given the command that starts it.
-    static func program(_ command: String) -> ScenarioProfile {
-        ScenarioProfile(name: programName + command) { seed in
+    static func program(_ command: String, workload: String?, consistency: String?) throws -> ScenarioProfile {
+        let trial = try ProgramTrial(command, workload: workload, consistency: consistency)
+        let head = ["program", workload, consistency].compactMap { $0 }.joined(separator: ":")
+        return ScenarioProfile(name: "\(head) \(command)") { seed in
             // The command is not set yet, so no program can run to show whether it has leaders.
             var scenario = try ProgramSubject.fuzzed(seed: seed) { false }
             scenario.cluster.custom?.operand = Bytes(command)
-            // Most programs serve only one workload, and it is not known which.
             scenario.workloads.removeAll { $0.kind == .own }
+            var faultEnd = scenario.end
+            for case .event(let event) in scenario.timeline where event.action == .healEverything {
+                if case .at(let time) = event.trigger { faultEnd = time.value }
+            }
+            let workload = trial.workloads.isEmpty ? nil : trial.workloads[Int(seed % UInt64(trial.workloads.count))]
+            trial.fit(&scenario, to: workload, faultEnd: faultEnd)
             return scenario
         }
     }

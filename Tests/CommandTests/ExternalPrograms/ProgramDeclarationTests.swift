@@ -1,0 +1,160 @@
+import Foundation
+import Testing
+
+private let python: String? = ["/usr/bin", "/usr/local/bin", "/bin"].map { "\($0)/python3" }
+    .first { FileManager.default.isExecutableFile(atPath: $0) }
+
+@Suite("What a stepped program declares", .enabled(if: python != nil, "Python is missing: install python3"))
+struct ProgramDeclarationTests {
+    /// A node that floods the values of its operations; it is correct unless `bug` says otherwise.
+    private static let program = """
+        import json, sys
+        def tell(**effect): print(json.dumps(effect))
+        for line in map(json.loads, sys.stdin):
+            kind = line["input"]
+            if kind == "start":
+                if declaration is not None: tell(declare=declaration)
+                peers = [node for node in line["nodes"] if node != line["node"]]
+                values, store, held, last = [], {}, False, {}
+            elif kind == "check":
+                if sum(state["held"] for state in line["states"].values()) > 1: tell(broken='"two" owners')
+            elif kind == "message":
+                value = line["message"]["value"]
+                if value <= last.get(line["from"], 0): tell(broken="out of order")
+                last[line["from"]] = value
+                if bug == "late": tell(timer=str(value), after=6000)
+                elif bug != "deaf": values.append(value)
+            elif kind == "timer":
+                values.append(int(line["timer"]))
+            elif line["body"]["type"] == "txn":
+                steps = line["body"]["txn"]
+                for step in steps:
+                    if step[0] == "append": store.setdefault(step[1], []).append(step[2])
+                    else: step[2] = list(store.get(step[1], []))
+                tell(answer=line["id"], body={"type": "txn_ok", "txn": steps})
+            elif line["body"]["type"] in ("acquire", "release"):
+                wanted = line["body"]["type"] == "acquire"
+                tell(answer=line["id"], refused=held == wanted)
+                held = wanted
+            elif line["body"]["type"] == "read":
+                tell(answer=line["id"], value=values)
+            else:
+                values.append(line["body"]["value"])
+                for peer in peers: tell(send={"value": values[-1]}, to=peer)
+                tell(answer=line["id"])
+            tell(state={"values": sorted(values), "held": int(held), "peers": peers})
+            print('{"done":true,"reusable":true}', flush=True)
+        """
+
+    private func withProgram(_ declaration: String, _ bug: String = "", _ body: (String) throws -> Void) throws {
+        try MeshCommand.withFile("declaration, bug = \(declaration), '\(bug)'\n" + Self.program) {
+            try body("\(python ?? "") -S \($0)")
+        }
+    }
+
+    private func run(
+        _ words: [String], _ declaration: String, bug: String = "", nodes: Int = 2, _ lines: String, status: Int32,
+        _ text: String
+    ) throws {
+        try withProgram(declaration, bug) { command in
+            let head = "scenario \"t\"\nformat 2\nseed 1\nduration 5s\ncluster\n  nodes \(nodes)\n"
+            try MeshCommand.withFile(head + "  run program \"\(command)\"\n" + lines + "\n") { path in
+                let result = try MeshCommand.run(words + [path])
+                let output = result.output + result.error
+                #expect(result.status == status && output.contains(text), "\(output)")
+            }
+        }
+    }
+
+    private static let converging = #"{"workloads": {"w": {"operations": ["add"]}}, "converges": ["values"]}"#
+
+    @Test(
+        "Nodes converge on the declared values, in the time that they declare",
+        arguments: [
+            (
+                converging, "", "always program-convergence\n  at end: converged\n  at end: all same state.values", 0,
+                "held"
+            ),
+            (converging, "deaf", "always program-convergence", 1, "state.values is \"["),
+            (converging, "deaf", "at end: converged", 1, "state.values is \"["),
+            (converging, "deaf", "at end: n1 state.values == n2 state.values", 1, "n2 has state.values"),
+            (converging, "late", "always program-convergence", 0, "held"),
+            (converging, "late", "at end: converged", 1, "state.values is"),
+            (converging + #" | {"settles": 4000}"#, "late", "always program-convergence", 1, "state.values is"),
+            (
+                converging + #" | {"converges": ["vales"]}"#, "", "always program-convergence", 3,
+                "no node has state.vales"
+            ),
+            (converging + #" | {"converges": ["held"]}"#, "", "always program-convergence", 3, "never changed"),
+            (converging, "", "at end: all same state.vales", 3, "no node has state.vales"),
+        ] as [(String, String, String, Int32, String)])
+    func convergence(declaration: String, bug: String, expectation: String, status: Int32, text: String) throws {
+        try run(
+            ["replay"], declaration, bug: bug, "workload program until 1s\nexpect\n  \(expectation)", status: status,
+            text)
+    }
+
+    @Test(
+        "Own operations are checked against a model, and the states of all nodes against invariants",
+        arguments: [
+            ("None", "", 2, "mix add 50% read 50% model set", 0, "held"),
+            ("None", "deaf", 2, "mix add 50% read 50% model set-full", 1, "lost"),
+            (#"{"workloads": {"w": {"model": "mutex"}}}"#, "", 1, "", 0, "held"),
+            (#"{"workloads": {"w": {"model": "mutex"}}}"#, "", 2, "", 1, "acquire"),
+            ("None", "", 1, "mix release 100% model mutex", 3, "release"),
+            ("None", "", 2, "mix edit 100%", 3, "have no model"),
+            ("None", "", 2, "mix add 100% model mutx", 2, "is no model"),
+            ("None", "", 2, "mix txn-list-append 100% consistency strong", 2, "strong"),
+            (converging, "", 2, "mix ad 100%", 5, "declares no operation ad"),
+            (
+                #"{"invariants": ["one-owner"]}"#, "", 2, "mix acquire 100%", 1,
+                "one-owner does not hold: \"'two' owners\""
+            ),
+        ] as [(String, String, Int, String, Int32, String)])
+    func models(declaration: String, bug: String, nodes: Int, settings: String, status: Int32, text: String) throws {
+        let lines = "workload program\n  rate 40/s until 1s \(settings)\nexpect\n  always program-workload"
+        try run(["replay"], declaration, bug: bug, nodes: nodes, lines, status: status, text)
+    }
+
+    @Test(
+        "A declaration that makes no sense violates the contract",
+        arguments: [
+            (#"{"converge": True}"#, "the members are"), (#"{"links": "tcp"}"#, "it takes \"ordered\""),
+            (#"{"workloads": ["edit"]}"#, "neither \"operations\""),
+            (#"{"workloads": {"w": {"operations": {"add": 0}}}}"#, "the weight 0"),
+        ])
+    func malformed(declaration: String, text: String) throws { try run(["replay"], declaration, "", status: 5, text) }
+
+    @Test("The shrinker removes single operations")
+    func shrinking() throws {
+        let lines =
+            "workload program\n  rate 20/s until 1s mix acquire 20% add 80%\nexpect\n  always program-invariants"
+        try run(["shrink", "--seed", "1"], #"{"invariants": ["one-owner"]}"#, lines, status: 0, "2 operations left")
+    }
+
+    @Test("Generated scenarios have the declared clients, properties and links")
+    func generated() throws {
+        for isOrdered in [false, true] {
+            try withProgram(Self.converging + (isOrdered ? #" | {"links": "ordered"}"# : "")) { command in
+                let text = try (1...3).map {
+                    try MeshCommand.run("fuzz", "--program", command, "--seeds", "\($0)", "--effective").output
+                }.joined()
+                #expect(text.contains("mix w 100%") && text.contains("always program-convergence"), "\(text)")
+                #expect(!text.contains("linearizable"))
+                #expect((text.contains("duplicate") || text.contains("reorder")) != isOrdered, "\(text)")
+            }
+        }
+        try withProgram("None") { command in
+            let options = ["fuzz", "--program", command, "--effective", "--workload"]
+            let chosen = try MeshCommand.run(options + ["txn-list-append", "--consistency", "serializable"]).output
+            #expect(chosen.contains("mix txn-list-append 100% consistency serializable"), "\(chosen)")
+            #expect(try MeshCommand.run(options + ["edit"]).status == 2)
+        }
+    }
+
+    @Test("The check of a program finds that its nodes do not converge")
+    func check() throws {
+        let result = try MeshCommand.run("check", "--program", "\(python ?? "") Examples/programs/tags.py")
+        #expect(result.status == 1 && result.output.contains("state.tags is"), "\(result.output)")
+    }
+}
