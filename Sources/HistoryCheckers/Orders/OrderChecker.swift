@@ -37,7 +37,8 @@ struct OrderChecker {
     mutating func checkLinearizability() -> History.Report {
         (steps, isStopped) = (0, false)
         let parts = parts()
-        return report("linearizable", decide(parts, isRealTime: true, limit: budget.steps), keyCount: parts.count)
+        let decision = decide(parts, isRealTime: true, limit: budget.steps)
+        return report("linearizable", decision, keyCount: parts.count)
     }
 
     /// Sequential consistency needs one order for all keys.
@@ -103,19 +104,21 @@ struct OrderChecker {
         return result
     }
 
-    private func search(
+    private mutating func search(
         _ part: [Call], isRealTime: Bool, limit: UInt64, _ used: inout UInt64, _ shouldContinue: (UInt64) -> Bool
     ) -> Decision {
         let supply = hasRegisters && !isRealTime ? ValueSupply(part) : nil
-        for (number, call) in part.enumerated()
-        where call.first != initial && supply?.seesUnwrittenValue(number) == true {
-            let summary = "an operation saw a value that nobody wrote"
+        if let (summary, numbers) = supply?.contradiction(part, initial: initial) {
+            let indices = numbers.map { part[$0].index }
             return .refuted(
                 .init(
-                    name: "not-sequential", summary: summary, details: [history.describe(call.index)],
-                    operations: [call.index]))
+                    name: "not-sequential", summary: summary, details: indices.map(history.describe),
+                    operations: indices))
         }
         var search = OrderSearch(part, isRealTime: isRealTime, initial: initial, trees: trees, supply: supply)
+        // The search borrows the trees, so that they are not copied for each key.
+        trees = TreeStore()
+        defer { trees = search.trees }
         let outcome = search.run(
             limit: limit, step: isRealTime ? realTimeStep ?? step : step, shouldContinue: shouldContinue)
         used += search.steps

@@ -38,7 +38,7 @@ struct OrderSearch {
     private let calls: [Call]
     private let isRealTime: Bool
     private let initial: Value
-    private var trees: TreeStore
+    private(set) var trees: TreeStore
     private var supply: ValueSupply?
     private var keyNumbers: [Int] = []
     private var keyDepth: Int = 0
@@ -216,43 +216,4 @@ struct OrderSearch {
         isTaken[top.call] = false
         supply?.count(top.call, 1)
     }
-}
-
-/// Counts the calls on registers that have yet to see each value, and those that can still write it.
-///
-/// Without real time, nothing else stops a search from overwriting a value too early and noticing only much later.
-struct ValueSupply: Sendable {
-    private var values: Numbering = Numbering()
-    /// The key of each call, and the numbers of the values that it sees and writes, or -1.
-    private var uses: [(key: Value, sees: Int, writes: Int)] = []
-    private var readers: [Int]
-    private var writers: [Int]
-
-    init(_ calls: [Call]) {
-        readers = [Int](repeating: 0, count: 2 * calls.count)
-        writers = readers
-        for (number, call) in calls.enumerated() {
-            let sees = !call.isPending && (call.kind == .read || call.kind == .cas)
-            let written =
-                call.kind == .cas ? call.second : call.kind == .write || call.kind == .delete ? call.first : nil
-            uses.append(
-                (call.key, sees ? values.add(call.key, call.first) : -1, written.map { values.add(call.key, $0) } ?? -1)
-            )
-            count(number, 1)
-        }
-    }
-
-    mutating func count(_ call: Int, _ change: Int) {
-        if uses[call].sees >= 0 { readers[uses[call].sees] += change }
-        if uses[call].writes >= 0 { writers[uses[call].writes] += change }
-    }
-
-    /// Whether a value that a call replaces must still be seen by another call, and cannot be written again.
-    func isNeeded(_ value: Value, after call: Int) -> Bool {
-        guard let number = values.find(uses[call].key, value) else { return false }
-        return writers[number] == 0 && readers[number] > (uses[call].sees == number ? 1 : 0)
-    }
-
-    /// Whether a call sees a value that no call writes.
-    func seesUnwrittenValue(_ call: Int) -> Bool { uses[call].sees >= 0 && writers[uses[call].sees] == 0 }
 }

@@ -57,30 +57,34 @@ extension History {
         }
     }
 
-    /// The state holds the positions of the head and the tail, the array of elements, and the time before which no
-    /// further element can leave.
+    /// The state holds the positions of the head and the tail, the array of elements, and a `DequeueTimes.Prefix`.
     private static func orderedStep(
         _ state: Value, _ call: Call, _ trees: inout TreeStore, depth: Int, times: DequeueTimes?
     ) -> Value? {
+        func numbers(_ node: Value) -> (Int, Int) {
+            (Int(trees.split(node).first.integer ?? 0), Int(trees.split(node).second.integer ?? 0))
+        }
         let (ends, rest) = trees.split(state)
-        var (head, tail) = (Int(trees.split(ends).first.integer ?? 0), Int(trees.split(ends).second.integer ?? 0))
-        var (slots, earliest) = trees.split(rest)
+        var (head, tail) = numbers(ends)
+        var (slots, summary) = trees.split(rest)
         if call.isReadOnly { return head == tail ? state : nil }
         if call.kind == .enqueue {
-            if let window = times?.window(of: call) {
-                guard Int64(window.upperBound) >= earliest.integer ?? 0 else { return nil }
-                earliest = Value(small: Swift.max(earliest.integer ?? 0, Int64(window.lowerBound)))
+            if let times {
+                guard let next = times.extend(numbers(summary), of: tail, by: call) else { return nil }
+                summary = trees.join(Value(small: Int64(next.leaves)), Value(small: Int64(next.unclaimed)))
             }
             slots = trees.setting(tail, of: slots, depth: depth, to: call.first)
             tail += 1
         } else {
-            guard head < tail, call.isPending || trees.element(head, of: slots, depth: depth) == call.first else {
+            guard head < tail else { return nil }
+            let element = trees.element(head, of: slots, depth: depth)
+            guard call.isPending ? times?.isClaimed(element, of: call.key) != true : element == call.first else {
                 return nil
             }
             slots = trees.setting(head, of: slots, depth: depth, to: .null)
             head += 1
         }
-        return trees.join(trees.join(Value(small: Int64(head)), Value(small: Int64(tail))), trees.join(slots, earliest))
+        return trees.join(trees.join(Value(small: Int64(head)), Value(small: Int64(tail))), trees.join(slots, summary))
     }
 }
 
@@ -90,24 +94,58 @@ extension History {
 ///
 /// Source: Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability proofs", CONCUR 2013.
 private struct DequeueTimes: Sendable {
+    /// What matters about the elements enqueued so far: the position before which the last cannot leave, and how many
+    /// of them no successful dequeue returned.
+    typealias Prefix = (leaves: Int, unclaimed: Int)
+
     private static var never: Int { Int(Int32.max) }
 
     private var elements: Numbering = Numbering()
     private var uses: [(enqueues: Int, dequeues: [Call])] = []
+    private var keys: Numbering = Numbering()
+    /// For each key, the completions of the dequeues that returned an element, in order.
+    private var completions: [[Int]] = []
 
     init(_ calls: [Call]) {
         for call in calls where !call.isReadOnly {
             let number = elements.add(call.key, call.first)
             if number == uses.count { uses.append((0, [])) }
             if call.kind == .enqueue { uses[number].enqueues += 1 } else { uses[number].dequeues.append(call) }
+            let key = keys.add(call.key)
+            if key == completions.count { completions.append([]) }
+            if call.kind == .dequeue, !call.isPending { completions[key].append(call.completed) }
         }
+        for key in completions.indices { completions[key].sort() }
+    }
+
+    /// Whether every copy of an element is needed for a successful dequeue.
+    func isClaimed(_ element: Value, of key: Value) -> Bool {
+        elements.find(key, element).map { uses[$0].dequeues.count >= uses[$0].enqueues } ?? false
+    }
+
+    /// Adds an enqueue to a prefix of `count` elements; returns `nil` if its element could not leave in that place.
+    func extend(_ prefix: Prefix, of count: Int, by call: Call) -> Prefix? {
+        guard let window = window(of: call, unclaimed: prefix.unclaimed), let key = keys.find(call.key) else {
+            return prefix
+        }
+        // The dequeues that ended before this element can leave need elements ahead of it.
+        let ahead = count - prefix.unclaimed
+        if window.upperBound < prefix.leaves
+            || ahead < completions[key].count && completions[key][ahead] < window.lowerBound
+        {
+            return nil
+        }
+        return (max(prefix.leaves, window.lowerBound), prefix.unclaimed + (window.upperBound == Self.never ? 1 : 0))
     }
 
     /// The positions between which the element of an enqueue leaves; `nil` if it is not unique.
-    func window(of call: Call) -> ClosedRange<Int>? {
+    ///
+    /// - Parameter unclaimed: How many elements ahead of it can only leave through dequeues with unknown outcomes.
+    private func window(of call: Call, unclaimed: Int = 0) -> ClosedRange<Int>? {
         guard let number = elements.find(call.key, call.first), uses[number].enqueues == 1 else { return nil }
         if let dequeue = uses[number].dequeues.first { return dequeue.invoked...dequeue.completed }
-        return (elements.find(call.key, .null).map { uses[$0].dequeues[0].invoked } ?? Self.never)...Self.never
+        let uncertain = elements.find(call.key, .null).map { uses[$0].dequeues } ?? []
+        return (unclaimed < uncertain.count ? uncertain[unclaimed].invoked : Self.never)...Self.never
     }
 
     /// Finds an element that left too often or too early, or that overtook another.
