@@ -44,6 +44,9 @@ enum LintRules {
             Exception(
                 rule: "no Dictionary or Set", path: "Sources/Scenarios/Debug/Playground+JSON.swift",
                 reason: "the literals have type `JSON`, which preserves the order of its members"),
+            Exception(
+                rule: "no process-dependent hashes", path: "Sources/HistoryCheckers/Orders/SequentialModel.swift",
+                reason: "hashes only find a user's equal states; no order, count or verdict depends on them"),
         ] + injectedNondeterminism
 
     /// The exceptions for injected nondeterminism, which a test confines to the `Mutants` trait.

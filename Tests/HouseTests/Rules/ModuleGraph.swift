@@ -1,14 +1,15 @@
 /// The dependencies that are allowed between modules.
 enum ModuleGraph {
     /// The targets that must behave identically on every machine.
-    static let pure: [String] = ["MeshCore", "Simulator", "ScenarioLanguage", "Scenarios"]
+    static let pure: [String] = ["MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios"]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
     static let allowed: [String: [String]] = [
         "MeshCore": [],
         "Simulator": ["MeshCore"],
         "ScenarioLanguage": ["MeshCore"],
-        "Scenarios": ["MeshCore", "Simulator", "ScenarioLanguage"],
+        "HistoryCheckers": ["MeshCore", "Simulator"],
+        "Scenarios": ["MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers"],
         // System and OpenSSL headers, for the runtime only.
         "CLinux": [],
         "COpenSSL": [],
@@ -20,7 +21,8 @@ enum ModuleGraph {
         "MeshTables": ["MeshCore", "CSQLite"],
         "mesh-attach": ["MeshCore", "MeshRuntime", "MeshTables"],
         "MeshCommand": [
-            "MeshCore", "Simulator", "Scenarios", "MeshHTTP", "MeshRuntime", "MeshPages", "CPages", "CPresentRun",
+            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshRuntime", "MeshPages", "CPages",
+            "CPresentRun",
             "ProgramProtocol",
         ],
         "mesh": ["MeshCommand"],
