@@ -24,6 +24,21 @@ struct TableContents: Equatable {
     }
 }
 
+/// Reads the tables through a connection only if they may have changed, which most steps of a run do not do.
+struct ContentsCache {
+    private weak var source: ExternalWriter?
+    private var revision: [SQLValue] = []
+    private var tables: [Int: TableContents] = [:]
+
+    mutating func contents(of connection: ExternalWriter, ids: [String: Int]) throws -> [Int: TableContents] {
+        let current = connection.revision
+        if source !== connection || revision != current {
+            (tables, source, revision) = (try connection.contents(ids: ids), connection, current)
+        }
+        return tables
+    }
+}
+
 extension SQLValue {
     /// The value in SQL notation, with the start of a blob.
     var literal: String {

@@ -1,19 +1,15 @@
+import CSQLite
 import Foundation
 import Testing
 
 /// Runs generated schemas, migrations and transactions on several replicas.
 ///
-/// `MESH_TABLE_RUNS` sets the number of runs, and `MESH_TABLE_SEED` the first seed.
-@Suite struct GeneratedSyncTests {
-    private static let defaultRunCount: UInt64 = 80
+/// `MESH_TABLE_RUNS` sets the number of runs, `MESH_TABLE_SEED` the first seed, and `MESH_TABLE_ATTEMPTS` how many
+/// scenarios are tried to shrink a failure.
+struct GeneratedSyncTests {
+    private static let defaultRunCount: UInt64 = 50
 
-    private let folder: String
-
-    init() {
-        let isInMemory = FileManager.default.isWritableFile(atPath: "/dev/shm")
-        let parent = isInMemory ? "/dev/shm" : FileManager.default.temporaryDirectory.path
-        folder = "\(parent)/mesh-tables-\(UUID().uuidString)"
-    }
+    private let folder: String = SyncRun.temporaryFolder()
 
     private static func setting(_ name: String) throws -> UInt64? {
         try ProcessInfo.processInfo.environment[name].map { try #require(UInt64($0), "\(name) must be a number") }
@@ -22,44 +18,40 @@ import Testing
     @Test func `Replicas of generated schemas equal plain SQLite, or converge and account for every write`() throws {
         let first = try Self.setting("MESH_TABLE_SEED") ?? 1
         let count = try Self.setting("MESH_TABLE_RUNS") ?? Self.defaultRunCount
-        var marks: Set<SyncRun.Mark> = []
-        var (invalidCount, failureCount) = (0, 0)
-        for seed in first..<(first + count) where failureCount < 3 {
-            let outcome = SyncRun.run(SyncGenerator(seed: seed).scenario, in: folder)
-            marks.formUnion(outcome.marks)
-            if outcome.failure?.property == .invalidScenario {
-                invalidCount += 1
-            } else if outcome.failure != nil {
-                failureCount += 1
-                Issue.record("MESH_TABLE_SEED=\(seed) MESH_TABLE_RUNS=1 fails:\n\(shrunk(outcome, seed: seed))")
-            }
-            let done = seed - first + 1
-            if done % 500 == 0 { FileHandle.standardError.write(Data("\(done) of \(count) runs\n".utf8)) }
-        }
-        guard count >= Self.defaultRunCount, failureCount == 0 else { return }
-        #expect(invalidCount <= count / 20, "plain SQLite rejects too many scenarios")
-        #expect(SyncRun.Mark.allCases.filter { !marks.contains($0) } == [], "no run reached these events")
+        let attemptLimit = try Self.setting("MESH_TABLE_ATTEMPTS") ?? 200
+        try #require(count > 0 && max(first, count, attemptLimit) < 1 << 62, "a MESH_TABLE_ setting is out of range")
+        // Other tests may be using SQLite, unless this is a campaign.
+        if count > Self.defaultRunCount { mesh_disable_memory_statistics() }
+        var campaign = SyncCampaign(seeds: first..<(first + count), folder: folder)
+        campaign.run { FileHandle.standardError.write(Data("\($0)\n".utf8)) }
+        for report in campaign.reports(attemptLimit: Int(attemptLimit)) { Issue.record("\(report)") }
+        #expect(campaign.invalidSeeds.count <= count / 50, "plain SQLite rejects too many scenarios")
+        guard count >= 1_000 || campaign.seeds == 1..<(1 + Self.defaultRunCount) else { return }
+        // Few scenarios need a repair; `ShrunkScenarioTests` has one.
+        let expected = SyncRun.Mark.allCases.filter { $0 != .rowsResent }
+        #expect(expected.filter { !campaign.marks.contains($0) } == [], "no run reached these events")
     }
 
-    /// The transcript and the failure of the smallest scenario that violates the same property.
-    private func shrunk(_ original: SyncRun.Outcome, seed: UInt64) -> String {
-        var smallest = original
-        _ = SyncShrinker(seed: seed).shrink { scenario in
-            let outcome = SyncRun.run(scenario, in: folder)
-            guard outcome.failure?.property == original.failure?.property else { return false }
-            smallest = outcome
-            return true
-        }
-        return (smallest.transcript + [smallest.failure?.description ?? ""]).joined(separator: "\n")
+    @Test func `A campaign continues after a failure, and reports each property once with its seeds`() {
+        var campaign = SyncCampaign(seeds: 5..<9, folder: folder)
+        var lines: [String] = []
+        var properties: [SyncFailure.Property?] = [.counter, nil, .orphans, .counter]
+        campaign.run(
+            log: { lines.append($0) }, scenario: { _ in SyncScenario() },
+            tamper: { _ in if let property = properties.removeFirst() { throw SyncFailure(property, "planted") } })
+        #expect(lines.count == 4 && lines.last == "4 of 4 runs, up to seed 8: 3 failed, 0 invalid")
+        let reports = campaign.reports(attemptLimit: 0)
+        #expect(reports.count == 2 && reports[0].contains("[5, 8]") && reports[1].contains("MESH_TABLE_SEED=7 "))
     }
 
-    @Test func `The default seeds cover the grammar of tables, indexes, triggers and migrations`() {
-        let scenarios = (1...Self.defaultRunCount).map { SyncGenerator(seed: $0).scenario }
+    @Test func `The first seeds cover the grammar of tables, indexes, triggers and migrations`() {
+        let scenarios = (1...100).map { SyncGenerator(seed: $0).scenario }
         let text = Data(scenarios.flatMap { $0.schema + $0.migrations.flatMap { $0.statements } }.joined().utf8)
         var phrases = ["STRICT", "WITHOUT ROWID", "AUTOINCREMENT", "KEY DESC", "COLLATE NOCASE", "COLLATE RTRIM"]
         phrases += ["CHECK", "UNIQUE (", "STORED", "VIRTUAL", "DEFAULT pending", "FOREIGN KEY", "INITIALLY DEFERRED"]
         phrases += ["UNIQUE INDEX", "(lower(", "RAISE(", "ADD COLUMN", "DROP COLUMN", "RENAME COLUMN", "RENAME TO t"]
         phrases += ["RENAME TO old_table", "new_table", "DROP TABLE t", "DROP INDEX", "DROP TRIGGER"]
+        phrases += ["IF NOT EXISTS", "TABLE main.", "-- ", "/* ", "CONSTRAINT", "UPDATE OF", "FOR EACH ROW"]
         phrases += SyncGenerator.resolutions.map { "ON CONFLICT \($0)" }
         phrases += ["CASCADE", "RESTRICT", "NO ACTION", "SET NULL", "SET DEFAULT"].map { "ON DELETE \($0)" }
         #expect(phrases.filter { text.range(of: Data($0.utf8)) == nil } == [])
@@ -102,18 +94,28 @@ import Testing
         Damage(sql: "UPDATE child SET total = total - 4", property: .counter),
         Damage(sql: "INSERT INTO local_audit VALUES (1, 'DELETE')", property: .triggerCount, hasSingleWriter: true),
         Damage(sql: "UPDATE parent SET size = 2", property: .repair),
+        Damage(sql: "DELETE FROM label", property: .parking),
+        Damage(sql: "CREATE TABLE t (a PRIMARY KEY, b REFERENCES t); INSERT INTO t VALUES (1, 2)", property: .orphans),
+        Damage(sql: "UPDATE child SET parent_id = 9", property: .foreignKeyAction),
+        Damage(sql: "INSERT INTO mesh_waiting VALUES (99, 5, 4, 'a batch', x'')", property: .termination),
+        Damage(sql: "UPDATE mesh_rows SET state = x'ff'", property: .libraryError),
+        Damage(
+            sql: "INSERT INTO mesh_conflicts (t, k, lost, stamp, author) SELECT t, k, x'', 1 << 62, 1 FROM mesh_rows",
+            property: .falseConflict, hasSingleWriter: true),
     ]
 
     @Test(arguments: damages) func `Each check reports the damage that it is meant to find`(damage: Damage) {
-        var scenario = SyncScenario(hasSingleWriter: damage.hasSingleWriter)
+        var scenario = SyncScenario(hasSingleWriter: damage.hasSingleWriter, enforcesForeignKeys: true)
         scenario.comparesTriggerCounts = damage.hasSingleWriter
         scenario.schema = [
             "CREATE TABLE parent (id INTEGER PRIMARY KEY, marker, note, size DEFAULT 1 CHECK (size < 5))",
-            "CREATE TABLE child (name TEXT PRIMARY KEY, parent_id REFERENCES parent, witness, total INTEGER)",
+            "CREATE TABLE child (name PRIMARY KEY, parent_id REFERENCES parent ON DELETE CASCADE, witness, total INT)",
+            "CREATE TABLE label (name TEXT PRIMARY KEY, code UNIQUE)",
             "CREATE TABLE local_audit (source, operation)",
         ]
         scenario.ids = [
             "parent": 1, "id": 2, "marker": 3, "note": 4, "child": 5, "parent_id": 6, "witness": 7, "total": 8,
+            "label": 9,
         ]
         scenario.links = [SyncScenario.Link(child: 5, reference: 6, witness: 7, parent: 1, key: 2, marker: 3)]
         (scenario.rules, scenario.tally) = ([8: .counter], 8)
@@ -122,9 +124,13 @@ import Testing
             "INSERT INTO child VALUES ('c', 1, -7000001, 1)",
             "UPDATE parent SET note = 7000004 WHERE id = 1; UPDATE child SET total = total + 4",
         ].map { .write(replica: 0, SyncScenario.Transaction(statements: [$0])) }
+        scenario.steps += (damage.property == .parking ? [0, 1] : [0]).map {
+            .write(replica: $0, SyncScenario.Transaction(statements: ["INSERT INTO label VALUES ('l\($0)', 1)"]))
+        }
         let outcome = SyncRun.run(scenario, in: folder) { run in
             for index in damage.replicas {
                 let application = try run.replicas[index].application()
+                application.run("PRAGMA foreign_keys = OFF")
                 #expect(
                     application.run(SyncScenario.Transaction(statements: [damage.sql], route: .withoutTriggers)) == [])
                 application.run("PRAGMA ignore_check_constraints = OFF")

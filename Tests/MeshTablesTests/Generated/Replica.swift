@@ -18,7 +18,15 @@ final class Replica {
     var unseenMigration: Set<Int?>?
     /// How often those migrations have renamed a table, which every rebuild also does.
     var unseenRenameCount: Int = 0
+    var hasUnseenWrites: Bool = false
+    /// What has happened while tables were unshared.
+    var whileUnshared: (hasRenamed: Bool, hasRemovedRows: Bool) = (false, false)
+    /// Whether the file is a backup with uncollected changes that the library has not opened yet.
+    var hasInheritedChanges: Bool = false
+    /// Whether the file was restored together with its sidecar, which only a peer can reveal, and has not synced since.
+    var isRolledBack: Bool = false
     private var connection: ExternalWriter?
+    private var cache: ContentsCache = ContentsCache()
     private let scenario: SyncScenario
     private let clock: () -> Instant
 
@@ -37,7 +45,9 @@ final class Replica {
     func application() throws -> ExternalWriter {
         if let connection { return connection }
         guard let opened = ExternalWriter(path) else { throw SyncFailure(.application, "\(name) cannot be opened") }
-        // The encoding must be set before the journal mode creates the file.
+        opened.replaceRandom(seed: UInt64(clock().nanoseconds))
+        // The page size and the encoding must be set before the journal mode creates the file. Small pages are faster.
+        opened.run("PRAGMA page_size = 1024; PRAGMA secure_delete = OFF")
         opened.run(scenario.schema.first { $0.hasPrefix("PRAGMA encoding") } ?? "")
         opened.run("PRAGMA synchronous = OFF; PRAGMA journal_mode = \(usesWAL ? "WAL" : "DELETE")")
         opened.run("PRAGMA foreign_keys = \(scenario.enforcesForeignKeys); PRAGMA busy_timeout = 0")
@@ -45,13 +55,13 @@ final class Replica {
         return opened
     }
 
-    func contents() throws -> [Int: TableContents] { try application().contents(ids: scenario.ids) }
+    func contents() throws -> [Int: TableContents] { try cache.contents(of: application(), ids: scenario.ids) }
 
     /// The library's connection.
     ///
     /// Opening it shares the tables, as starting `mesh attach` does.
     func database() throws -> SharedDatabase {
-        (unseenMigration, unseenRenameCount) = (nil, 0)
+        (unseenMigration, unseenRenameCount, hasUnseenWrites, hasInheritedChanges) = (nil, 0, false, false)
         if let attached { return attached }
         _ = try application()
         let database = try SharedDatabase(path, clock: clock) { [clock] in
@@ -113,7 +123,10 @@ final class Replica {
     func restore(_ backup: String, by method: SyncScenario.RestoreMethod) throws {
         // SQLite would apply a journal that a crash has left to the restored file, unless a read recovers it first.
         _ = try contents()
-        unshared = []
+        (unshared, whileUnshared) = ([], (false, false))
+        // The library compares the times of changes with that of the restore, and file times have a coarse resolution.
+        usleep(12_000)
+        defer { usleep(2_000) }
         switch method {
         case .copy, .copyWithSidecar:
             close()

@@ -64,10 +64,14 @@ struct SchemaModel {
         var key: [Int] = []
         /// The `PRIMARY KEY` constraint, unless it is part of a column's definition.
         var keyClause: Clause?
+        /// A `UNIQUE` column besides the key, to which foreign keys can refer.
+        var alternateKey: Int?
         var constraints: [Clause] = []
         var foreignKeys: [ForeignKey] = []
         var isStrict: Bool = false
         var isWithoutRowid: Bool = false
+        /// The text between `CREATE TABLE` and the name.
+        var prefix: String = ""
 
         func columns(_ roles: Role...) -> [Column] { columns.filter { roles.contains($0.role) } }
 

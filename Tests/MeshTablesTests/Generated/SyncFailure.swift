@@ -1,5 +1,5 @@
 /// A property that a run of a ``SyncScenario`` has violated.
-struct SyncFailure: Error, CustomStringConvertible {
+struct SyncFailure: Error, Equatable, CustomStringConvertible {
     enum Property: String {
         /// Plain SQLite rejects the scenario's own schema or migrations, so the run says nothing about the library.
         case invalidScenario = "the scenario is valid"
@@ -15,6 +15,9 @@ struct SyncFailure: Error, CustomStringConvertible {
         case rowIdentity = "rows whose ids SQLite chose stay distinct, and keep their children"
         case counter = "each increment counts once"
         case orphans = "orphans are listed"
+        case foreignKeyAction = "a deletion's actions reach the children that were written concurrently"
+        case parking = "replicas park the same rows, and only those that violate a constraint"
+        case falseConflict = "with one writer, no conflict is listed"
         case triggerCount = "triggers fire no more often than at the author"
         case repair = "verification finds nothing unless capture was bypassed"
     }

@@ -142,7 +142,9 @@ extension SyncGenerator {
             table.columns.append(table.columns.remove(at: index))
         }
         model.tables[position] = table
-        return Migration(statements: rebuild(table, filling: filled), fillsColumn: !filled.isEmpty)
+        // Another type can make unique values equal.
+        let cleanup = ["DELETE FROM \(model.names[table.id])"]
+        return Migration(statements: rebuild(table, filling: filled), cleanup: cleanup, fillsColumn: !filled.isEmpty)
     }
 
     /// Copies a table's rows into its new definition, in either order of <https://sqlite.org/lang_altertable.html>.

@@ -59,13 +59,14 @@ extension SyncGenerator {
         }
         if !scenario.comparesTriggerCounts, chance(20) { return [auditTrigger(table, pick(Self.operations))] }
         let target = chance(65) ? table : pick(model.tables)
+        if chance(25) { return rowTrigger(on: table, writing: pick(model.tables)) }
         guard let revision = target.columns(.revision).first?.id else { return [] }
         let (targetID, key) = (target.id, target.key)
         let isOwnRow = targetID == table.id
-        let event =
-            isOwnRow ? pick(["AFTER UPDATE", "AFTER UPDATE", "AFTER INSERT"]) : "AFTER \(pick(Self.operations))"
+        let operation = pick(isOwnRow ? ["UPDATE", "UPDATE", "INSERT"] : Self.operations)
+        let watched = operation == "UPDATE" && chance(40) ? pickIfAny(table.columns(.tracked, .small))?.id : nil
         return [
-            trigger(table, event, uses: [targetID, revision]) { names in
+            trigger(table, "AFTER \(operation)", of: watched, uses: [targetID, revision]) { names in
                 let filter = " WHERE " + key.map { "\(names[$0]) = NEW.\(names[$0])" }.joined(separator: " AND ")
                 let assignment = "\(names[revision]) = coalesce(\(names[revision]), 0) + 1"
                 return "BEGIN UPDATE \(names[targetID]) SET \(assignment)\(isOwnRow ? filter : ""); END"
@@ -73,12 +74,30 @@ extension SyncGenerator {
         ]
     }
 
+    /// A trigger that inserts or deletes rows of a shared table.
+    private func rowTrigger(on table: Table, writing target: Table) -> [Object] {
+        let (event, id) = ("AFTER \(pick(Self.operations))", target.id)
+        if !target.columns(.assignedKey).isEmpty, let column = pickIfAny(target.columns(.tracked))?.id {
+            return [
+                trigger(table, event, uses: [id, column]) {
+                    "FOR EACH ROW BEGIN INSERT INTO \($0[id]) (\($0[column])) VALUES (1); END"
+                }
+            ]
+        }
+        guard let column = pickIfAny(target.columns(.small))?.id else { return [] }
+        return [
+            trigger(table, event, uses: [id, column]) { "BEGIN DELETE FROM \($0[id]) WHERE \($0[column]) = 1; END" }
+        ]
+    }
+
     private func trigger(
-        _ table: Table, _ event: String, uses: [Int], body: @escaping (SchemaModel.Names) -> String
+        _ table: Table, _ event: String, of column: Int? = nil, uses: [Int],
+        body: @escaping (SchemaModel.Names) -> String
     ) -> Object {
         let (id, tableID) = (part(.definition), table.id)
-        let definition = Clause(id: id, uses: uses + [tableID]) {
-            "TRIGGER trigger_\(id) \(event) ON \($0[tableID]) \(body($0))"
+        let definition = Clause(id: id, uses: uses + [tableID, column ?? tableID]) { names in
+            let filter = column.map { " OF \(names[$0])" } ?? ""
+            return "TRIGGER trigger_\(id) \(event)\(filter) ON \(names[tableID]) \(body(names))"
         }
         return Object(kind: "TRIGGER", table: tableID, definition: definition)
     }

@@ -78,6 +78,11 @@ extension SyncGenerator {
         var column = column(chance(45) ? .tracked : .small, type: type(in: table))
         let id = column.id
         column.clauses = collationClauses()
+        if has(.oddNames, 15) {
+            let texts = ["/* UNIQUE, it's ( */", "NULL", "CONSTRAINT \"a, b\" NULL"]
+            // `DROP COLUMN` can move the closing parenthesis of the table into a line comment.
+            column.clauses.append(clause(pick(texts + ["-- PRIMARY KEY, \"\nNULL"])))
+        }
         if chance(40) {
             let value = defaultValue(for: column, in: table, isConstant: isAdded)
             let notNull = has(.constraints, 40) && value != "NULL" ? "NOT NULL\(conflictClause()) " : ""
@@ -103,6 +108,7 @@ extension SyncGenerator {
 
     private func generatedColumn(from source: Int, isAdded: Bool) -> Column {
         var column = column(.generated, type: "TEXT")
+        scenario.generatedColumns.insert(column.id)
         let function = pick(["typeof", "hex", "quote"])
         let keyword = pick(["AS", "GENERATED ALWAYS AS"])
         let storage = pick(isAdded ? ["", " VIRTUAL"] : ["", " VIRTUAL", " STORED", " STORED"])
@@ -137,7 +143,14 @@ extension SyncGenerator {
         var table = Table(id: part(.definition))
         name(table.id, prefix: "t")
         table.isStrict = chance(20)
+        table.prefix = pick(["", "", "", "IF NOT EXISTS ", "main."])
         addKey(to: &table)
+        if has(.foreignKeys, 20) {
+            var code = column(.uniqueKey, type: "TEXT", isOptional: false)
+            code.required = Clause(id: code.id) { _ in "UNIQUE" }
+            table.columns.append(code)
+            table.alternateKey = code.id
+        }
         for _ in 0..<2 where has(.foreignKeys, 50) {
             let parent = pick(model.tables.filter { !$0.isTally } + [table])
             addForeignKey(to: &table, parent: parent, isKey: false)
@@ -224,7 +237,8 @@ extension SyncGenerator {
 
     func addForeignKey(to table: inout Table, parent: Table, isKey: Bool) {
         var columns: [Column] = []
-        for key in parent.key {
+        let parentKey = parent.alternateKey.flatMap { chance(60) ? [$0] : nil } ?? parent.key
+        for key in parentKey {
             let type = parent.columns.first { $0.id == key }?.type ?? ""
             let isValid = !table.isStrict || Self.strictTypes.contains(type)
             var column = column(.reference, type: isValid ? type : "ANY", isOptional: !isKey)
@@ -232,12 +246,12 @@ extension SyncGenerator {
             columns.append(column)
         }
         let ids = columns.map { $0.id }
-        var foreignKey = SchemaModel.ForeignKey(columns: ids, parent: parent.id, parentKey: parent.key)
+        var foreignKey = SchemaModel.ForeignKey(columns: ids, parent: parent.id, parentKey: parentKey)
         let actions = ["CASCADE", "CASCADE", "RESTRICT", "NO ACTION"] + (isKey ? [] : ["SET NULL", "SET DEFAULT"])
         var options = chance(75) ? " ON DELETE \(pick(actions))" : ""
         if chance(50) { options += " ON UPDATE \(pick(actions))" }
         options += pick(["", "", " DEFERRABLE INITIALLY DEFERRED", " NOT DEFERRABLE", " MATCH SIMPLE DEFERRABLE"])
-        let (parentID, parentKey, namesKey, suffix) = (parent.id, parent.key, chance(50), options)
+        let (parentID, namesKey, suffix) = (parent.id, chance(50) || parentKey != parent.key, options)
         let references = { (names: SchemaModel.Names) in
             "REFERENCES \(names[parentID])\(namesKey ? " (\(names.list(parentKey)))" : "")\(suffix)"
         }
@@ -248,7 +262,7 @@ extension SyncGenerator {
             let sql = { (names: SchemaModel.Names) in "FOREIGN KEY (\(names.list(ids))) \(references(names))" }
             table.constraints.append(Clause(id: id, uses: ids + [parentID], sql: sql))
         }
-        if let marker = parent.columns(.marker).first {
+        if parentKey == parent.key, let marker = parent.columns(.marker).first {
             let witness = column(.witness, type: "INTEGER")
             columns.append(witness)
             foreignKey.witness = (witness.id, marker.id)
@@ -290,7 +304,7 @@ extension SyncGenerator {
         let items = table.columns.filter(keeps).map(definition) + constraints.map { $0.sql(model.names) }
         let options = (table.isStrict ? [" STRICT"] : []) + (table.isWithoutRowid ? [" WITHOUT ROWID"] : [])
         let body = items.joined(separator: ", ")
-        return "CREATE TABLE \(name ?? model.names[table.id]) (\(body))\(options.joined(separator: ","))"
+        return "CREATE TABLE \(table.prefix)\(name ?? model.names[table.id]) (\(body))\(options.joined(separator: ","))"
     }
 }
 

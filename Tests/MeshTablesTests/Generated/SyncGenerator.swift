@@ -8,7 +8,7 @@ final class SyncGenerator {
     /// Each scenario uses a random subset of the features, as in swarm testing (Groce et al., ISSTA 2012).
     enum Feature: String, CaseIterable {
         case oddNames, collations, constraints, conflictClauses, generatedColumns, foreignKeys, indexes, mergeRules
-        case triggers, raisingTriggers, keyUpdates, integerKeys, libraryWrites, initialRows
+        case triggers, raisingTriggers, keyUpdates, integerKeys, libraryWrites, initialRows, independentRows
         case migrations, renames, rebuilds, typeChanges, nonAtomicMigrations, unsharing
         case restores, crashes, compaction, networkFaults, handovers, bypasses, deferredBookkeeping
     }
@@ -27,7 +27,7 @@ final class SyncGenerator {
     var model: SchemaModel = SchemaModel()
     var tallyCount: Int = 0
 
-    init(seed: UInt64, omitting omitted: Set<Int> = [], without excluded: Set<Feature> = []) {
+    init(seed: UInt64, omitting omitted: Set<Int> = []) {
         self.random = Random(seed: seed)
         self.omitted = omitted
         let rare: [Feature] = [.bypasses, .typeChanges, .crashes, .unsharing, .raisingTriggers, .handovers]
@@ -39,8 +39,6 @@ final class SyncGenerator {
             features.subtract([.conflictClauses, .raisingTriggers, .keyUpdates, .migrations])
             features.subtract([.restores, .handovers, .bypasses])
         }
-        features.subtract(excluded)
-        if !features.contains(.triggers) { scenario.comparesTriggerCounts = false }
         let hasThirdReplica = chance(40)
         scenario.replicaCount = keeps(part(.definition)) && hasThirdReplica ? 3 : 2
         let start = pick(SyncScenario.Start.allCases)
@@ -117,6 +115,9 @@ final class SyncGenerator {
             } else if has(.initialRows) {
                 scenario.initialRows += kept((0...(1 + number(below: 4))).map { _ in insertion(into: table) })
             }
+            for index in 0..<2 where !table.isTally && !scenario.hasSingleWriter && has(.independentRows, 70) {
+                scenario.otherInitialRows[index] += kept((0...number(below: 3)).map { _ in insertion(into: table) })
+            }
         }
     }
 
@@ -163,7 +164,7 @@ final class SyncGenerator {
         let name = model.names.plain[table.id] ?? ""
         var choices: [[SyncScenario.Step]] = [[.send(from: replica, to: other, faultSeed: nil)]]
         if has(.restores) {
-            let isCollected = scenario.hasSingleWriter || chance(75)
+            let isCollected = chance(65)
             choices.append([
                 .backUp(replica: replica, pick(SyncScenario.BackupMethod.allCases), isCollected: isCollected)
             ])
@@ -175,6 +176,7 @@ final class SyncGenerator {
             choices += [[unshare], [.shareAgain(replica: replica)], [unshare, .shareAgain(replica: replica)]]
         }
         if has(.compaction) { choices.append([.compact(replica: replica, ignoring: chance(50) ? other : nil)]) }
+        if has(.rebuilds, 30) { choices.append([.vacuum(replica: replica)]) }
         if has(.crashes) { choices.append([.crash(replica: writer, transaction())]) }
         if has(.bypasses), let column = pickIfAny(table.columns(.small)) {
             choices.append([.writeBlob(replica: writer, table: name, column: model.names.plain[column.id] ?? "")])

@@ -5,24 +5,26 @@ import MeshTables
 extension SyncRun {
     /// Checks that sharing has not changed the tables of the single writer.
     func checkWriter() throws {
-        guard let expected = try reference?.contents(ids: scenario.ids) else { return }
+        guard let expected = try referenceContents() else { return }
         try compare(replicas[writer], with: expected, .reference)
     }
 
     /// Checks replicas that have the same schema and have exchanged everything.
     func checkReplicas() throws {
-        let expected = try reference?.contents(ids: scenario.ids) ?? replicas[0].contents()
+        let expected = try referenceContents() ?? replicas[0].contents()
         for replica in replicas { try compare(replica, with: expected, reference == nil ? .convergence : .reference) }
         if reference != nil { marks.insert(.referenceCompared) }
-        var parked: [[SQLValue]] = []
+        let parked = try parkedRows(at: replicas[0])
         for replica in replicas {
             try checkIntegrity(of: replica)
             try checkOrphans(at: replica)
-            try checkWaitingChanges(at: replica)
+            try checkWaitingChanges(at: replica, expected)
             try recordConflicts(at: replica)
-            parked += try replica.database().parkedRows.map { $0.row }
+            let others = replica.index == 0 ? parked : try parkedRows(at: replica)
+            guard others == parked else { throw SyncFailure(.parking, "a parks \(parked), \(replica.name) \(others)") }
+            try checkFalseConflicts(at: replica)
         }
-        if !parked.isEmpty { marks.insert(.rowParked) }
+        if parked.isEmpty { try checkForeignKeyActions() } else { marks.insert(.rowParked) }
         if !scenario.hasSingleWriter {
             try tracker.check(expected, parked: parked)
             marks.insert(.writesAccounted)
@@ -66,10 +68,57 @@ extension SyncRun {
         guard orphans.isEmpty else { throw SyncFailure(.orphans, "\(replica.name) wrongly lists \(orphans)") }
     }
 
-    private func checkWaitingChanges(at replica: Replica) throws {
+    /// Checks that no foreign key with an action has an orphan, in runs where only deletions remove parents.
+    private func checkForeignKeyActions() throws {
+        guard scenario.enforcesForeignKeys, marks.contains(.orphanListed), !hasBypassedCapture,
+            marks.isDisjoint(with: [.migrated, .restored, .unshared, .keyChanged]),
+            !transcript.contains(where: { $0.contains("RAISE(") || $0.contains("FAIL") })
+        else { return }
+        let query = """
+            SELECT c."table", f.on_delete FROM pragma_foreign_key_check AS c, pragma_foreign_key_list(c."table") AS f
+            WHERE f.id = c.fkid AND f.on_delete IN ('CASCADE', 'SET NULL', 'SET DEFAULT')
+            """
+        guard let orphan = try replicas[0].application().read(query).rows.first else { return }
+        throw SyncFailure(.foreignKeyAction, "\(orphan[0]) has an orphan despite ON DELETE \(orphan[1])")
+    }
+
+    /// Returns the parked rows, after checking that plain SQLite refuses each of them.
+    private func parkedRows(at replica: Replica) throws -> Set<[SQLValue]> {
+        let (parked, application) = (try replica.database().parkedRows, try replica.application())
+        guard !parked.isEmpty else { return [] }
+        application.enableTriggers(false)
+        application.run("BEGIN; PRAGMA defer_foreign_keys = ON")
+        defer {
+            application.run("ROLLBACK")
+            application.enableTriggers(true)
+        }
+        for (table, row, reason) in parked {
+            let parameters = row.map { _ in "?" }.joined(separator: ", ")
+            let insertion = "INSERT OR ABORT INTO \(table.quotedIdentifier) VALUES (\(parameters))"
+            guard application.query(insertion, row) == nil, application.lastError.contains("constraint failed") else {
+                throw SyncFailure(.parking, "\(replica.name) parks \(table) \(row) for no reason: \(reason)")
+            }
+        }
+        return Set(parked.map { $0.row })
+    }
+
+    /// Checks that nothing loses while no values are concurrent, as those of old copies and of backfills are.
+    private func checkFalseConflicts(at replica: Replica) throws {
+        guard reference != nil, scenario.start != .copyBeforeSharing, marks.isDisjoint(with: [.migrated, .restored]),
+            let conflict = try replica.database().conflicts.first
+        else { return }
+        throw SyncFailure(.falseConflict, "\(replica.name) lists \(conflict)")
+    }
+
+    private func checkWaitingChanges(at replica: Replica, _ tables: [Int: TableContents]) throws {
+        let current = tables.values.flatMap { table in
+            ["the table \(table.name)"] + table.columns.map { "the column \(table.name).\($0)" }
+        }
         // A batch may depend on one that was lost in a restore, or name a column that only existed between two syncs.
         let waiting = try replica.database().waitingChanges.filter {
-            !marks.contains($0.isForSchema ? .migrated : .restored)
+            guard $0.isForSchema else { return !marks.contains(.restored) }
+            let isName = $0.reason.hasPrefix("the table ") || $0.reason.hasPrefix("the column ")
+            return !marks.contains(.migrated) || !isName || current.contains($0.reason)
         }
         guard waiting.isEmpty else { throw SyncFailure(.termination, "\(replica.name) has \(waiting)") }
     }

@@ -3,13 +3,12 @@ import MeshTables
 
 /// Exchanging changes between the replicas of a run.
 extension SyncRun {
-    /// Sends what one replica lacks from another, and returns whether there was anything.
-    @discardableResult
-    func send(from source: Replica, to target: Replica, faultSeed: UInt64? = nil) throws -> Bool {
+    /// Sends what one replica lacks from another.
+    func send(from source: Replica, to target: Replica, faultSeed: UInt64? = nil) throws {
         let (sender, receiver) = (try source.database(), try target.database())
         do {
             let batches = try sender.batches(after: receiver.progress)
-            if batches.isEmpty { return false }
+            if batches.isEmpty { return }
             for delivery in Self.deliveries(of: batches, faultSeed: faultSeed) {
                 try receiver.apply(delivery.map { try Batch($0.bytes.storage) })
                 try recordConflicts(at: target)
@@ -20,7 +19,6 @@ extension SyncRun {
             try recordConflicts(at: target)
             marks.insert(.resynced)
         }
-        return true
     }
 
     /// Loses, duplicates and reorders batches, and delivers them together or one by one.
@@ -36,7 +34,7 @@ extension SyncRun {
     }
 
     func recordConflicts(at replica: Replica) throws {
-        if !scenario.hasSingleWriter { try tracker.record(replica.database().conflicts) }
+        if !scenario.hasSingleWriter { try tracker.record(replica.database().conflicts, at: replica.index) }
     }
 
     /// Exchanges changes until no replica lacks any.
@@ -45,13 +43,11 @@ extension SyncRun {
     func sync() throws {
         log(nil, "-- sync")
         for _ in 0..<20 {
-            var hasSent = false
+            let vectors = try replicas.map { try $0.database().progress }
+            if vectors.allSatisfy({ $0 == vectors[0] }) { return replicas.forEach { $0.isRolledBack = false } }
             for source in replicas {
-                for target in replicas where target !== source {
-                    if try send(from: source, to: target) { hasSent = true }
-                }
+                for target in replicas where target !== source { try send(from: source, to: target) }
             }
-            if !hasSent { return }
         }
         throw SyncFailure(.termination, "the replicas still exchange changes after 20 rounds")
     }
@@ -71,8 +67,31 @@ extension SyncRun {
             try sync()
         }
         if hasBypassedCapture { try repair() }
+        // Peers can only send the lost batches again while their logs have them.
+        if hasForked, marks.contains(.compacted) { try verify() }
+        // A parked row only returns under the write lock, which `mesh attach` takes once the application pauses.
+        for replica in replicas where try scenario.defersBookkeeping && !replica.database().parkedRows.isEmpty {
+            try replica.database().flushBookkeeping()
+            try sync()
+        }
         try beforeChecks(self)
         try checkReplicas()
+    }
+
+    /// Makes each replica send the rows that another one lacks, twice at most, as `mesh attach --verify` does.
+    private func verify() throws {
+        log(nil, "-- verify")
+        for _ in 0..<2 {
+            for table in try replicas[0].contents().values.map({ $0.name }).sorted() {
+                let hashes = try replicas.map { Set(try $0.database().rowHashes(of: table)) }
+                let common = hashes.reduce(hashes[0]) { $0.intersection($1) }
+                for (replica, own) in zip(replicas, hashes) where own != common {
+                    try replica.database().resend(own.subtracting(common), of: table)
+                    marks.insert(.rowsResent)
+                }
+            }
+            try sync()
+        }
     }
 
     /// Sends the changes that bypassed capture.

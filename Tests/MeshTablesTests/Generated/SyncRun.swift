@@ -9,8 +9,9 @@ import MeshTables
 final class SyncRun {
     /// Events that a campaign must reach, because the checks would otherwise pass trivially.
     enum Mark: String, CaseIterable {
-        case referenceCompared, writesAccounted, triggersCounted, migrated, restored, resynced
-        case conflictListed, rowParked, orphanListed, missedChangeFound
+        case referenceCompared, writesAccounted, triggersCounted, migrated, restored, compacted, resynced, unshared,
+            keyChanged
+        case conflictListed, rowParked, orphanListed, missedChangeFound, rowsResent
     }
 
     struct Outcome {
@@ -28,15 +29,24 @@ final class SyncRun {
     private(set) var replicas: [Replica] = []
     /// A plain database that runs the statements of the single writer; `nil` if there are several writers.
     var reference: ExternalWriter?
+    private var cache: ContentsCache = ContentsCache()
     private(set) var writer: Int = 0
     var tracker: WriteTracker
     var marks: Set<Mark> = []
     var hasBypassedCapture: Bool = false
-    private var transcript: [String] = []
-    private var backup: (path: String, isCollected: Bool)?
-    private var hasCompacted: Bool = false
-    private let folder: String
+    /// Whether a replica may have continued under its author ID after it lost batches.
+    var hasForked: Bool = false
+    private(set) var transcript: [String] = []
+    var backup: Backup?
+    let folder: String
     private let clock: Clock = Clock()
+
+    /// A path for the files of runs, in memory if possible.
+    static func temporaryFolder() -> String {
+        let isInMemory = FileManager.default.isWritableFile(atPath: "/dev/shm")
+        return
+            "\(isInMemory ? "/dev/shm" : FileManager.default.temporaryDirectory.path)/mesh-tables-\(UUID().uuidString)"
+    }
 
     /// Runs a scenario in a folder, which it creates and removes.
     ///
@@ -91,17 +101,15 @@ final class SyncRun {
             if let error = application.error(running: statement) { throw SyncFailure(.invalidScenario, error) }
         }
         if scenario.start == .empty { try first.backUp(to: "\(folder)/start.db", by: .copy) }
-        for statement in scenario.initialRows {
-            log(first, statement + " -- before sharing")
-            application.run(statement)
-        }
+        try fill(first, with: scenario.initialRows)
         try first.backUp(to: "\(folder)/original.db", by: .copy)
         if scenario.hasSingleWriter { try resetReference() }
-        tracker.record(from: [:], to: try first.contents(), at: 0)
         let database = try first.database()
         for replica in replicas.dropFirst() {
             switch scenario.start {
-            case .empty: try Replica.copy("\(folder)/start.db", to: replica.path)
+            case .empty:
+                try Replica.copy("\(folder)/start.db", to: replica.path)
+                try fill(replica, with: scenario.otherInitialRows[replica.index - 1])
             case .copyBeforeSharing: try Replica.copy("\(folder)/original.db", to: replica.path)
             case .copyAfterSharing: try database.copy(to: replica.path)
             }
@@ -109,7 +117,19 @@ final class SyncRun {
         }
     }
 
-    private func resetReference() throws {
+    private func fill(_ replica: Replica, with statements: [String]) throws {
+        for statement in statements {
+            log(replica, statement + " -- before sharing")
+            try replica.application().run(statement)
+        }
+        tracker.record(from: [:], to: try replica.contents(), at: replica.index)
+    }
+
+    func referenceContents() throws -> [Int: TableContents]? {
+        try reference.map { try cache.contents(of: $0, ids: scenario.ids) }
+    }
+
+    func resetReference() throws {
         reference = try replicas[writer].application().plainCopy()
         reference?.run("PRAGMA foreign_keys = \(scenario.enforcesForeignKeys)")
     }
@@ -135,21 +155,19 @@ final class SyncRun {
         case .shareAgain(let index): try shareAgain(at: replicas[index])
         case .compact(let index, let ignored): try compact(replicas[index], ignoring: ignored)
         case .backUp(let index, let method, let isCollected):
-            log(replicas[index], "-- back up by \(method)\(isCollected ? ", after collecting changes" : "")")
-            if isCollected { try collect(at: replicas[index]) }
-            let path = "\(folder)/backup-\(transcript.count).db"
-            try replicas[index].backUp(to: path, by: method)
-            backup = (path, isCollected)
+            try backUp(replicas[index], by: method, isCollected: isCollected)
         case .restore(let index, let method): try restore(replicas[index], by: method)
-        case .moveFile(let index):
-            log(replicas[index], "-- collect changes, and move the file")
-            try collect(at: replicas[index])
-            try replicas[index].move()
+        case .moveFile(let index): try moveFile(of: replicas[index])
+        case .vacuum(let index):
+            log(replicas[index], "VACUUM")
+            for case let connection? in [try replicas[index].application(), index == writer ? reference : nil] {
+                if let error = connection.error(running: "VACUUM") { throw SyncFailure(.application, error) }
+            }
         }
     }
 
     /// Makes the library store all local changes as batches in the file.
-    private func collect(at replica: Replica) throws {
+    func collect(at replica: Replica) throws {
         try shareAgain(at: replica)
         let database = try replica.database()
         if hasBypassedCapture { _ = try database.captureMissedChanges() }
@@ -169,16 +187,21 @@ final class SyncRun {
 
     private func write(_ transaction: SyncScenario.Transaction, at replica: Replica) throws {
         try makeWriter(replica)
+        try keepTablesRecognizable(at: replica, before: transaction)
         let notes = (transaction.route == .application ? "" : " -- \(transaction.route)")
         log(
             replica,
             (transaction.statements + (transaction.isRolledBack ? ["ROLLBACK"] : [])).joined(separator: "; ") + notes)
         if transaction.route == .withoutTriggers { hasBypassedCapture = true }
+        if transaction.changesKeys { marks.insert(.keyChanged) }
+        noteChange(at: replica)
         if transaction.route == .library { _ = try replica.database().progress }
         // The library may also return parked rows, so only a copy shows the effect of its transaction alone.
         let application = try replica.application()
+        if replica.hasInheritedChanges { tracker.recordRepeatedChanges() }
         let plain = try reference ?? (transaction.route == .library ? application.plainCopy() : application)
-        let before = reference == nil ? try plain.contents(ids: scenario.ids) : [:]
+        let before = reference == nil ? try replica.contents() : [:]
+        defer { replica.hasUnseenWrites = true }
         let expected = plain.run(transaction)
         if plain !== application {
             let isLibrary = transaction.route == .library
@@ -194,8 +217,9 @@ final class SyncRun {
             }
         }
         guard reference == nil else { return }
+        let after = try plain === application ? replica.contents() : plain.contents(ids: scenario.ids)
         tracker.record(
-            from: before, to: try plain.contents(ids: scenario.ids), at: replica.index,
+            from: before, to: after, at: replica.index,
             changesKeys: transaction.changesKeys, isCaptured: transaction.route != .withoutTriggers,
             knownColumns: replica.unseenMigration,
             hasTriggers: replica.unseenMigration == nil && replica.unshared.isEmpty)
@@ -227,6 +251,7 @@ final class SyncRun {
         log(replica, "-- write to the blob \(table).\(column) of the row \(rowid)")
         _ = reference?.writeBlob(table: table, column: column, rowid: rowid, byte: 0x7a)
         hasBypassedCapture = true
+        noteChange(at: replica)
     }
 
     private func unshare(_ table: String, at replica: Replica) throws {
@@ -235,13 +260,14 @@ final class SyncRun {
         log(replica, "-- unshare \(name)")
         try replica.database().unshare(name)
         replica.unshared.insert(id)
+        marks.insert(.unshared)
         try replica.shareTables()
     }
 
     func shareAgain(at replica: Replica) throws {
         guard !replica.unshared.isEmpty else { return }
         log(replica, "-- share again")
-        replica.unshared = []
+        (replica.unshared, replica.whileUnshared) = ([], (false, false))
         try replica.shareTables()
     }
 
@@ -250,70 +276,6 @@ final class SyncRun {
         log(replica, "-- send to \(others.map { $0.name }), and compact what they hold")
         for other in others { try send(from: replica, to: other) }
         try replica.database().compact(heldBy: others.map { try $0.database().progress })
-        hasCompacted = true
-    }
-
-    private func restore(_ replica: Replica, by method: SyncScenario.RestoreMethod) throws {
-        // After compaction, nothing records that rows of the original file have been deleted.
-        guard backup != nil || !hasCompacted else { return }
-        let isWriter = reference != nil && replica.index == writer
-        if isWriter { try converge() }
-        log(replica, "-- restore \(backup == nil ? "the file from before the sharing" : "the backup") by \(method)")
-        try replica.restore(backup?.path ?? "\(folder)/original.db", by: method)
-        marks.insert(.restored)
-        if backup == nil { _ = try replica.database() }
-        tracker.recordRestore(of: replica.index, leaving: try replicas.map { try $0.contents() })
-        if backup?.isCollected == false { tracker.recordRepeatedChanges() }
-        guard isWriter, reference != nil else { return }
-        try converge()
-        // The rowids and sequences of the restored file differ from the reference's, and affect later statements.
-        if reference != nil { try resetReference() }
-    }
-
-    // MARK: - Migrations
-
-    /// Runs a replica's migrations up to a version.
-    ///
-    /// With one writer, another replica postpones a migration that its rows do not allow, unless it `isDue`.
-    func migrate(_ replica: Replica, to target: Int, isDue: Bool = false) throws {
-        let application = try replica.application()
-        for version in stride(from: application.version + 1, through: target, by: 1) {
-            let migration = scenario.migrations[version - 1]
-            let isWriter = reference.map { replica.index == writer && $0.version < version } ?? true
-            var statements = migration.statements + (isWriter ? migration.backfill : [])
-            var plain = try application.plainCopy()
-            let before = scenario.hasSingleWriter ? [:] : try plain.contents(ids: scenario.ids)
-            if try plain.migrate(statements, to: version, isAtomic: true) != nil {
-                guard isWriter || isDue else { return }
-                // The cleanup makes a second replica write.
-                if !isWriter { reference = nil }
-                statements = migration.cleanup + statements
-                plain = try application.plainCopy()
-                if let error = try plain.migrate(statements, to: version, isAtomic: true) {
-                    throw SyncFailure(.invalidScenario, error)
-                }
-            }
-            if !statements.isEmpty {
-                let notes = (migration.isAtomic ? "" : ", not atomic") + (replica.attached == nil ? ", detached" : "")
-                log(replica, statements.joined(separator: "; ") + " -- migration\(notes)")
-                marks.insert(.migrated)
-            }
-            let error = try application.migrate(statements, to: version, isAtomic: migration.isAtomic) {
-                _ = try replica.attached?.progress
-            }
-            if let error { throw SyncFailure(.application, "\(replica.name) cannot migrate: \(error)") }
-            if isWriter, let error = try reference?.migrate(statements, to: version, isAtomic: true) {
-                throw SyncFailure(.application, "only \(replica.name) can migrate: \(error)")
-            }
-            if !scenario.hasSingleWriter, !statements.isEmpty {
-                replica.unseenMigration = replica.unseenMigration ?? Set(before.values.flatMap { $0.columnIDs })
-                tracker.record(from: before, to: try plain.contents(ids: scenario.ids), at: replica.index)
-            }
-            // The library loses track of a table that is both renamed and rebuilt, until it is named again.
-            replica.unseenRenameCount += statements.count { $0.contains("RENAME TO") }
-            try replica.shareTables(again: replica.unseenRenameCount > 1)
-            // The library cannot tell a backfill from edits that follow it before it has seen the column.
-            if isWriter, reference != nil, migration.fillsColumn { try collect(at: replica) }
-        }
+        marks.insert(.compacted)
     }
 }

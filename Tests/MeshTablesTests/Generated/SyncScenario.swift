@@ -18,12 +18,16 @@ struct SyncScenario: Hashable {
         var isRolledBack: Bool = false
         /// Whether a statement may change a primary key, which moves the row's values to another row.
         var changesKeys: Bool = false
+
+        var mayRemoveRows: Bool {
+            changesKeys || statements.contains { $0.contains("DELETE") || $0.contains("REPLACE") }
+        }
     }
 
     /// The statements that take a database to the next `user_version`.
     struct Migration: Hashable {
         var statements: [String] = []
-        /// Statements that remove the rows which would make the migration fail.
+        /// Statements that remove the rows which would make the migration fail; it then runs without its backfill.
         var cleanup: [String] = []
         /// Statements that fill a new column.
         ///
@@ -35,6 +39,8 @@ struct SyncScenario: Hashable {
         ///
         /// Otherwise an attached replica syncs after each statement.
         var isAtomic: Bool = true
+
+        var renamesTable: Bool { statements.count == 1 && statements[0].contains(" RENAME TO ") }
     }
 
     enum BackupMethod: CaseIterable { case backupAPI, vacuumInto, copy }
@@ -67,9 +73,11 @@ struct SyncScenario: Hashable {
         /// Restores the latest backup of any replica, or else the file from before the sharing.
         case restore(replica: Int, RestoreMethod)
         case moveFile(replica: Int)
+        /// Runs `VACUUM`, which changes root pages and hidden rowids.
+        case vacuum(replica: Int)
     }
 
-    /// How the replicas after the first one start.
+    /// What the replicas after the first one have of its rows.
     enum Start: CaseIterable { case empty, copyBeforeSharing, copyAfterSharing }
 
     enum Rule: Hashable {
@@ -104,6 +112,8 @@ struct SyncScenario: Hashable {
     var schema: [String] = []
     /// Statements that fill the tables before they are shared.
     var initialRows: [String] = []
+    /// The statements that fill the tables of the other replicas, if they start ``Start/empty``.
+    var otherInitialRows: [[String]] = [[], []]
     var migrations: [Migration] = []
     var steps: [Step] = []
     /// The id of each name that a shared table or one of its columns ever has.
@@ -115,6 +125,8 @@ struct SyncScenario: Hashable {
     var links: [Link] = []
     /// The marker columns of all tables whose ids SQLite chooses.
     var markers: Set<Int> = []
+    /// The columns that may repeat the value of another.
+    var generatedColumns: Set<Int> = []
     /// A counter in a table with one row, to which each write adds a different power of four.
     var tally: Int?
 }

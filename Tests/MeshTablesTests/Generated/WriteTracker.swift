@@ -10,13 +10,14 @@ struct WriteTracker {
 
     private struct Write {
         var column: Int
+        var author: Int
         /// The replicas whose transactions have overwritten or deleted the value.
         var overwriters: Set<Int> = []
         /// Whether the write may be lost without a trace, because its only copy was lost or it bypassed capture.
         var mayBeLost: Bool = false
         /// Whether the value may outlive its overwriting, as when a concurrent change of the key has moved it.
         var mayReturn: Bool = false
-        /// Whether a replica has listed the value as a conflict.
+        /// Whether a replica has listed the value in a lost row, or as a conflict that it may since have resolved.
         var isListed: Bool = false
     }
 
@@ -32,13 +33,26 @@ struct WriteTracker {
     private var localMismatches: Set<Mismatch> = []
     /// The bits that have been added to the tally, and those of them that must arrive.
     private var increments: (all: Int64, durable: Int64) = (0, 0)
+    /// The losing values that each replica lists now.
+    private var openConflicts: [Int: [Int64]] = [:]
+    /// The replicas that may have lost their own writes.
+    private var restored: Set<Int> = []
     /// Whether the library has had the chance to see how each id was chosen.
     private var checksIdentity: Bool = true
 
     init(_ scenario: SyncScenario) { self.scenario = scenario }
 
     /// The number of writes that lost to concurrent ones.
-    var listedCount: Int { writes.values.count { $0.isListed } }
+    var listedCount: Int { writes.keys.count(where: isListed) }
+
+    private func isListed(_ value: Int64) -> Bool {
+        writes[value]?.isListed == true || openConflicts.values.contains { $0.contains(value) }
+    }
+
+    /// Lets the conflicts that a replica lists disappear, as they may if it writes or is restored.
+    private mutating func resolveConflicts(at replica: Int) {
+        for value in openConflicts[replica] ?? [] { writes[value]?.isListed = true }
+    }
 
     // MARK: - Recording
 
@@ -53,16 +67,21 @@ struct WriteTracker {
         from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true,
         knownColumns: Set<Int?>? = nil, hasTriggers: Bool = true
     ) {
-        let (old, new) = (Self.uniqueValues(in: before), Self.uniqueValues(in: after))
+        resolveConflicts(at: replica)
+        let (old, new) = (uniqueValues(in: before), uniqueValues(in: after))
         for (value, column) in new where writes[value] == nil {
-            writes[value] = Write(column: column, mayBeLost: !isCaptured || knownColumns?.contains(column) == false)
+            let mayBeLost = !isCaptured || knownColumns?.contains(column) == false
+            writes[value] = Write(column: column, author: replica, mayBeLost: mayBeLost)
         }
         for (value, column) in old {
             if new[value] == nil, !hasTriggers, scenario.markers.contains(column) {
                 checksIdentity = false
             }
             if new[value] == nil { writes[value]?.overwriters.insert(replica) }
-            if changesKeys || !isCaptured { writes[value]?.mayReturn = true }
+        }
+        for (id, table) in before where changesKeys || !isCaptured {
+            let changedRows = table.rows.subtracting(after[id]?.rows ?? [])
+            for value in changedRows.joined().compactMap(Self.uniqueValue) { writes[value]?.mayReturn = true }
         }
         localMismatches.formUnion(mismatches(in: after).subtracting(mismatches(in: before)))
         let added = tally(in: after) - tally(in: before)
@@ -70,10 +89,14 @@ struct WriteTracker {
         if isCaptured { increments.durable |= added } else { checksIdentity = false }
     }
 
-    /// Records the conflicts that a replica lists; a later write may remove them from its list.
-    mutating func record(_ conflicts: [Conflict]) throws {
+    /// Records the conflicts that a replica lists.
+    mutating func record(_ conflicts: [Conflict], at replica: Int) throws {
+        openConflicts[replica] = conflicts.flatMap { $0.lost.compactMap(Self.uniqueValue) }
         for conflict in conflicts {
-            for value in conflict.lost.compactMap(Self.uniqueValue) { writes[value]?.isListed = true }
+            // A later insertion on any replica resolves the conflict of a lost row.
+            for value in conflict.lost.compactMap(Self.uniqueValue) where conflict.column == nil {
+                writes[value]?.isListed = true
+            }
             if checksIdentity, let column = conflict.column.flatMap({ scenario.ids[$0] }),
                 scenario.markers.contains(column)
             {
@@ -84,9 +107,11 @@ struct WriteTracker {
 
     /// Records that a replica was replaced by a backup, and so may have lost changes that it had not sent.
     mutating func recordRestore(of replica: Int, leaving replicas: [Tables]) {
-        let surviving = Set(replicas.flatMap { Self.uniqueValues(in: $0).keys })
+        let surviving = Set(replicas.flatMap { uniqueValues(in: $0).keys })
+        restored.insert(replica)
+        resolveConflicts(at: replica)
         for (value, write) in writes {
-            if !surviving.contains(value) { writes[value]?.mayBeLost = true }
+            if restored.contains(write.author), !surviving.contains(value) { writes[value]?.mayBeLost = true }
             if write.overwriters.contains(replica) { writes[value]?.mayReturn = true }
         }
         increments.durable &= replicas.reduce(0) { $0 | tally(in: $1) }
@@ -99,11 +124,17 @@ struct WriteTracker {
         checksIdentity = false
     }
 
+    /// Records that a replica writes under an author ID of which it lacks batches, so that its writes replace them.
+    mutating func recordFork(of replica: Int) {
+        recordRepeatedChanges()
+        for (value, write) in writes where write.author == replica { writes[value]?.mayBeLost = true }
+    }
+
     // MARK: - Checking
 
     /// Checks the tables on which the replicas have converged.
-    func check(_ tables: Tables, parked: [[SQLValue]]) throws {
-        let present = Self.uniqueValues(in: tables)
+    func check(_ tables: Tables, parked: Set<[SQLValue]>) throws {
+        let present = uniqueValues(in: tables)
         let parkedValues = Set(parked.joined().compactMap(Self.uniqueValue))
         let columns = Set(tables.values.flatMap { $0.columnIDs })
         for (value, write) in writes.sorted(by: { $0.key < $1.key }) where columns.contains(write.column) {
@@ -112,7 +143,7 @@ struct WriteTracker {
                 guard write.overwriters.isEmpty || write.mayReturn else {
                     throw SyncFailure(.staleValue, "\(value) was overwritten or deleted, and is in the tables")
                 }
-            } else if write.overwriters.isEmpty, !write.mayBeLost, !write.isListed, !parkedValues.contains(value) {
+            } else if write.overwriters.isEmpty, !write.mayBeLost, !isListed(value), !parkedValues.contains(value) {
                 throw SyncFailure(.lostWrite, "\(value) is not in the tables, the conflicts or the parked rows")
             }
         }
@@ -145,12 +176,13 @@ struct WriteTracker {
     }
 
     /// The unique values in the tables, each with the id of its column.
-    private static func uniqueValues(in tables: Tables) -> [Int64: Int] {
+    private func uniqueValues(in tables: Tables) -> [Int64: Int] {
         var values: [Int64: Int] = [:]
         for table in tables.values {
             for row in table.rows {
                 for (cell, column) in zip(row, table.columnIDs) {
-                    if let value = uniqueValue(cell) { values[value] = column }
+                    guard let column, !scenario.generatedColumns.contains(column) else { continue }
+                    if let value = Self.uniqueValue(cell) { values[value] = column }
                 }
             }
         }

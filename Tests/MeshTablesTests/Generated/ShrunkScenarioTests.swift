@@ -1,0 +1,154 @@
+import Testing
+
+/// Scenarios that the generator has found, reduced to the steps that matter.
+struct ShrunkScenarioTests {
+    private static func write(_ replica: Int, _ sql: String) -> SyncScenario.Step {
+        .write(replica: replica, SyncScenario.Transaction(statements: [sql]))
+    }
+
+    private static func bypass(_ replica: Int, _ sql: String) -> SyncScenario.Step {
+        .write(replica: replica, SyncScenario.Transaction(statements: [sql], route: .withoutTriggers))
+    }
+
+    private static func send(_ source: Int, _ target: Int) -> SyncScenario.Step {
+        .send(from: source, to: target, faultSeed: nil)
+    }
+
+    /// Runs steps on replicas that have synced the parents `p` and `q`, and expects the run to reach an event.
+    private func check(replicaCount: Int = 2, reaches mark: SyncRun.Mark, _ steps: [SyncScenario.Step]) {
+        var scenario = SyncScenario(replicaCount: replicaCount, hasSingleWriter: false, enforcesForeignKeys: true)
+        scenario.schema = [
+            "CREATE TABLE parent (name TEXT PRIMARY KEY, code UNIQUE, note)",
+            "CREATE TABLE child (name TEXT PRIMARY KEY, owner REFERENCES parent ON DELETE CASCADE, remark)",
+        ]
+        scenario.ids = ["parent": 1, "note": 2, "child": 3, "remark": 4]
+        let parents = Self.write(0, "INSERT INTO parent VALUES ('p', 1, 7000001), ('q', 2, 7000002)")
+        scenario.steps = [parents, .sync] + steps
+        check(scenario, reaches: mark)
+    }
+
+    /// Two writers of the table `t`, which the first has filled before the sharing.
+    private func scenario(_ columns: String, rows: String) -> SyncScenario {
+        var scenario = SyncScenario(hasSingleWriter: false)
+        scenario.schema = ["CREATE TABLE t (\(columns))"]
+        scenario.initialRows = ["INSERT INTO t VALUES \(rows)"]
+        scenario.ids = ["t": 1, "id": 2, "c": 3]
+        return scenario
+    }
+
+    private func check(_ scenario: SyncScenario, reaches mark: SyncRun.Mark) {
+        let outcome = SyncRun.run(scenario, in: SyncRun.temporaryFolder())
+        #expect(outcome.failure == nil, "\(outcome.transcript.joined(separator: "\n"))")
+        #expect(outcome.marks.contains(mark))
+    }
+
+    @Test func `An edit of an unshared table lists the remote write that it never showed`() {
+        check(
+            reaches: .conflictListed,
+            [
+                .unshare(replica: 0, table: "parent"), Self.write(1, "UPDATE parent SET note = 7000003 WHERE code = 1"),
+                Self.send(1, 0), Self.write(0, "UPDATE parent SET note = 7000004 WHERE code = 1"),
+            ])
+    }
+
+    @Test(arguments: [0, 1]) func `Inserting the key of a parked row lists the values that it replaces`(replica: Int) {
+        check(
+            reaches: .conflictListed,
+            [
+                Self.write(1, "INSERT INTO parent VALUES ('x', 3, 7000003)"),
+                Self.write(0, "INSERT INTO parent VALUES ('y', 3, 7000004)"), .sync,
+                Self.write(replica, "INSERT INTO parent VALUES ('x', 4, 7000005)"),
+            ])
+    }
+
+    @Test(arguments: ["SELECT 1", "UPDATE parent SET note = 7000003 WHERE code = 1"])
+    func `A replica that was offline past a compaction deletes the freed row`(offlineWrite: String) {
+        check(
+            replicaCount: 3, reaches: .resynced,
+            [
+                Self.write(2, offlineWrite), Self.write(0, "DELETE FROM parent WHERE code = 1"),
+                .compact(replica: 0, ignoring: 2), .compact(replica: 1, ignoring: 2),
+            ])
+    }
+
+    @Test func `A cascade lists the value that had lost a conflict in the deleted row`() {
+        check(
+            reaches: .conflictListed,
+            [
+                Self.write(1, "INSERT INTO child VALUES ('c', 'q', 7000003); DELETE FROM parent WHERE name = 'p'"),
+                Self.write(0, "INSERT INTO child VALUES ('c', 'p', 7000004)"), Self.send(1, 0),
+            ])
+    }
+
+    @Test func `A deletion lists both of two concurrent writes that it has not seen`() {
+        check(
+            replicaCount: 3, reaches: .conflictListed,
+            [
+                Self.write(0, "UPDATE parent SET note = 7000003 WHERE code = 1"),
+                Self.write(1, "UPDATE parent SET note = 7000004 WHERE code = 1"),
+                Self.write(2, "DELETE FROM parent WHERE code = 1"), Self.send(0, 1), Self.send(1, 0),
+            ])
+    }
+
+    @Test func `A row that is inserted again after a missed deletion gets the same values everywhere`() {
+        var scenario = scenario("id TEXT PRIMARY KEY, c", rows: "('k', NULL)")
+        scenario.steps = [
+            .sync, Self.write(0, "UPDATE t SET c = 7000001"), Self.bypass(1, "DELETE FROM t"), Self.send(0, 1),
+            Self.write(1, "INSERT OR IGNORE INTO t VALUES ('k', NULL)"),
+        ]
+        check(scenario, reaches: .writesAccounted)
+    }
+
+    @Test(arguments: [0, 1]) func `An update does not reach the row that took the id of a missed deletion`(at: Int) {
+        var scenario = scenario("id INTEGER PRIMARY KEY, c", rows: "(1, 7000001)")
+        scenario.otherInitialRows[0] = ["INSERT INTO t VALUES (1, 7000002)"]
+        scenario.steps = [
+            Self.bypass(at, "DELETE FROM t"), .sync, Self.write(1 - at, "UPDATE t SET c = 7000003 WHERE id = 2"),
+        ]
+        check(scenario, reaches: .writesAccounted)
+    }
+
+    @Test func `A missed update does not keep a row parked whose shared values fit`() {
+        var scenario = scenario("id TEXT PRIMARY KEY, c UNIQUE", rows: "('k', 1)")
+        scenario.steps = [.sync, Self.bypass(0, "UPDATE t SET c = 2"), Self.write(1, "INSERT INTO t VALUES ('l', 2)")]
+        check(scenario, reaches: .writesAccounted)
+    }
+
+    @Test func `Keys are compared with the collation of the primary key, not that of the column`() {
+        var scenario = scenario("id COLLATE RTRIM, c, PRIMARY KEY (id COLLATE BINARY)", rows: "('a', 1), ('a ', 2)")
+        scenario.hasSingleWriter = true
+        scenario.steps = [.sync, Self.write(0, "UPDATE t SET c = 3 WHERE c = 1")]
+        check(scenario, reaches: .referenceCompared)
+    }
+
+    @Test func `A replica that changes a type late ends with the values that were written for the new type`() {
+        var scenario = scenario("id PRIMARY KEY, c REAL", rows: "(1, 1)")
+        scenario.hasSingleWriter = true
+        let rebuild = [
+            "CREATE TABLE new_table (id PRIMARY KEY, c TEXT)", "INSERT INTO new_table SELECT * FROM t", "DROP TABLE t",
+            "ALTER TABLE new_table RENAME TO t",
+        ]
+        scenario.migrations = [SyncScenario.Migration(statements: rebuild)]
+        scenario.steps = [.migrate(replica: 0, version: 1), Self.write(0, "INSERT INTO t VALUES (2, 7)"), .sync]
+        check(scenario, reaches: .referenceCompared)
+    }
+
+    @Test func `An old copy adds nothing to the counter of a row that was deleted and inserted again`() {
+        var scenario = scenario("id PRIMARY KEY, c INTEGER", rows: "(1, 2)")
+        (scenario.hasSingleWriter, scenario.start, scenario.rules) = (true, .copyBeforeSharing, [3: .counter])
+        scenario.steps = [
+            Self.write(0, "DELETE FROM t"), Self.send(0, 1), Self.write(0, "INSERT INTO t VALUES (1, 2)"),
+        ]
+        check(scenario, reaches: .referenceCompared)
+    }
+
+    @Test(arguments: [false, true])
+    func `A replica that is written after a rollback of its disk gets its lost changes back`(isCompacted: Bool) {
+        var steps: [SyncScenario.Step] = [.backUp(replica: 0, .copy, isCollected: true)]
+        steps += [Self.write(0, "UPDATE parent SET note = 7000003 WHERE code = 1"), .sync]
+        if isCompacted { steps.append(.compact(replica: 1, ignoring: nil)) }
+        steps.append(.restore(replica: 0, .copyWithSidecar))
+        steps.append(Self.write(0, "UPDATE parent SET note = 7000004 WHERE code = 2"))
+        check(reaches: isCompacted ? .rowsResent : .restored, steps)
+    }
+}

@@ -1,0 +1,102 @@
+import MeshCore
+import MeshTables
+
+/// Migrating the replicas of a run.
+extension SyncRun {
+    /// Runs a replica's migrations up to a version.
+    ///
+    /// With one writer, another replica postpones a migration that its rows do not allow, unless it `isDue`.
+    func migrate(_ replica: Replica, to target: Int, isDue: Bool = false) throws {
+        let application = try replica.application()
+        for version in stride(from: application.version + 1, through: target, by: 1) {
+            let migration = scenario.migrations[version - 1]
+            if !replica.unshared.isEmpty, migration.renamesTable {
+                replica.whileUnshared.hasRenamed = true
+                if replica.whileUnshared.hasRemovedRows { try shareAgain(at: replica) }
+            }
+            let isWriter = reference.map { replica.index == writer && $0.version < version } ?? true
+            var statements = migration.statements + (isWriter ? migration.backfill : [])
+            var plain = try application.plainCopy()
+            let before = try replica.contents()
+            if try plain.migrate(statements, to: version, isAtomic: true) != nil {
+                guard isWriter || isDue else { return }
+                // The cleanup makes a second replica write.
+                if !isWriter { reference = nil }
+                statements = migration.cleanup + migration.statements
+                plain = try application.plainCopy()
+                if let error = try plain.migrate(statements, to: version, isAtomic: true) {
+                    throw SyncFailure(.invalidScenario, error)
+                }
+            }
+            let after = statements.isEmpty ? before : try plain.contents(ids: scenario.ids)
+            try separateUnseenMigrations(at: replica, from: after)
+            if !statements.isEmpty {
+                let notes = (migration.isAtomic ? "" : ", not atomic") + (replica.attached == nil ? ", detached" : "")
+                log(replica, statements.joined(separator: "; ") + " -- migration\(notes)")
+                marks.insert(.migrated)
+                noteChange(at: replica)
+            }
+            try run(statements, of: migration, version: version, at: replica)
+            if isWriter, let error = try reference?.migrate(statements, to: version, isAtomic: true) {
+                throw SyncFailure(.application, "only \(replica.name) can migrate: \(error)")
+            }
+            if !statements.isEmpty {
+                replica.unseenMigration = replica.unseenMigration ?? Set(before.values.flatMap { $0.columnIDs })
+                if !scenario.hasSingleWriter { tracker.record(from: before, to: after, at: replica.index) }
+            }
+            // The library recognizes a table that is both renamed and rebuilt only by rows that it has seen.
+            replica.unseenRenameCount += statements.count { $0.contains("RENAME TO") }
+            let hasKnownRows = try !replica.hasUnseenWrites && replica.contents().values.allSatisfy { !$0.rows.isEmpty }
+            if replica.unseenRenameCount > 1, hasKnownRows, !hasBypassedCapture, replica.attached != nil {
+                _ = try replica.database().progress
+            }
+            try replica.shareTables(again: replica.unseenRenameCount > 1)
+            // The library cannot tell a backfill from edits that follow it before it has seen the column.
+            if isWriter, reference != nil, migration.fillsColumn { try collect(at: replica) }
+        }
+    }
+
+    /// Lets the library see a table that was renamed without its triggers, while it can recognize it by its rows.
+    func keepTablesRecognizable(at replica: Replica, before transaction: SyncScenario.Transaction) throws {
+        let isHidden = replica.unseenRenameCount > 1
+        guard isHidden || !replica.unshared.isEmpty,
+            transaction.mayRemoveRows || scenario.schema.joined().contains("ON CONFLICT REPLACE")
+        else { return }
+        if !replica.unshared.isEmpty { replica.whileUnshared.hasRemovedRows = true }
+        if replica.whileUnshared.hasRenamed { try shareAgain(at: replica) }
+        if isHidden { _ = try replica.database().progress }
+    }
+
+    /// Lets the library see earlier migrations if, with the next one, they replace a column that has a merge rule.
+    ///
+    /// It would take the new column for the old one under another name.
+    private func separateUnseenMigrations(at replica: Replica, from after: [Int: TableContents]) throws {
+        let columns = Set(after.values.flatMap { $0.columnIDs })
+        guard let known = replica.unseenMigration, !columns.isSubset(of: known),
+            known.subtracting(columns).contains(where: { $0.flatMap { scenario.rules[$0] } != nil })
+        else { return }
+        log(replica, "-- collect changes")
+        _ = try replica.database().progress
+    }
+
+    private func run(_ statements: [String], of migration: SyncScenario.Migration, version: Int, at replica: Replica)
+        throws
+    {
+        var isAtomic = migration.isAtomic
+        // A parked row returns while a rebuilt table lacks its unique index, which then cannot be created.
+        if !isAtomic, statements.dropFirst().contains(where: { $0.hasPrefix("CREATE UNIQUE INDEX") }),
+            try replica.attached?.parkedRows.isEmpty == false
+        {
+            isAtomic = true
+        }
+        // A new column shows the values that have waited for it, and a backfill after that overwrites them knowingly.
+        let isTracked = !scenario.hasSingleWriter && !migration.backfill.isEmpty
+        var shown: [Int: TableContents]?
+        let error = try replica.application().migrate(statements, to: version, isAtomic: isAtomic) {
+            if isTracked, let shown { tracker.record(from: shown, to: try replica.contents(), at: replica.index) }
+            _ = try replica.attached?.progress
+            if isTracked { shown = try replica.contents() }
+        }
+        if let error { throw SyncFailure(.application, "\(replica.name) cannot migrate: \(error)") }
+    }
+}

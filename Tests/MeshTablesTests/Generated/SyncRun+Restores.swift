@@ -1,0 +1,72 @@
+import MeshTables
+
+/// Backing up and restoring the replicas of a run.
+///
+/// A backup may contain changes that the original sends later. The library recognizes them by the times of their notes,
+/// within the limits that the guide lists. Outside them, several writers may repeat changes, and a single writer keeps
+/// within them.
+extension SyncRun {
+    struct Backup {
+        let path: String
+        let isCollected: Bool
+        let replica: Int
+        /// The replica whose sidecar file knows the time of the backup's last note, if any.
+        var source: Int?
+        /// Whether the original has collected the backup's changes as they are, and all of them have notes.
+        var isRecognizable: Bool = false
+    }
+
+    func backUp(_ replica: Replica, by method: SyncScenario.BackupMethod, isCollected: Bool) throws {
+        let hasNotes = !hasBypassedCapture && replica.unshared.isEmpty && replica.unseenMigration == nil
+        let isCollected = isCollected || scenario.hasSingleWriter && !hasNotes
+        log(replica, "-- back up by \(method)\(isCollected ? ", after collecting changes" : "")")
+        if isCollected { try collect(at: replica) }
+        backup = Backup(
+            path: "\(folder)/backup-\(transcript.count).db", isCollected: isCollected, replica: replica.index,
+            source: replica.index)
+        try replica.backUp(to: backup?.path ?? "", by: method)
+        guard !isCollected, hasNotes, scenario.hasSingleWriter || transcript.count % 3 != 0 else { return }
+        log(replica, "-- collect changes")
+        _ = try replica.database().progress
+        backup?.isRecognizable = true
+    }
+
+    func moveFile(of replica: Replica) throws {
+        log(replica, "-- collect changes, and move the file")
+        try collect(at: replica)
+        try replica.move()
+        if backup?.source == replica.index { backup?.source = nil }
+    }
+
+    /// Notes a local change, which takes the place of the lost ones if the replica has not noticed its restore.
+    func noteChange(at replica: Replica) {
+        guard replica.isRolledBack else { return }
+        hasForked = true
+        tracker.recordFork(of: replica.index)
+    }
+
+    func restore(_ replica: Replica, by requested: SyncScenario.RestoreMethod) throws {
+        let isWriter = reference != nil && replica.index == writer
+        if isWriter { try converge() }
+        let hasChanges = backup?.isCollected == false
+        // Only the creation time of a new file, or the replica's own sidecar file, tells which notes are the backup's.
+        let knowsTime =
+            [.move, .moveWhileAttached].contains(requested)
+            || backup?.source == replica.index && requested != .copyWithSidecar
+        let method = hasChanges && !knowsTime && scenario.hasSingleWriter ? .move : requested
+        log(replica, "-- restore \(backup == nil ? "the file from before the sharing" : "the backup") by \(method)")
+        try replica.restore(backup?.path ?? "\(folder)/original.db", by: method)
+        marks.insert(.restored)
+        if backup == nil { _ = try replica.database() }
+        if method == .copyWithSidecar, backup?.source == replica.index { backup?.source = nil }
+        replica.isRolledBack = method == .copyWithSidecar && backup?.replica == replica.index
+        if hasChanges { noteChange(at: replica) }
+        tracker.recordRestore(of: replica.index, leaving: try replicas.map { try $0.contents() })
+        replica.hasInheritedChanges = hasChanges && replica.attached == nil
+        if hasChanges, !knowsTime || backup?.isRecognizable == false { tracker.recordRepeatedChanges() }
+        guard isWriter, reference != nil else { return }
+        try converge()
+        // The rowids and sequences of the restored file differ from the reference's, and affect later statements.
+        if reference != nil { try resetReference() }
+    }
+}
