@@ -28,6 +28,7 @@ extension SharedDatabase {
     }
 
     /// Returns where the logged batches are that another database lacks, in the order in which they were applied.
+    @_optimize(none)
     func logEntries(
         after progress: SyncProgress
     ) throws(TablesError) -> [(log: Connection, number: Int64, stamp: HybridLogicalClock.Stamp)] {
@@ -49,6 +50,7 @@ extension SharedDatabase {
     ///
     /// A database that later turns out to lack one of them must start from a snapshot or from a copy of this file; see
     /// ``resync(with:)`` and ``copy(to:)``.
+    @_optimize(none)
     public func compact(heldBy others: [SyncProgress]) throws(TablesError) {
         guard !others.isEmpty else { return }
         var shared: SyncProgress { others.reduce(transaction.progress) { $0.intersection(with: $1) } }

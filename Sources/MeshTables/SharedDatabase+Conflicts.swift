@@ -10,6 +10,7 @@ extension SharedDatabase {
     }
 
     /// Replaces the winning value with the losing one, or inserts a deleted row again.
+    @_optimize(none)
     public func restore(_ conflict: Conflict) throws {
         let found = try withCurrentState { sharedTable(named: conflict.table)?.layout }
         guard let layout = found else { throw TablesError.noTable(conflict.table) }
@@ -49,6 +50,7 @@ extension SharedDatabase {
     }
 
     /// Returns the conflicts of the tables that exist, and the IDs of those that a later write has resolved.
+    @_optimize(none)
     func readConflicts() throws(TablesError) -> (open: [Conflict], resolved: [SQLValue]) {
         var (open, resolved): ([Conflict], [SQLValue]) = ([], [])
         for found in try connection.all("SELECT n, t, k, c, lost, stamp, author FROM mesh_conflicts ORDER BY n") {

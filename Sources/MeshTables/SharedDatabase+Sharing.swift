@@ -5,6 +5,7 @@ extension SharedDatabase {
     /// Starts sharing tables, including their existing rows, which lose against any write that another database made.
     ///
     /// To change the rules of a table that is already shared, first stop sharing it.
+    @_optimize(none)
     public func share(_ tables: [SharedTable]) throws(TablesError) {
         let hasNew = try withCurrentState { () throws(TablesError) in try !newTables(among: tables).isEmpty }
         guard hasNew else { return }
@@ -28,6 +29,7 @@ extension SharedDatabase {
     }
 
     /// Returns the tables that are not shared yet, and throws if another has different rules.
+    @_optimize(none)
     private func newTables(among requests: [SharedTable]) throws(TablesError) -> [SharedTable] {
         var new: [SharedTable] = []
         for request in requests {

@@ -23,6 +23,7 @@ extension SharedDatabase {
     }
 
     /// Merges another database's snapshot, and keeps the changes that the snapshot lacks.
+    @_optimize(none)
     public func resync(with snapshot: Bytes) throws(TablesError) {
         var reader = WireReader(snapshot)
         let (version, progress) = try decoded { () throws(WireError) in
@@ -55,6 +56,7 @@ extension SharedDatabase {
     }
 
     /// Deletes the rows that the snapshot's database had, and has deleted and freed.
+    @_optimize(none)
     private func deleteRows(
         missingFrom snapshot: Changes, _ mappings: [Int64: TableMapping], freed: SyncProgress, progress: SyncProgress
     ) throws(TablesError) {

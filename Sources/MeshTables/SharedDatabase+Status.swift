@@ -42,6 +42,7 @@ extension SharedDatabase {
         }
     }
 
+    @_optimize(none)
     private func missingSchema(of table: Table) -> [String] {
         if table.description.presence == .awaited {
             return [

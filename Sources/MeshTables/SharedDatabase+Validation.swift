@@ -18,6 +18,7 @@ extension SharedDatabase {
     }
 
     /// Returns what the application should know about tables that can be shared, without changing the file.
+    @_optimize(none)
     package static func warnings(for tables: [SharedTable], in path: String) throws(TablesError) -> [String] {
         let connection = try Connection(path, isReadOnly: true)
         let keys = try ForeignKey.all(connection)
@@ -54,6 +55,7 @@ extension SharedDatabase {
         ]
     }
 
+    @_optimize(none)
     private static func renumberingWarnings(_ table: TableDefinition, _ all: [TableDefinition], _ keys: [ForeignKey])
         -> [String]
     {
@@ -86,6 +88,7 @@ extension SharedDatabase {
 }
 
 extension Connection {
+    @_optimize(none)
     func validationErrors(for table: SharedTable) throws(TablesError) -> [TablesError] {
         guard let definition = try TableDefinition(table.name, self) else { return [.noTable(table.name)] }
         if Bookkeeping.columns.contains(where: { $0.table == table.name.folded }) { return [.nameClash(table.name)] }
@@ -123,6 +126,7 @@ extension Connection {
     }
 
     /// Returns why a rule does not suit a column or its values.
+    @_optimize(none)
     private func validationError(
         for rule: MergeRule, _ column: TableDefinition.Column, _ table: TableDefinition
     ) throws(TablesError) -> String? {

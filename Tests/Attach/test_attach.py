@@ -96,6 +96,11 @@ class VerificationTests(NotesTest):
         self.assertIn("tags still differs", report)
         self.assertIn("notes was not compared: it has other columns", report)
         self.assertEqual(self.status("a")["peers"][0]["different_tables"], ["tags"])
+        self.command("b", "--unshare", "tags")
+        self.execute("a", "ALTER TABLE notes DROP COLUMN colour; INSERT INTO tags (id) VALUES (NULL)")
+        report = self.command("a", "--verify", status=1)
+        self.assertRegex(report, "tags was not compared: .* does not share it")
+        self.assertIn("tags also has 1 row with NULL in the key", report)
 
 
 class StatusTests(NotesTest):

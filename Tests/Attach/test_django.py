@@ -87,10 +87,10 @@ class DjangoTests(ClusterTest):
         self.objects("a", "notes.Note").update(obsolete="dropped", views=F("views") + 1)
         self.await_rows("SELECT views FROM notes_note", [(1,)])
 
-        # Here a rebuild and a rename happen unseen, so the table has to be named again. On b, Mesh follows the rename.
+        # Here a rebuild and a rename happen unseen, and the command line keeps the old name.
         self.stop("a")
         self.migrate("a", "0004_rename")
-        self.attach("a", "--tables", "notes_memo", "--counters", "notes_memo.views")
+        self.attach("a", "--tables", "notes_note", "--counters", "notes_note.views")
         self.await_log("a", "is attached: auth_user, auth_group, auth_user_groups, notes_memo")
         self.objects("a", "notes.Memo").update(views=F("views") + 1)
         self.objects("b", "notes.Note").update(body="under the old name", views=F("views") + 1)

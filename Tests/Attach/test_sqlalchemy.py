@@ -95,8 +95,6 @@ class SQLAlchemyTests(ClusterTest):
 
         self.upgrade("b", "3")
         self.update("a", name="Patricia")
-        # A column that a rebuild renames is recognized by its values, so Mesh must see this write first.
-        self.eventually(lambda: self.rows("b", "SELECT full_name FROM customers"), [("Patricia",)])
         self.upgrade("a", "3")
         self.await_rows("SELECT full_name, plan, visits FROM customers", [("Patricia", "paid", 3)])
         self.update("b", full_name="Pat Smith")

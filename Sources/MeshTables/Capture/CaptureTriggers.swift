@@ -38,6 +38,7 @@ struct CaptureTriggers {
     ///
     /// That trigger never runs. SQLite updates its column list when a column is renamed, and ignores the list when one
     /// is dropped, which tells a renamed column from a new one.
+    @_optimize(none)
     static func trackedColumns(in sql: String) -> [String] {
         var names: [String] = []
         var rest = sql.utf8.drop { $0 != UInt8(ascii: "\"") }
@@ -82,6 +83,7 @@ struct CaptureTriggers {
     }
 
     /// The statements that create the triggers.
+    @_optimize(none)
     var statements: [String] {
         let target = quoted(table.name)
         let (old, new) = (keyNames.map { "OLD.\($0)" }, keyNames.map { "NEW.\($0)" })

@@ -27,6 +27,7 @@ struct LegacyBatch {
     var tables: [TableDescription] = []
     var changes: [Change] = []
 
+    @_optimize(none)
     init(from reader: inout WireReader) throws(WireError) {
         for _ in 0..<(try reader.count(each: 5, limit: 32_768)) { tables.append(try TableDescription(legacy: &reader)) }
         for _ in 0..<(try reader.count(each: 2, limit: Int(Int32.max))) {
@@ -91,6 +92,7 @@ extension WireReader {
 
 extension SharedDatabase {
     /// Applies the operations of a batch of format 1, as the entries that have the same effect.
+    @_optimize(none)
     func merge(_ batch: LegacyBatch, version: WriteVersion, context: SyncProgress) throws(TablesError) {
         var mappings: [TableMapping] = []
         for table in batch.tables { mappings.append(try mapping(for: table)) }
@@ -116,6 +118,7 @@ extension SharedDatabase {
         }
     }
 
+    @_optimize(none)
     private static func entries(
         for write: LegacyBatch.Write, _ column: Int, seen: [Entry], _ state: RowState, life: UInt64,
         _ version: WriteVersion

@@ -50,6 +50,7 @@ struct LegacyRow {
     }
 
     /// Returns the entries of the row, given its last shared values by column.
+    @_optimize(none)
     func entries(_ values: [Int: SQLValue], _ table: TableDescription) throws(WireError) -> [Entry] {
         guard isAlive else {
             return [Entry(kind: .deletion, version: Self.version(ofCausalLength: causalLength), tag: 1)]
@@ -95,6 +96,7 @@ extension WriteVersion {
 
 extension Changes {
     /// Decodes the tables of a snapshot of format 1.
+    @_optimize(none)
     init(legacySnapshot reader: inout WireReader) throws(WireError) {
         for id in 0..<Int64(try reader.count(each: 5, limit: 32_768)) {
             let table = try TableDescription(legacy: &reader)

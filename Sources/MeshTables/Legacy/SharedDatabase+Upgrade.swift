@@ -11,6 +11,7 @@ extension SharedDatabase {
     /// Stands for a last shared value that is unknown, so that the cell counts as changed.
     private static let unknownValue: SQLValue = .blob("the value is unknown since format 1")
 
+    @_optimize(none)
     func upgradeFromFormat1() throws(TablesError) {
         guard !sidecar.isLocked else { throw .attachedByOlderVersion }
         transaction.isUpgrade = true
@@ -45,6 +46,7 @@ extension SharedDatabase {
         try connection.compilationError(query) == nil ? try connection.all(query, values) : []
     }
 
+    @_optimize(none)
     private func legacyTable(_ record: [SQLValue], _ definition: TableDefinition) throws(TablesError) -> Table? {
         var description = TableDescription(names: Names(record[1].string ?? ""), presence: .present)
         description.names.rename(to: definition.name)
@@ -65,6 +67,7 @@ extension SharedDatabase {
         return table
     }
 
+    @_optimize(none)
     private func previousValues(_ table: Table, _ noted: [Int]) throws(TablesError) -> PreviousValues {
         var notes: [(hasRow: Bool, values: [Int: SQLValue])] = []
         // Notes of the library's own connections are older than those of the triggers.
@@ -85,6 +88,7 @@ extension SharedDatabase {
         return previous
     }
 
+    @_optimize(none)
     private static func pendingNotes(
         _ header: Bytes, _ body: Bytes, _ table: Int64
     ) throws(WireError) -> [(hasRow: Bool, values: [Int: SQLValue])] {
@@ -113,6 +117,7 @@ extension SharedDatabase {
         return notes
     }
 
+    @_optimize(none)
     private func legacyRows(
         of table: Table, _ definition: TableDefinition, previous: PreviousValues, hadTriggers: Bool
     ) throws(TablesError) -> [Row] {

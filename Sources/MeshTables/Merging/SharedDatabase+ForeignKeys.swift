@@ -88,6 +88,7 @@ extension SharedDatabase {
     private func locator(of child: TableDefinition) -> [String] { child.hiddenRowid.map { [$0] } ?? child.keyNames }
 
     /// Returns the rows that refer to each parent, followed by their locators.
+    @_optimize(none)
     private func children(
         of parents: [[SQLValue]], where condition: String, _ key: ForeignKey, _ child: TableDefinition
     ) throws(TablesError)
@@ -116,6 +117,7 @@ extension SharedDatabase {
         return groups
     }
 
+    @_optimize(none)
     private func actions(
         for change: ParentChange, on rows: [[SQLValue]], _ parentIndices: [Int], _ key: ForeignKey,
         _ child: TableDefinition, _ shared: Table?
@@ -157,6 +159,7 @@ extension SharedDatabase {
     }
 
     /// Whether a shared child came to refer to its parent concurrently with the parent's change.
+    @_optimize(none)
     private func isConcerned(
         _ values: [SQLValue], of table: Table, by change: ParentChange, _ key: ForeignKey, isTaken: Bool
     ) throws(TablesError) -> Bool {
@@ -178,6 +181,7 @@ extension SharedDatabase {
         return writes.contains { !context.includes($0.version) && transaction.earlierProgress.includes($0.version) }
     }
 
+    @_optimize(none)
     private func perform(
         _ actions: [Action], _ key: ForeignKey, _ child: TableDefinition, _ shared: Table?
     ) throws(TablesError) -> [ParentChange] {
@@ -211,6 +215,7 @@ extension SharedDatabase {
         return caused
     }
 
+    @_optimize(none)
     private func didPerform(
         _ action: Action, _ key: ForeignKey, _ child: TableDefinition, _ shared: Table?
     ) throws(TablesError) -> ParentChange {

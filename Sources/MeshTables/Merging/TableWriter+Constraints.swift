@@ -38,6 +38,7 @@ extension TableWriter {
     }
 
     /// Places the rows that the table refused at first, and parks those that lose.
+    @_optimize(none)
     func resolveConflicts(_ refused: [Target]) throws(TablesError) {
         // The outcome is found without triggers and undone, so that the triggers only see what really changes.
         try connection.run("SAVEPOINT mesh_trial")
@@ -56,6 +57,7 @@ extension TableWriter {
         for target in insertions { if let reason = try place(target) { try park(target, reason) } }
     }
 
+    @_optimize(none)
     private func decide(_ refused: [Target]) throws(TablesError) -> (winners: [Target], losers: [(Target, String)]) {
         for target in refused { if let key = target.row.shownKey { try database.runSilently(deletion, key) } }
         var (winners, losers): ([Target], [(Target, String)]) = ([], [])
@@ -90,6 +92,7 @@ extension TableWriter {
     /// Updates rows that exchange unique values, although no order of updates is valid.
     ///
     /// All are taken out without triggers. Each then returns with its old values for the length of a real update.
+    @_optimize(none)
     private func rotate(_ targets: [Target]) throws(TablesError) {
         var removed: [RemovedRow?] = []
         for target in targets { removed.append(try remove(target.row.shownKey ?? [])) }
@@ -126,6 +129,7 @@ extension TableWriter {
     /// Inserts a row without triggers, or returns why the table refuses it.
     ///
     /// - Parameter displacing: Is given the key of each row that is in the way, and returns whether it removed it.
+    @_optimize(none)
     private func insertSilently(
         _ row: RemovedRow, displacing: ([SQLValue]) throws(TablesError) -> Bool
     ) throws(TablesError) -> String? {

@@ -19,6 +19,7 @@ struct ForeignKey {
     let onDelete: Action
 
     /// Reads the foreign keys of all tables.
+    @_optimize(none)
     static func all(_ connection: Connection) throws(TablesError) -> [ForeignKey] {
         let query = """
             SELECT s.name, f."table", f.seq, f."from", f."to", f.on_update, f.on_delete

@@ -5,6 +5,7 @@ extension SharedDatabase {
     /// Returns the ID that each column had before, or `nil` if the primary key has changed.
     ///
     /// - Parameter tracked: The current names of the former columns; `nil` if the table has lost its triggers.
+    @_optimize(none)
     func matchColumns(_ table: Table, _ definition: TableDefinition, tracked: [String]?) throws(TablesError) -> [Int?]?
     {
         let old = table.presentColumns
@@ -68,6 +69,7 @@ extension SharedDatabase {
     }
 
     /// Whether a new column of a rebuilt table has the values of a vanished one, or its place and nothing against it.
+    @_optimize(none)
     private func isRenamed(
         _ id: Int, of table: Table, to index: Int, of definition: TableDefinition, _ ids: [Int?], _ sample: [SampledRow]
     ) throws(TablesError) -> Bool {
@@ -111,6 +113,7 @@ extension SharedDatabase {
     /// Makes a record describe the application's table.
     ///
     /// - Parameter ids: The ID that each column had before.
+    @_optimize(none)
     func adopt(_ definition: TableDefinition, ids: [Int?], in table: Table) throws(TablesError)
         -> ChangeCollector.Migration
     {

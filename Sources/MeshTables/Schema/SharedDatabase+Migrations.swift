@@ -6,6 +6,7 @@ extension SharedDatabase {
     ///
     /// - Parameter requests: The rules of the tables that are about to be shared, by ID.
     /// - Returns: The tables whose rows may have changed without notes, by ID.
+    @_optimize(none)
     func followMigrations(
         requests: [Int64: SharedTable] = [:]
     ) throws(TablesError) -> [Int64: ChangeCollector.Migration] {
@@ -56,6 +57,7 @@ extension SharedDatabase {
     ///
     /// Triggers stay with a table that is renamed. A table without them is found by its name, or else by a former one,
     /// to which a rebuild returns after it has renamed the original. Last come the new tables that have its rows.
+    @_optimize(none)
     private func findTables(_ triggers: [Connection.Trigger]) throws(TablesError) -> [(Table, TableDefinition?)] {
         let shared = tables.filter { $0.isShared }
         var found: [Int64: TableDefinition] = [:]
@@ -101,6 +103,7 @@ extension SharedDatabase {
     }
 
     /// Updates the record of a table, or returns another record if its primary key has changed.
+    @_optimize(none)
     private func follow(
         _ table: Table, _ definition: TableDefinition, tracked: [String]?
     ) throws(TablesError) -> (Table, ChangeCollector.Migration) {
@@ -142,6 +145,7 @@ extension SharedDatabase {
     /// Whether a table was created again, and its rows are still in another table.
     ///
     /// Taking it as it is would delete all rows everywhere, together with concurrent changes to them.
+    @_optimize(none)
     private func isBeingRebuilt(_ table: Table, _ definition: TableDefinition) throws(TablesError) -> Bool {
         guard table.wasCaptured, try !connection.hasRows("SELECT 1 FROM main.\(quoted(definition.name)) LIMIT 1") else {
             return false
@@ -164,6 +168,7 @@ extension SharedDatabase {
     }
 
     /// Returns the record for a table that is about to be shared, which may already have rows.
+    @_optimize(none)
     func record(for definition: TableDefinition) throws(TablesError) -> Table {
         var description = TableDescription(names: Names(definition.name), presence: .awaited)
         description.columns = definition.columns.map {
@@ -209,6 +214,7 @@ extension SharedDatabase {
     /// Creates the triggers of each table whose definition has changed, and returns those tables.
     ///
     /// Being the youngest, they run before a trigger of the application can end the statement with `RAISE`.
+    @_optimize(none)
     private func replaceTriggers(_ triggers: [Connection.Trigger]) throws(TablesError) -> [Table] {
         var changed: [Table] = []
         for table in tables {

@@ -27,6 +27,7 @@ extension SharedDatabase {
     }
 
     /// Whether another table has nearly all rows of a shared one, judging by their keys and values.
+    @_optimize(none)
     private func isContinued(_ table: Table, by other: TableDefinition) throws(TablesError) -> Bool {
         let columns = table.presentColumns
         let common = columns.count { other.index(of: table.columns[$0].names.current) != nil }

@@ -47,6 +47,7 @@ extension SharedDatabase {
         }
     }
 
+    @_optimize(none)
     func saveTables() throws(TablesError) {
         var isChanged = false
         for table in tables {
@@ -65,6 +66,7 @@ extension SharedDatabase {
     }
 
     /// Finds out how to access each shared table, and what prevents this connection from writing it.
+    @_optimize(none)
     func loadLayouts() throws(TablesError) {
         foreignKeys = try ForeignKey.all(connection)
         let triggers = try connection.triggers().filter { $0.owner == nil }

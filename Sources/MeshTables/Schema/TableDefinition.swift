@@ -61,6 +61,7 @@ struct TableDefinition {
     private(set) var hasOtherUniqueIndex: Bool = false
 
     /// Reads the definition of a table, or returns `nil` if there is none.
+    @_optimize(none)
     init?(_ table: String, _ connection: Connection) throws(TablesError) {
         let query = "SELECT name, sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE"
         guard let found = try connection.all(query, [SQLValue(table)]).first else { return nil }
@@ -87,6 +88,7 @@ struct TableDefinition {
         }
     }
 
+    @_optimize(none)
     private mutating func readIndices(_ connection: Connection) throws(TablesError) {
         let query = "SELECT name, origin FROM pragma_index_list(?, 'main') WHERE \"unique\""
         for index in try connection.all(query, [SQLValue(name)]) {

@@ -78,6 +78,7 @@ extension SharedDatabase {
     /// Creates, upgrades or repairs the bookkeeping tables, and reads the records of the shared tables.
     ///
     /// - Returns: Whether `mesh_notes` was missing.
+    @_optimize(none)
     func prepareBookkeeping() throws(TablesError) -> Bool {
         let found = try connection.bookkeepingTables()
         if found.contains("mesh_tables"), try connection.compilationError("SELECT noted FROM mesh_tables") == nil {

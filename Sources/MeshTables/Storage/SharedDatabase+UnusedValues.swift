@@ -30,6 +30,7 @@ extension SharedDatabase {
     }
 
     /// Returns whether anything has to be written.
+    @_optimize(none)
     private func reviewValues(_ peers: [Set<UInt64>], writes: Bool) throws(TablesError) -> Bool {
         var hasWork = false
         for table in tables where table.description.presence != .retired {
