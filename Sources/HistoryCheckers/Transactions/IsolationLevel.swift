@@ -87,12 +87,10 @@ struct TransactionModel {
 
     /// The models of Elle's hierarchy that lie between two levels.
     private static var intermediate: [TransactionModel] {
-        func model(
-            _ name: String, _ lower: IsolationLevel.Base, _ forbidden: [String],
-            upper: IsolationLevel.Base = .snapshotIsolation
-        ) -> TransactionModel {
+        func model(_ name: String, _ lower: IsolationLevel.Base, _ forbidden: [String]) -> TransactionModel {
             TransactionModel(
-                name: name, lower: IsolationLevel(lower), upper: IsolationLevel(upper), alsoForbidden: forbidden)
+                name: name, lower: IsolationLevel(lower), upper: IsolationLevel(.snapshotIsolation),
+                alsoForbidden: forbidden)
         }
         let single = ["internal", "lost-update", "G-single"]
         return [
@@ -106,7 +104,9 @@ struct TransactionModel {
             model("consistent-view", .monotonicAtomicView, single),
             model("forward-consistent-view", .monotonicAtomicView, single),
             model("parallel-snapshot-isolation", .monotonicAtomicView, single),
-            model("update-serializable", .monotonicAtomicView, single, upper: .serializable),
+            TransactionModel(
+                name: "update-serializable", lower: IsolationLevel(.monotonicAtomicView),
+                upper: IsolationLevel(.serializable), alsoForbidden: single),
         ]
     }
 
