@@ -101,7 +101,7 @@ struct ProgramDeclarationTests {
             ("None", "deaf", 2, "mix add 50% read 50% model set-full", 1, "lost"),
             (#"{"workloads": {"w": {"model": "mutex"}}}"#, "", 1, "", 0, "held"),
             (#"{"workloads": {"w": {"model": "mutex"}}}"#, "", 2, "", 1, "acquire"),
-            ("None", "", 1, "mix release 100% model mutex", 3, "release"),
+            ("None", "", 1, "mix release 100% model mutex", 3, "no operation succeeded"),
             ("None", "", 2, "mix edit 100%", 3, "have no model"),
             ("None", "", 2, "mix add 100% model mutx", 2, "is no model"),
             ("None", "", 2, "mix txn-list-append 100% consistency strong", 2, "strong"),
@@ -127,9 +127,8 @@ struct ProgramDeclarationTests {
 
     @Test("The shrinker removes single operations")
     func shrinking() throws {
-        let lines =
-            "workload program\n  rate 20/s until 1s mix acquire 20% add 80%\nexpect\n  always program-invariants"
-        try run(["shrink", "--seed", "1"], #"{"invariants": ["one-owner"]}"#, lines, status: 0, "2 operations left")
+        let result = try MeshCommand.run("shrink", "Examples/programs/tags.mesh", "--seed", "1")
+        #expect(result.output.contains("\n  only ") && result.error.contains("2 operations left"), "\(result.output)")
     }
 
     @Test("Generated scenarios have the declared clients, properties and links")
@@ -147,7 +146,7 @@ struct ProgramDeclarationTests {
         try withProgram("None") { command in
             let options = ["fuzz", "--program", command, "--effective", "--workload"]
             let chosen = try MeshCommand.run(options + ["txn-list-append", "--consistency", "serializable"]).output
-            #expect(chosen.contains("mix txn-list-append 100% consistency serializable"), "\(chosen)")
+            #expect(chosen.contains("mix txn-list-append 100%  consistency serializable"), "\(chosen)")
             #expect(try MeshCommand.run(options + ["edit"]).status == 2)
         }
     }

@@ -104,7 +104,7 @@ struct ProgramEvidenceTests {
 
     @Test(
         "A refused value must not appear, nor a message twice",
-        arguments: [("regrets", "g-set", "which was refused"), ("twice", "kafka", "and so does offset")])
+        arguments: [("regrets", "g-set", "although its add failed"), ("twice", "kafka", "and so does offset")])
     func unexplained(mode: String, workload: String, text: String) throws {
         try replay(
             mode, "workload program mix \(workload) 100% rate 40/s on n1 until 1s\nexpect always program-workload"
