@@ -36,17 +36,19 @@ struct BufferedProcess {
         flush()
     }
 
-    /// Writes as much as the pipe accepts without blocking.
-    mutating func flush() {
-        guard isWriting else { return }
+    /// Writes as much as the pipe accepts without blocking, and returns whether that was everything.
+    @discardableResult
+    mutating func flush() -> Bool {
+        guard isWriting else { return true }
         let count = unsafe unsent.withUnsafeBytes { buffer in
             unsafe write(input, buffer.baseAddress?.advanced(by: sentCount), buffer.count - sentCount)
         }
         // A program that has closed its input gets no more; its exit is detected when its output closes.
         sentCount = count >= 0 ? sentCount + count : errno == EPIPE ? unsent.count : sentCount
-        guard sentCount * 2 >= unsent.count else { return }
-        unsent = sentCount == unsent.count ? [] : Array(unsent[sentCount...])
+        guard sentCount * 2 >= unsent.count else { return false }
+        if sentCount == unsent.count { unsent.removeAll(keepingCapacity: true) } else { unsent.removeFirst(sentCount) }
         sentCount = 0
+        return !isWriting
     }
 
     /// The lines that the program has written since the last call, without empty ones.

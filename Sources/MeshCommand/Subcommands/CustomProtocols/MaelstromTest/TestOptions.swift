@@ -26,7 +26,7 @@ final class TestOptions {
     let faultInterval: Interval
     let topology: TestTopology
     let limits: WorkloadLimits
-    /// What transactions must satisfy; empty for the default.
+    /// Empty for the workload's default.
     let consistencyModels: [String]
     /// The fraction of requests that must succeed; `nil` for no requirement.
     let availability: Double?
@@ -61,8 +61,7 @@ final class TestOptions {
             keyCount: try arguments.count("--key-count", 10, upTo: 10_000),
             transactionLength: try arguments.count("--max-txn-length", 4, upTo: 10_000),
             writesPerKey: try arguments.count("--max-writes-per-key", 16, upTo: 1_000_000_000))
-        consistencyModels = arguments.list("--consistency-models")
-        if let error = History.transactionModelError(consistencyModels) { throw UsageError(error) }
+        consistencyModels = try Self.consistencyModels(arguments.list("--consistency-models"), of: workload)
         faults = try arguments.list("--nemesis").map {
             try OptionValueParser.choice($0, "fault", among: TestNemesis.Kind.allCases) { $0.rawValue }
         }
@@ -99,7 +98,7 @@ final class TestOptions {
         return words.map { "'" + $0.replacingOccurrences(of: "'", with: "'\\''") + "'" }.joined(separator: " ")
     }
 
-    /// The names of the nodes. `--node-count` overrides the others and counts from 0, but the default counts from 1.
+    /// The names of the nodes: `--node-count` overrides all others and counts from 0, but the default counts from 1.
     private static func nodes(_ arguments: Arguments) throws -> [String] {
         if arguments.has("--node-count") {
             return (0..<(try arguments.count("--node-count", 1, upTo: 1_000))).map { "n\($0)" }
@@ -122,6 +121,16 @@ final class TestOptions {
             }
         }
         return names
+    }
+
+    /// The models to check; as in Maelstrom, a workload without transactions ignores those of transactions.
+    private static func consistencyModels(_ names: [String], of workload: String) throws -> [String] {
+        guard let error = try TestWorkloads.make(workload).model.validate(consistencyModels: names) else {
+            return names
+        }
+        guard History.transactionModelError(names) == nil else { throw UsageError(error) }
+        Terminal.error("note: \(workload) has no transactions, so --consistency-models has no effect")
+        return []
     }
 
     /// Parses a client count: `10`, or `4n` for four per node.

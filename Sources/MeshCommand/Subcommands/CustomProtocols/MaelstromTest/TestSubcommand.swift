@@ -59,7 +59,7 @@ enum TestSubcommand {
         Option(name: "--topology", value: "NAME", summary: "grid, line, total, tree or tree2 to tree4 (default: grid)"),
         Option(
             name: "--consistency-models", value: "LIST",
-            summary: "for transactions, such as read-committed (default: strict-serializable)"),
+            summary: "such as read-committed (default for transactions: strict-serializable)"),
         Option(name: "--key-count", value: "N", summary: "the keys in use by transactions and kafka (default: 10)"),
         Option(name: "--max-txn-length", value: "N", summary: "the most operations in a transaction (default: 4)"),
         Option(name: "--max-writes-per-key", value: "N", summary: "the writes before a key is retired (default: 16)"),
@@ -89,8 +89,6 @@ enum TestSubcommand {
         }
         let stop = StopFlag()
         stop.raiseOnSignals()
-        // The check of a long history does not watch for signals.
-        Interruption.exitWhenOverdue()
         for index in 0..<options.testCount {
             let status = try runOnce(options, seed: options.seed &+ UInt64(index), stop: stop)
             guard status == .success else { return status }
@@ -102,6 +100,8 @@ enum TestSubcommand {
         let folder = try options.out.map { try ResultFolder(out: $0) } ?? store(options.workload)
         let test = try MaelstromTest(options, seed: seed, folder: folder, stop: stop)
         test.run()
+        // The check of a long history does not watch for signals; one thread does so for all tests.
+        if seed == options.seed { Interruption.exitWhenOverdue() }
         let report = TestReport(result: TestResult(test, stop: stop))
         // The verdict comes first, so that it survives a full disk.
         if options.isJSON {

@@ -59,11 +59,10 @@ struct TestHistory {
     // MARK: - Checking
 
     func check(
-        _ workload: any TestWorkload, budget: History.Budget = History.Budget()
+        _ model: History.Model, _ consistencyModels: [String], budget: History.Budget = History.Budget()
     ) -> Result<History.Report, History.FormatError> {
-        let model = workload.model
         var options = History.Options(
-            consistencyModels: workload.consistencyModels, hasIndependentKeys: model == .casRegister)
+            consistencyModels: consistencyModels, hasIndependentKeys: model == .casRegister)
         options.requiresSuccessOfEveryKind = true
         return Result { () throws(History.FormatError) in try history.check(model, options: options, budget: budget) }
     }

@@ -48,7 +48,7 @@ struct TestResult {
                 status.show { "checking: \(progress.phase), \(Units.wall($0))" }
                 return true
             }
-            let result = test.history.check(test.workload, budget: budget)
+            let result = test.history.check(test.workload.model, test.options.consistencyModels, budget: budget)
             status.clear()
             report = try? result.get()
             findings = test.history.findings(of: result)

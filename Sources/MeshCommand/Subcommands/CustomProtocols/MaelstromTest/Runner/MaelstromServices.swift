@@ -51,8 +51,8 @@ struct MaelstromServices: Sendable {
         return reply
     }
 
-    /// Serves `seq-kv`. A request runs on a random state that is no older than the node's last one, unless it would
-    /// change that state: then it runs on the newest.
+    /// Serves `seq-kv` from a random state that is no older than the node's last one, or from the newest state if the
+    /// request would change the random one.
     private mutating func sequential(
         _ request: JSON, _ key: Bytes, from node: String, _ random: inout TestRandom
     ) -> JSON {

@@ -33,8 +33,7 @@ final class MaelstromTest {
 
     init(_ options: TestOptions, seed: UInt64, folder: ResultFolder?, stop: StopFlag) throws {
         (self.options, self.seed, self.stop) = (options, seed, stop)
-        workload = try TestWorkloads.make(
-            options.workload, consistencyModels: options.consistencyModels, limits: options.limits)
+        workload = try TestWorkloads.make(options.workload, limits: options.limits)
         // With separate streams, the timing of the programs does not change the faults or the requests of a seed.
         random = TestRandom(seed: seed)
         nemesis = TestNemesis(options, seed: ~seed, start: .zero)
@@ -233,11 +232,9 @@ extension MaelstromTest {
     /// Runs the network until something happens, but not beyond a deadline.
     private func step(until deadline: Instant) throws(NodeViolation) {
         try network.exchange(until: nextTick < deadline ? nextTick : deadline)
-        let replies = network.replies
-        network.replies = []
         var index = 0
-        while index < replies.count {
-            let (client, envelope) = replies[index]
+        while index < network.replies.count {
+            let (client, envelope) = network.replies[index]
             index += 1
             let number = envelope.body["in_reply_to"]?.int ?? 0
             if number == client.lastID, client.deadline != nil {
@@ -251,6 +248,7 @@ extension MaelstromTest {
                 strayReplies.count += 1
             }
         }
+        if index > 0 { network.replies.removeAll(keepingCapacity: true) }
         let now = network.now
         if nextTick <= now { try tick(at: now) }
     }

@@ -1,6 +1,6 @@
 import MeshCore
 
-/// The schedule of a test's faults. The network and the processes each alternate between a fault and none.
+/// The schedule of a test's faults, in which the network and the processes each alternate between a fault and none.
 ///
 /// Source: Jepsen, `nemesis/combined.clj`.
 struct TestNemesis {

@@ -57,14 +57,14 @@ final class TestNetwork {
     /// The delayed messages in the order of their arrival, from index `delivered` on.
     private var queue: [Envelope] = []
     private var delivered: Int = 0
-    /// The output of each node.
-    private var outputs: [pollfd]
+    /// The output of each node, followed by the inputs that are full.
+    private var descriptors: [pollfd]
     private var nodesWithInput: [TestNode] = []
     private let start: Int64 = TestNetwork.clock
 
     init(_ options: TestOptions, nodes: [TestNode], log: MessageLog, seed: UInt64) {
         (self.options, self.nodes, self.log, random) = (options, nodes, log, TestRandom(seed: seed))
-        outputs = nodes.map { _ in pollfd(fd: -1, events: Int16(POLLIN), revents: 0) }
+        descriptors = nodes.map { _ in pollfd(fd: -1, events: Int16(POLLIN), revents: 0) }
         for node in nodes { endpoints[node.name] = .node(node) }
         for name in MaelstromServices.names { endpoints[name] = .service }
     }
@@ -82,12 +82,12 @@ final class TestNetwork {
 
     func start(_ node: TestNode) throws(NodeViolation) {
         do { node.process = try BufferedProcess(options.command) } catch { throw NodeViolation(node, error) }
-        outputs[node.index].fd = node.process?.output ?? -1
+        descriptors[node.index].fd = node.process?.output ?? -1
     }
 
     func stop(_ node: TestNode) {
         for envelope in node.held { lose(envelope) }
-        outputs[node.index].fd = -1
+        descriptors[node.index].fd = -1
         node.stop()
     }
 
@@ -125,25 +125,13 @@ final class TestNetwork {
 
     /// Writes the nodes' input, waits for their output at most until a deadline, and routes it.
     func exchange(until deadline: Instant) throws(NodeViolation) {
-        var descriptors = outputs
-        let waiting = nodesWithInput
-        nodesWithInput = []
-        var index = 0
-        while index < waiting.count {
-            let node = waiting[index]
-            index += 1
-            node.process?.flush()
-            node.hasInput = node.process?.isWriting ?? false
-            guard node.hasInput, let input = node.process?.input else { continue }
-            nodesWithInput.append(node)
-            descriptors.append(pollfd(fd: input, events: Int16(POLLOUT), revents: 0))
-        }
+        if nodesWithInput.count > 0 || descriptors.count > nodes.count { flushInput() }
         var end = deadline.nanoseconds
         if delivered < queue.count, queue[delivered].due.nanoseconds < end { end = queue[delivered].due.nanoseconds }
         // Round up, so that the deadline has passed when `poll` times out.
         let milliseconds = (end - now.nanoseconds + 999_999) / 1_000_000
         var ready = unsafe poll(&descriptors, nfds_t(descriptors.count), milliseconds < 0 ? 0 : Int32(milliseconds))
-        index = 0
+        var index = 0
         while ready > 0, index < nodes.count {
             if descriptors[index].revents != 0 {
                 ready -= 1
@@ -152,6 +140,22 @@ final class TestNetwork {
             index += 1
         }
         if delivered < queue.count { deliverDue() }
+    }
+
+    /// Writes each node's input with one system call, and polls the inputs that cannot take all of it.
+    private func flushInput() {
+        while descriptors.count > nodes.count { descriptors.removeLast() }
+        var index = nodesWithInput.count
+        while index > 0 {
+            index -= 1
+            let node = nodesWithInput[index]
+            if node.process?.flush() == false, let input = node.process?.input {
+                descriptors.append(pollfd(fd: input, events: Int16(POLLOUT), revents: 0))
+            } else {
+                node.hasInput = false
+                nodesWithInput.remove(at: index)
+            }
+        }
     }
 
     private func read(_ node: TestNode) throws(NodeViolation) {

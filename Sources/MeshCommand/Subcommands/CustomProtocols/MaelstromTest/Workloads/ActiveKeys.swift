@@ -5,7 +5,7 @@ struct WorkloadLimits: Sendable {
     var writesPerKey: Int
 }
 
-/// The keys in use. A key is replaced by a new one when it has had its share of writes, which keeps its history short.
+/// The keys in use, each of which is replaced after its share of writes so that its history stays short.
 ///
 /// Source: Elle's generator of transactions. Each key is twice as likely as the one before it, so that conflicts are
 /// frequent, and the values of each key count from 1.

@@ -31,7 +31,7 @@ extension TestWorkload {
         let finalNodes = Set(operations.filter(\.isFinal).map(\.node))
         let checked = operations.filter { model != .setFull || $0.kind != "read" || finalNodes.contains($0.node) }
         let history = makeHistory(checked)
-        return history.findings(of: history.check(self))
+        return history.findings(of: history.check(model, consistencyModels))
     }
 
     /// Only the clients of transactions wait for their replies; any other operation is a process of its own.
@@ -53,7 +53,8 @@ extension TestWorkload {
         let kinds = Set(succeeded.map(\.kind) + [finalRead(after: nil)?["type"]?.string ?? ""])
         if let other = operations.first(where: { !kinds.contains($0.kind) }) { return "no \(other.kind) succeeded" }
         // These operations do not include the final reads, without which the checker would always be undecided.
-        return hasFinalRequests ? nil : (try? makeHistory(operations).check(self).get())?.unknownReason
+        return hasFinalRequests
+            ? nil : (try? makeHistory(operations).check(model, consistencyModels).get())?.unknownReason
     }
 }
 

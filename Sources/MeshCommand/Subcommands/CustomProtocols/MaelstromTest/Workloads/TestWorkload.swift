@@ -5,7 +5,7 @@ import MeshCore
 protocol TestWorkload: Sendable {
     /// The model against which the history is checked.
     var model: History.Model { get }
-    /// The consistency models of that check; empty for the model's default.
+    /// The consistency models that a scenario checks; empty for the model's default.
     var consistencyModels: [String] { get }
     /// Whether a client keeps its name after an unknown outcome; otherwise a new client replaces it.
     var reusesClients: Bool { get }
