@@ -16,7 +16,7 @@ struct BadInputTests {
         "replay": ["FILE", "--effective FILE", "--trace out FILE"], "view": ["FILE"], "fuzz": ["FILE", "merge FILE"],
         "shrink": ["FILE"], "debug": ["FILE"], "trace": ["FILE"], "diff": ["noise FILE", "FILE noise"],
         "check": ["FILE"], "list": ["FILE"], "lin": ["check FILE"], "conformance": ["FILE"], "bench": ["FILE"],
-        "bisect": ["FILE --seed 1 --good HEAD"],
+        "bisect": ["FILE --seed 1 --good HEAD"], "history": ["check FILE"],
         "wal": ["inspect FILE", "verify FILE", "repair FILE"], "node": ["run FILE"], "status": ["FILE"],
         "propose": ["FILE get k"], "set": ["FILE k v"], "get": ["FILE k"], "watch": ["FILE k"], "token": ["FILE"],
         "keys": ["FILE"], "leave": ["FILE"], "remove": ["FILE n1"], "recover": ["FILE"], "sync": ["FILE"],

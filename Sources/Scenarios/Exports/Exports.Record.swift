@@ -1,3 +1,4 @@
+import HistoryCheckers
 public import MeshCore
 
 extension Exports {
@@ -37,47 +38,50 @@ extension Exports {
     /// - Throws: The first error, with its line and column.
     /// - Complexity: O(length of the trace).
     public static func records(of trace: [UInt8]) throws(Scenario.ParseError) -> [Record] {
-        var reader = DatumReader(trace, isJSON: true)
+        var reader = ObjectReader(trace)
         var records: [Record] = []
-        while let datum = try reader.next() { records.append(try record(datum)) }
+        do throws(History.FormatError) {
+            while try reader.next() { records.append(try record(reader)) }
+        } catch {
+            throw Scenario.ParseError(error)
+        }
         return records
     }
 
-    private static func record(_ datum: Datum) throws(Scenario.ParseError) -> Record {
-        guard case .map = datum.kind else { throw datum.parseError("a line of a trace must be a JSON object") }
-        let time = try number("t", of: datum)
-        let event = try number("e", of: datum)
-        let node = try text("n", of: datum)
-        guard let nanoseconds = Int64(exactly: time) else { throw datum.parseError("the time is too large") }
-        return Record(
-            time: Instant(nanoseconds: nanoseconds), event: event, node: node, content: try content(of: datum))
+    private static func record(_ line: ObjectReader) throws(History.FormatError) -> Record {
+        guard line.isObject else { throw line.error("a line of a trace must be a JSON object") }
+        let time = try number("t", of: line)
+        let event = try number("e", of: line)
+        let node = try text("n", of: line)
+        guard let nanoseconds = Int64(exactly: time) else { throw line.error("the time is too large") }
+        return Record(time: Instant(nanoseconds: nanoseconds), event: event, node: node, content: try content(of: line))
     }
 
-    private static func content(of datum: Datum) throws(Scenario.ParseError) -> Record.Content {
-        let cause = datum["by"] == nil ? nil : try number("by", of: datum)
-        if let note = datum["ev"]?.word { return .note(note, cause: cause) }
+    private static func content(of line: ObjectReader) throws(History.FormatError) -> Record.Content {
+        let cause = line.has("by") ? try number("by", of: line) : nil
+        if let note = line.text("ev") { return .note(note, cause: cause) }
         var effects: [Bytes] = []
-        for effect in datum["fx"]?.elements ?? [] {
-            guard let text = effect.word else { throw effect.parseError("an effect must be a string") }
-            effects.append(text)
+        for effect in line.texts("fx") {
+            guard let effect else { throw line.error("an effect must be a string") }
+            effects.append(effect)
         }
         return .step(
             Step(
-                input: try text("in", of: datum), what: datum["what"]?.word ?? Bytes(), sender: datum["from"]?.word,
+                input: try text("in", of: line), what: line.text("what") ?? Bytes(), sender: line.text("from"),
                 cause: cause, effects: effects))
     }
 
-    private static func text(_ name: Bytes, of datum: Datum) throws(Scenario.ParseError) -> Bytes {
-        guard let text = datum[name]?.word else {
-            throw datum.parseError("the line has no \"\(name)\": is it a trace of \"mesh replay --trace\"?")
+    private static func text(_ name: String, of line: ObjectReader) throws(History.FormatError) -> Bytes {
+        guard let text = line.text(name) else {
+            throw line.error("the line has no \"\(name)\": is it a trace of \"mesh replay --trace\"?")
         }
         return text
     }
 
-    private static func number(_ name: Bytes, of datum: Datum) throws(Scenario.ParseError) -> UInt64 {
-        let digits = try text(name, of: datum)
+    private static func number(_ name: String, of line: ObjectReader) throws(History.FormatError) -> UInt64 {
+        let digits = try text(name, of: line)
         guard let value = digits.slice.decimal else {
-            throw datum.parseError("\"\(name)\" is \(digits.isEmpty ? "empty" : "not a valid number")")
+            throw line.error("\"\(name)\" is \(digits.isEmpty ? "empty" : "not a valid number")")
         }
         return value
     }

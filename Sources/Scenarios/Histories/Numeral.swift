@@ -1,68 +1,19 @@
+import HistoryCheckers
 import MeshCore
 
 /// A decimal number of any size, as JSON writes it.
-struct Numeral: Equatable {
-    private var isNegative: Bool = false
-    /// The ASCII digits without leading and trailing zeros; empty for zero.
-    private var digits: [UInt8] = []
-    /// The number of digits before the decimal point, which may be negative or exceed those stored.
-    private var point: Int = 0
+struct Numeral {
+    private let number: DecimalNumber
 
     /// Parses a number such as `-1.5e3`; fails for any other text.
     init?(_ text: Bytes) {
-        var rest = text.storage[...]
-        let isNegative = rest.first == 0x2d
-        if isNegative { rest.removeFirst() }
-        let whole = Self.takeDigits(&rest)
-        var fraction: [UInt8] = []
-        if rest.first == 0x2e {
-            rest.removeFirst()
-            fraction = Self.takeDigits(&rest)
-            if fraction.isEmpty { return nil }
-        }
-        var exponent = 0
-        if rest.first == 0x65 || rest.first == 0x45 {
-            rest.removeFirst()
-            let sign = rest.first == 0x2d ? -1 : 1
-            if rest.first == 0x2d || rest.first == 0x2b { rest.removeFirst() }
-            let written = Self.takeDigits(&rest)
-            guard (1...8).contains(written.count) else { return nil }
-            exponent = sign * written.reduce(0) { $0 * 10 + Int($1 - 0x30) }
-        }
-        guard !whole.isEmpty, rest.isEmpty else { return nil }
-        let all = whole + fraction
-        guard let first = all.firstIndex(where: { $0 != 0x30 }), let last = all.lastIndex(where: { $0 != 0x30 }) else {
-            return
-        }
-        self.isNegative = isNegative
-        digits = Array(all[first...last])
-        point = whole.count - first + exponent
-    }
-
-    private static func takeDigits(_ text: inout ArraySlice<UInt8>) -> [UInt8] {
-        let digits = Array(text.prefix { $0 >= 0x30 && $0 <= 0x39 })
-        text.removeFirst(digits.count)
-        return digits
-    }
-
-    /// The text that all ways of writing this number share.
-    var canonical: Bytes {
-        guard !digits.isEmpty else { return "0" }
-        var text: [UInt8] = isNegative ? [0x2d] : []
-        if point > 100 || point < -100 {
-            text += digits + Array("e\(point - digits.count)".utf8)
-        } else if point >= digits.count {
-            text += digits + [UInt8](repeating: 0x30, count: point - digits.count)
-        } else if point > 0 {
-            text += Array(digits[..<point]) + [0x2e] + Array(digits[point...])
-        } else {
-            text += [0x30, 0x2e] + [UInt8](repeating: 0x30, count: -point) + digits
-        }
-        return Bytes(text)
+        guard let number = DecimalNumber(text) else { return nil }
+        self.number = number
     }
 
     /// The number, rounded so that it compares with every 64-bit integer as the exact one does.
     var fixedPoint: FixedPoint {
+        let (digits, point, isNegative) = (number.digits, number.point, number.isNegative)
         func digit(_ index: Int) -> Int64 { digits.indices.contains(index) ? Int64(digits[index] - 0x30) : 0 }
         var whole: Int64 = 0
         for index in 0..<max(point, 0) {

@@ -211,6 +211,15 @@ struct HistoryTests {
         #expect(try verdict(text, .jsonl, .keyValue) == .holds)
     }
 
+    @Test("Registers with values [key value] are independent")
+    func independentRegisters() throws {
+        let text = [("write", "[1 3]", "[1 3]"), ("write", "[2 4]", "[2 4]"), ("read", "[1 nil]", "[1 3]")]
+            .map { "{:process 0 :type :invoke :f :\($0) :value \($1)} {:process 0 :type :ok :f :\($0) :value \($2)}\n" }
+            .joined()
+        #expect(try parse(text, .edn, .register).operations.map { $0.key } == ["1", "2", "1"])
+        #expect(try verdict(text, .edn, .register) == .holds)
+    }
+
     // MARK: - Errors
 
     @Test("Errors are reported with line and column")
@@ -250,7 +259,7 @@ struct HistoryTests {
         #expect(
             errorMessage(call(":f :cas :value 3"), .edn, .register) == "1:42: a cas takes two values: [expected new]")
         #expect(errorMessage(call(":f :write :value nil"), .edn, .register) == "1:44: a write needs a value")
-        #expect(errorMessage(call(":f :append :value [1 nil]"), .edn, .listAppend) == "1:48: an append needs a value")
+        #expect(errorMessage(call(":f :append :value [1 nil]"), .edn, .listAppend) == "1:45: an append needs a value")
         #expect(errorMessage(call(":value 3"), .edn, .register) == "1:1: this line has no function (f)")
         #expect(errorMessage("{:type :ok}", .edn, .register) == "1:1: this line has no process")
         let other = call(":f :get :key 1") + "\n{:process 0 :type :ok :f :get :key 2 :value 3}"

@@ -1,4 +1,5 @@
 import Foundation
+import HistoryCheckers
 import MeshCore
 import Scenarios
 import Simulator
@@ -24,9 +25,10 @@ enum LinSubcommand {
             Option(name: "--json", value: nil, summary: "print one JSON object per history"),
         ],
         details: """
-            Without --format, the extension decides: .jsonl is jsonl, .edn is edn and .log is jepsen-etcd. Each key
-            is checked separately. For a history that is not linearizable, the output shows the longest legal order
-            found and the operation that cannot follow it.
+            Without --format, the extension decides: .json and .jsonl are jsonl, .edn is edn and .log is jepsen-etcd.
+            Each key is checked separately. For a history that is not linearizable, the output shows the longest legal
+            order found and the operation that cannot follow it. Transactions of several steps are checked as by
+            "mesh history check", which has more models.
             """,
         exitStatuses: [
             .success: "every history is linearizable",
@@ -86,13 +88,20 @@ enum LinSubcommand {
     }
 
     private static func check(_ path: String, _ options: Options) throws -> ExitStatus {
-        let format = try options.format ?? format(of: path)
+        var source = try Files.bytes(path)
+        let requests = try HistorySubcommand.requests(in: source, path)
+        source = requests?.edn() ?? source
+        let format = try requests == nil ? options.format ?? format(of: path, source) : .edn
         let model = options.model ?? (format == .jepsenEtcd ? .register : .keyValue)
-        let source = try Files.bytes(path)
         let history: Histories.History
         do {
             history = try Histories.parse(source, format, model: model)
         } catch {
+            // Linearizability of transactions with several steps is strict serializability.
+            if model == .listAppend, let whole = try? History(parsing: source), whole.inferredModel == .listAppend {
+                return try HistorySubcommand.checkTransactions(
+                    whole, path, steps: options.budget, isJSON: options.isJSON)
+            }
             Terminal.write(error.render(source: source, file: path), to: .standardError)
             return .usage
         }
@@ -131,12 +140,15 @@ enum LinSubcommand {
         return .unknown
     }
 
-    private static func format(of path: String) throws -> Histories.Format {
+    private static func format(of path: String, _ source: [UInt8]) throws -> Histories.Format {
         switch PathName(path).suffix {
-        case "jsonl", "ndjson": return .jsonl
+        case "json", "jsonl", "ndjson": return .jsonl
         case "edn": return .edn
         case "log": return .jepsenEtcd
         case _:
+            // The content cannot tell EDN from porcupine-kv, whose keys start with another value.
+            let syntax = History.Syntax(of: source)
+            if syntax != .edn { return syntax == .json ? .jsonl : .jepsenEtcd }
             throw UsageError(
                 "\(path): cannot infer the format from the name",
                 hint: "add --format porcupine-kv, jepsen-etcd, edn or jsonl")
