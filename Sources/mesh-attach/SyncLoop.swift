@@ -61,6 +61,8 @@ final class SyncLoop {
 
     private func run(until isDone: () -> Bool) {
         Termination.handleSignals()
+        // The first poll reports a change, which would count as unexplained and start a scan.
+        _ = try? database.hasChanged()
         while !Termination.isRequested {
             do {
                 try poll()

@@ -68,20 +68,24 @@ extension ChangeCollector {
     {
         let reference = Row.Reference(table: table.id, id: EncodedKey([number]))
         if let origin = origins[reference] { return origin }
-        guard let values = try database.connection.row([number], layout) else { return 0 }
+        let isCurrent = currentRow?.table === table && currentRow?.values[layout.key[0]] == number
+        guard let values = isCurrent ? currentRow?.values : try database.connection.row([number], layout) else {
+            return 0
+        }
         referringTables.append(table.id)
         defer { referringTables.removeLast() }
         var sum: UInt64 = 0
         for index in layout.identifyingFields(of: values) where values[index] != .null {
             let field = layout.fields[index]
-            if field.defaultValue == values[index].description { continue }
+            if let fill = field.defaultValue, fill == values[index].description { continue }
             // Equal references to different parents are different values. A cycle of tables ends here.
             let isFollowed = field.idSource.map { !referringTables.contains($0) } ?? false
             let parent = isFollowed ? try sharedID(values[index], in: field).origin : 0
             sum &+= [values[index], SQLValue(unsigned: parent)].digest
         }
         let origin = [SQLValue(table.name.folded), number, SQLValue(unsigned: sum)].digest | 1
-        origins[reference] = origin
+        // The row that is being collected is stored next, together with its origin.
+        if !isCurrent { origins[reference] = origin }
         return origin
     }
 }

@@ -19,6 +19,7 @@ final class ChangeCollector {
     private(set) var version: WriteVersion = .none
     /// The counters of that row at the time of a copy, if it was written both before and after it.
     private(set) var inheritedCounters: [Int: SQLValue]?
+    private(set) var currentRow: (table: Table, values: [SQLValue])?
     /// Whether that row was changed by a rebuild, which may have copied it before remote changes arrived.
     private var isRebuilt: Bool = false
     /// By table ID: whether all rows were touched; `nil` until it is needed.
@@ -81,6 +82,7 @@ final class ChangeCollector {
             if let shown { try delete(shown) }
             return
         }
+        currentRow = (table, values)
         let (id, isNew) = try identity(of: touch, shown, table, layout)
         if let shown {
             guard isNew, shown.id != id else { return try update(shown, to: values, layout, predecessor: predecessor) }

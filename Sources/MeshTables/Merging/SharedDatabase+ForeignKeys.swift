@@ -178,7 +178,12 @@ extension SharedDatabase {
             if change.isArrival, writes.contains(where: { $0.rank < .write }) { return false }
         }
         guard !change.isLocal, let context = change.context else { return true }
-        return writes.contains { !context.includes($0.version) && transaction.earlierProgress.includes($0.version) }
+        // A copy of a row from before the sharing is no news to an author that had seen another copy.
+        let hasSeenCopy = writes.contains { $0.rank < .write && context.includes($0.version) }
+        return writes.contains {
+            !(hasSeenCopy && $0.rank < .write) && !context.includes($0.version)
+                && transaction.earlierProgress.includes($0.version)
+        }
     }
 
     @_optimize(none)

@@ -137,10 +137,20 @@ extension SharedDatabase {
         // A sender that lacks compacted batches may still have rows that were deleted and freed here.
         let freed = try context.covers(compactedBatches()) ? nil : try freed
         var writer: TableWriter?
+        // A table's first rows arrive in key order, so those above the highest need not be looked up.
+        var highest: (table: Table, id: EncodedKey?)?
         var moves: [(row: Row, source: EncodedKey)] = []
         try changes.forEachRow { change throws(TablesError) in
             guard let mapping = mappings[change.table] else { return }
-            let row = try row(change.id, of: mapping.table)
+            if highest?.table !== mapping.table {
+                highest = (mapping.table, try hasStoredRows(mapping.table) ? nil : EncodedKey(SQLValue.null))
+            }
+            let isUnstored = highest?.id?.value.precedes(change.id.value) == true
+            if isUnstored { highest?.id = change.id }
+            let row =
+                isUnstored
+                ? transaction.changedRow(change.id, of: mapping.table) ?? Row(mapping.table, change.id)
+                : try row(change.id, of: mapping.table)
             let isNew = row.state.entries.isEmpty
             if let freed, isNew,
                 Self.wasFreed(change.entries, freed: freed, progress: transaction.progress)

@@ -7,6 +7,8 @@ import MeshCore
     let handle: OpaquePointer
     /// Recently used statements, keyed by their SQL.
     private var statements: [String: Statement] = [:]
+    /// The last few of them, which a loop over rows finds without hashing their SQL.
+    private var recent: [Statement] = []
     /// The merge expressions that have passed validation.
     var validatedRules: Set<String> = []
     private var areTriggersEnabled: Bool = true
@@ -34,7 +36,7 @@ import MeshCore
     }
 
     deinit {
-        statements = [:]
+        (statements, recent) = ([:], [])
         _ = unsafe sqlite3_close_v2(handle)
     }
 
@@ -47,7 +49,7 @@ import MeshCore
     func rows(
         _ text: String, _ values: [SQLValue] = [], _ body: (Statement) throws(TablesError) -> Void
     ) throws(TablesError) {
-        if let statement = statements[text], !statement.isBusy { return try visit(statement, values, body) }
+        if let statement = cachedStatement(text), !statement.isBusy { return try visit(statement, values, body) }
         var (first, rest) = unsafe try Statement.prepare(text, handle)
         if let first {
             if rest.isEmpty {
@@ -61,6 +63,14 @@ import MeshCore
             (first, rest) = unsafe try Statement.prepare(rest, handle)
             if let first { while try first.step() {} }
         }
+    }
+
+    private func cachedStatement(_ text: String) -> Statement? {
+        for statement in recent where statement.text == text { return statement }
+        guard let statement = statements[text] else { return nil }
+        if recent.count == 4 { recent.removeFirst() }
+        recent.append(statement)
+        return statement
     }
 
     private func visit(
