@@ -16,7 +16,12 @@ extension SharedDatabase {
                 guard let definition = try TableDefinition(request.name, connection) else {
                     throw .noTable(request.name)
                 }
-                let table = try record(for: definition)
+                // The key may have been renamed while the table was not shared, which its rows will tell.
+                let unshared = self.tables.last {
+                    $0.wasCaptured && $0.description.presence == .dropped && $0.key.count == definition.key.count
+                        && $0.name.folded == definition.name.folded
+                }
+                let table = if let unshared { unshared } else { try record(for: definition) }
                 // A table of this name that no longer exists may have had another key.
                 if let old = sharedTable(named: request.name), old !== table { old.isShared = false }
                 table.description.names.rename(to: definition.name)

@@ -63,7 +63,9 @@ extension SharedDatabase {
             changes += try runActionsOnLocalTables(writer.takeParentChanges())
         }
         for writer in writers {
-            try writer.placeRows()
+            try writer.placeRows { () throws(TablesError) in
+                changes += try runActionsOnLocalTables(writer.takeParentChanges())
+            }
             changes += try runActionsOnLocalTables(writer.takeParentChanges())
         }
         transaction.takeChangedRows { _ in true }

@@ -147,12 +147,18 @@ final class TableWriter {
         }
     }
 
-    func placeRows() throws(TablesError) {
+    /// - Parameter afterUpdates: Runs before the insertions, whose triggers may need the keys that children give up.
+    func placeRows(afterUpdates: () throws(TablesError) -> Void) throws(TablesError) {
         var refused: [Target] = []
         // Updates come first, because they may free unique values.
-        for row in alive.filter({ $0.shownKey != nil }) + alive.filter({ $0.shownKey == nil }) {
-            let target = try target(of: row)
-            if try place(target) != nil { refused.append(target) }
+        for (isUpdate, rows) in [true, false].map({ isShown in
+            (isShown, alive.filter { ($0.shownKey != nil) == isShown })
+        }) {
+            for row in rows {
+                let target = try target(of: row)
+                if try place(target) != nil { refused.append(target) }
+            }
+            if isUpdate { try afterUpdates() }
         }
         if !refused.isEmpty { try resolveConflicts(refused) }
     }

@@ -31,10 +31,36 @@ extension Connection {
     func elements(of value: SQLValue) throws(TablesError) -> [Bytes]? {
         guard value.startsArray, try integer("SELECT json_valid(?)", [value]) == 1 else { return nil }
         let query = """
-            SELECT DISTINCT CASE type WHEN 'true' THEN 'true' WHEN 'false' THEN 'false' WHEN 'null' THEN 'null'
-            WHEN 'array' THEN value WHEN 'object' THEN value ELSE json_quote(value) END FROM json_each(?)
+            SELECT CASE type WHEN 'true' THEN 'true' WHEN 'false' THEN 'false' WHEN 'null' THEN 'null'
+            WHEN 'array' THEN value WHEN 'object' THEN value ELSE json_quote(value) END, typeof(value) FROM json_each(?)
             """
-        return try all(query, [value]).map { $0[0].bytes }.sorted()
+        var elements: Set<Bytes> = []
+        for (row, text) in zip(try all(query, [value]), Self.spellings(inArray: value.bytes)) {
+            // SQLite rounds other numbers than 64-bit integers, and ends a string at NUL.
+            let isLossy = row[1] == "real" || String(decoding: text, as: UTF8.self).includes("\\u0000")
+            elements.insert(isLossy ? Bytes(text) : row[0].bytes)
+        }
+        return elements.sorted()
+    }
+
+    /// Returns the elements of a valid JSON array as they are written, without white space.
+    private static func spellings(inArray array: Bytes) -> [[UInt8]] {
+        var (elements, depth, isInString, isEscaped): ([[UInt8]], Int, Bool, Bool) = ([[]], 0, false, false)
+        for byte in array.slice where isInString || byte > UInt8(ascii: " ") {
+            let wasInside = depth > 0
+            if isInString {
+                isInString = isEscaped || byte != UInt8(ascii: "\"")
+                isEscaped = !isEscaped && byte == UInt8(ascii: "\\")
+            } else if byte == UInt8(ascii: ","), depth == 1 {
+                elements.append([])
+                continue
+            } else {
+                isInString = byte == UInt8(ascii: "\"")
+                depth += "[{".utf8.contains(byte) ? 1 : "]}".utf8.contains(byte) ? -1 : 0
+            }
+            if wasInside, depth > 0 { elements[elements.count - 1].append(byte) }
+        }
+        return elements
     }
 }
 

@@ -137,6 +137,36 @@ import Testing
         try computers.expect("SELECT * FROM t", "1|b")
     }
 
+    @Test func `Merged sets keep long numbers and strings with NUL as they were written`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id TEXT PRIMARY KEY, s); INSERT INTO t VALUES ('x', '[]')", [SharedTable("t", sets: ["s"])]
+        )
+        let elements = #""\", ]","a\u0000b",0.30000000000000004,18446744073709551557,1e400,[1,2]"#
+        try computers.commit("a", "UPDATE t SET s = '[ \(elements) ]'")
+        try computers.commit("b", "UPDATE t SET s = '[true]'")
+        try computers.expect("SELECT s FROM t", "[\(elements),true]")
+    }
+
+    @Test func `An insertion's trigger finds the id free that a renumbered row's children had`() throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (id INTEGER PRIMARY KEY, v); CREATE TABLE pages (id INTEGER PRIMARY KEY REFERENCES t, v);
+            CREATE TRIGGER i AFTER INSERT ON t BEGIN INSERT INTO pages VALUES (NEW.id, NEW.v); END
+            """, ["t"])
+        for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
+        try computers.expect("SELECT * FROM pages ORDER BY id", "1|a 2|b")
+    }
+
+    @Test func `A key that is renamed while its table is unshared does not double a counter`() throws {
+        let counted = [SharedTable("t", counters: ["n"])]
+        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY, n); INSERT INTO t VALUES ('x', 1)", counted)
+        try computers.run("a", "UPDATE t SET n = n + 16")
+        try computers["a"].unshare("t")
+        for name in ["a", "b"] { try computers.run(name, "ALTER TABLE t RENAME id TO k") }
+        try computers["a"].share(counted)
+        try computers.expect("SELECT * FROM t", "x|17")
+    }
+
     @Test func `Counters and sets keep values that do not fit them`() throws {
         let computers = try Computers(
             "CREATE TABLE t (id TEXT PRIMARY KEY, n, tags)", [SharedTable("t", counters: ["n"], sets: ["tags"])])
