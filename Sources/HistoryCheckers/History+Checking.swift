@@ -33,6 +33,9 @@ extension History {
             }
             if isKeyed, options.hasIndependentKeys == nil, model != .keyValue {
                 report.notes.append("the operations name keys, so each key counts as an object of its own")
+            } else if !isKeyed, options.hasIndependentKeys == nil, model == .casRegister, report.verdict == .broken {
+                let hasPairs = records.allSatisfy { $0.outcome != .ok || values.pair($0.output) != nil }
+                if hasPairs { report.notes.append("if the values are [key value], check with independent keys") }
             }
         }
         return requiringSuccess(report, ofEveryKind: options.requiresSuccessOfEveryKind)

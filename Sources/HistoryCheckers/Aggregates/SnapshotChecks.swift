@@ -21,6 +21,9 @@ extension History {
             guard let balances = values.balances(records[read].output) else {
                 throw error(inResultOf: records[read], "a read of a bank must return a map from accounts to balances")
             }
+            guard balances.allSatisfy({ $0.amount == .null || $0.amount.kind == .integer }) else {
+                throw error(inResultOf: records[read], "a balance must be an integer")
+            }
             wrong += 1
             let evidence = (read == first ? [] : source) + [read]
             if let odd = balances.first(where: { accounts.find(store.keyIdentity($0.account)) == nil }) {
@@ -125,8 +128,9 @@ extension ValueStore {
     /// The entries of a map, or of a list whose indices are the accounts; `nil` counts as no accounts.
     fileprivate func balances(_ value: Value) -> [(account: Value, amount: Value)]? {
         if let entries = entries(value) {
-            return (0..<entries.count / 2).map { (entries[2 * $0], entries[2 * $0 + 1]) }
+            return (0..<entries.count / 2).map { (account: entries[2 * $0], amount: entries[2 * $0 + 1]) }
         }
-        return value == .null ? [] : elements(value)?.enumerated().map { (Value(small: Int64($0.offset)), $0.element) }
+        guard value != .null else { return [] }
+        return elements(value)?.enumerated().map { (account: Value(small: Int64($0.offset)), amount: $0.element) }
     }
 }

@@ -11,7 +11,8 @@ extension History {
             if verb == .cas, values.pair(argument) == nil { return false }
             let returnsValue = verb == .read || verb == .dequeue || verb == .drain || verb == .generate
             if returnsValue, record.outcome == .ok, values.pair(record.output)?.first != key { return false }
-            hasEvidence = hasEvidence || argument == .null && verb != .write || verb == .cas && key.kind != .list
+            let takesNoArgument = returnsValue || verb == .acquire || verb == .release
+            hasEvidence = hasEvidence || takesNoArgument || verb == .cas && key.kind != .list
         }
         return hasEvidence
     }
@@ -21,11 +22,20 @@ extension History {
     /// - Parameter isKeyed: Whether an operation without the field `key` has a value `[key value]`.
     func separatingKeys(_ isKeyed: Bool) throws(FormatError) -> (history: History, keys: [Value]) {
         let name = values.keyword("key")
+        let hasPairs = isKeyed && records.contains { values.pair($0.input) != nil }
         var (history, keys) = (self, [Value](repeating: .null, count: count))
         for (index, record) in records.enumerated() {
             var answered = record.completion.flatMap { values.entry(name, in: $0.fields) }
             if let key = values.entry(name, in: record.invocation.fields) {
                 keys[index] = key
+            } else if hasPairs, record.input == .null, Verb(values.name(record.function)) == .read {
+                // Only the result of this read names its key.
+                guard record.outcome == .ok else { continue }
+                guard let (key, result) = values.pair(record.output) else {
+                    throw error(inResultOf: record, "this model needs a key: the result of a read must be [key value]")
+                }
+                keys[index] = key
+                history.records[index].completion?.value = result
             } else if isKeyed {
                 guard let (key, argument) = values.pair(record.input) else {
                     throw error(
@@ -57,7 +67,8 @@ extension History {
     ) throws(FormatError) -> Report {
         guard isKeyed, !isEmpty else { return try check(self) }
         let (whole, keys) = try separatingKeys(true)
-        let groups = Numbering.group(keys)
+        // Reads that gave no result may name no key.
+        let groups = Numbering.group(keys).filter { $0.contains { keys[$0] != .null || records[$0].outcome == .ok } }
         var merged = Report(property: "")
         var undecided: [String] = []
         for members in groups {

@@ -27,7 +27,7 @@ struct ModelTests {
     /// The model, which must also be the inferred one; the history; and the verdict or the first anomaly.
     private static let cases: [(String, String, String)] = [
         ("cas-register", "0 write [1 3]; 0 write [2 4]; 0 read [1 nil] -> [1 3]", "held"),
-        ("cas-register", "0 write [1 3]; 0 write [2 4]; 0 read nil -> [1 3]", "not-linearizable"),
+        ("cas-register", "0 write [1 3]; 0 write [2 4]; 0 read [1 3]", "held"),
         ("cas-register", "0 write 1; 0 read nil -> \"1\"", "not-linearizable"),
         ("cas-register", "0 write 1 -?; 0 cas [2 3] -!; 1 read nil -> 1", "held"),
         ("cas-register", "0 write 1; 0 cas [1 2] -! nil :error [:precondition-failed \"\"]", "not-linearizable"),
@@ -81,6 +81,13 @@ struct ModelTests {
         #expect(try History().check(model).verdict == .unknown)
     }
 
+    @Test("Pairs that may be values or keys are values, with a note, unless an option decides")
+    func ambiguousPairs() throws {
+        let history = try Self.history("0 write [1 3]; 0 write [2 4]; 0 read nil -?; 0 read nil -> [1 3]")
+        #expect(try history.check(.casRegister).notes == ["if the values are [key value], check with independent keys"])
+        #expect(try history.check(.casRegister, options: .init(hasIndependentKeys: true)).verdict == .held)
+    }
+
     @Test("Sequential consistency needs one order for all keys")
     func acrossKeys() throws {
         let history = try Self.history("0 write [1 1]; 0 read [2 nil]; 1 write [2 1]; 1 read [1 nil]")
@@ -98,6 +105,7 @@ struct ModelTests {
         let error = #expect(throws: History.FormatError.self) { try history.check(.set) }
         #expect(error?.description == "3:1: this model has no operation \"push\"; it has add and read")
         #expect(throws: History.FormatError.self) { try History().check(.mutex, options: .init(initial: 1)) }
+        #expect(throws: History.FormatError.self) { try Self.history("0 read nil -> {1 0.5}").check(.bank) }
         #expect(History.Model.bank.validate(consistencyModels: ["serializable"]) == "bank has no consistency models")
     }
 
