@@ -10,6 +10,23 @@ extension History {
         -> Report
     {
         if let message = model.validate(options) { throw FormatError(line: 0, column: 0, message: message) }
+        var history = self
+        // As in Knossos, a client may choose the argument of an update, and report it only with the completion.
+        let updates: [Verb] = [.write, .cas, .append, .add, .remove, .enqueue, .transaction]
+        for (index, verb) in verbs.enumerated() where records[index].input == .null && updates.contains(verb) {
+            guard records[index].outcome == .ok, records[index].output != .null else { continue }
+            history.records[index].invocation.value = records[index].output
+        }
+        var report = try history.report(model, options, budget)
+        if report.verdict == .broken, let line = firstLineOutOfTime {
+            report.notes.append(
+                "line \(line) has an earlier time than a completion above it; the order of the lines counts as real time"
+            )
+        }
+        return report
+    }
+
+    private func report(_ model: Model, _ options: Options, _ budget: Budget) throws(FormatError) -> Report {
         var options = options
         let node = values.keyword("node")
         // A history of `mesh test` names the node of every request, and must get the verdict that the test gave it.
@@ -18,11 +35,8 @@ extension History {
         }
         var report: Report
         if model.hasTransactions {
-            var history = self
-            let initial = history.values.add(options.initial ?? .null)
-            report = try history.checkTransactions(
-                model, consistencyModels: options.consistencyModels, initial: initial, budget: budget)
-            report.unknownReason = report.unknownReason ?? untestedTransactions(options)
+            report = try checkTransactions(model, options, budget)
+            report.unknownReason = report.unknownReason ?? untestedTransactions
         } else {
             let isKeyed = options.hasIndependentKeys ?? (model.allowsKeys && namesKeys)
             if options.consistencyModels.isEmpty, let aggregate = try checkAggregate(model, isKeyed, options, budget) {
@@ -42,6 +56,8 @@ extension History {
     }
 
     /// Runs the checker of a model that needs no search for an order; returns `nil` for the other models.
+    ///
+    /// The checks of sets assume that they only grow.
     private func checkAggregate(_ model: Model, _ isKeyed: Bool, _ options: Options, _ budget: Budget)
         throws(FormatError) -> Report?
     {
@@ -50,6 +66,7 @@ extension History {
         switch model {
         case .counter: check = { part throws(FormatError) in try part.checkCounterBounds(initial: initial) }
         case .pnCounter: check = { part throws(FormatError) in try part.checkFinalSums(initial: initial, budget) }
+        case .set where verbs.contains(.remove), .setFull where verbs.contains(.remove): return nil
         case .set: check = { part throws(FormatError) in try SetChecker(part).checkFinalReads() }
         case .setFull: check = { part throws(FormatError) in try SetChecker(part).checkAllReads() }
         case .totalQueue: check = { part throws(FormatError) in try part.checkTotalQueue() }
@@ -88,11 +105,10 @@ extension History {
     }
 
     /// Why transactions that have no anomaly prove nothing; `nil` if they do.
-    private func untestedTransactions(_ options: Options) -> String? {
+    private var untestedTransactions: String? {
         var (reads, writes) = (false, false)
         let read = values.keyword("r")
-        for record in records
-        where record.outcome == .ok || record.outcome == .info && !options.requiresSuccessOfEveryKind {
+        for record in records where record.outcome != .fail {
             for step in values.elements(record.input).map({ Array($0) }) ?? [] {
                 if values.elements(step)?.first?.asKeyword != read {
                     writes = true

@@ -91,9 +91,7 @@ struct SetChecker {
             } else if wasMissed {
                 isLost[number] = true
                 let summary = "\(text(number)) was in the set, and the last read does not have it"
-                report.add(
-                    "lost", summary,
-                    [element.proof, element.lastAbsent], in: history)
+                report.add("lost", summary, [element.proof, element.lastAbsent], in: history)
             }
         }
         report.count("stable", latencies.count)
@@ -107,6 +105,11 @@ struct SetChecker {
             report.count("stable latency \(name) (ms)", latencies[(latencies.count * percent + 99) / 100 - 1])
         }
         if latencies.isEmpty { report.unknownReason = "no element was added and then read" }
+        let start = reads.last.map { history.records[$0].invoked } ?? -1
+        let late = elements.count {
+            $0.acknowledgement >= 0 && completed($0.proof) > start && $0.lastPresent != reads.last
+        }
+        if late > 0 { report.notChecked.append("adds that completed after the last read began (\(late) of them)") }
         report.notChecked.append("how soon a read sees an add; the consistency model linearizable checks that")
         return finish()
     }

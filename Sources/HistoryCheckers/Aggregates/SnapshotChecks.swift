@@ -14,6 +14,13 @@ extension History {
         let reference = store.balances(initial.kind == .map ? initial : records[first].output) ?? []
         var accounts = Numbering()
         for balance in reference { accounts.add(store.keyIdentity(balance.account)) }
+        // A store may leave out an account until it is used.
+        let ends = ["from", "to"].map(values.keyword)
+        for record in records {
+            for end in ends {
+                if let account = values.entry(end, in: record.input) { accounts.add(values.keyIdentity(account)) }
+            }
+        }
         let total = initial.integer ?? Self.total(reference)
         let source = options.initial == nil ? [first] : []
         var wrong = 0
@@ -24,6 +31,9 @@ extension History {
             guard balances.allSatisfy({ $0.amount == .null || $0.amount.kind == .integer }) else {
                 throw error(inResultOf: records[read], "a balance must be an integer")
             }
+            var magnitude: UInt64 = 0
+            for balance in balances where magnitude < 1 << 63 { magnitude += balance.amount.integer?.magnitude ?? 0 }
+            guard magnitude < 1 << 63 else { throw error(inResultOf: records[read], "the balances exceed 63 bits") }
             wrong += 1
             let evidence = (read == first ? [] : source) + [read]
             if let odd = balances.first(where: { accounts.find(store.keyIdentity($0.account)) == nil }) {

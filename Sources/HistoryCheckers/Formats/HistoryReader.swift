@@ -79,6 +79,7 @@ private struct HistoryReader {
     /// The open operations that name no process.
     private var anonymous: [Int] = []
     private var fields: [Value] = []
+    private var latestCompletionTime: Int64 = -1
 
     init(_ source: [UInt8], isJSON: Bool) {
         reader = ValueReader(source, isJSON: isJSON)
@@ -187,6 +188,11 @@ private struct HistoryReader {
         _ event: History.Event, _ type: Value, at typeStart: ValueReader.Mark, _ process: Value, _ function: Value
     ) throws(Failure) {
         history.eventCount += 1
+        if type != Word.invoke.keyword {
+            latestCompletionTime = max(latestCompletionTime, event.time)
+        } else if event.time >= 0, event.time < latestCompletionTime, history.firstLineOutOfTime == nil {
+            history.firstLineOutOfTime = event.line
+        }
         switch type {
         case Word.invoke.keyword: try invoke(event, process, function)
         case Word.ok.keyword: try complete(event, .ok, process, function)

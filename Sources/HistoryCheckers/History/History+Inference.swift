@@ -16,6 +16,7 @@ extension History {
         let results = indices.filter { verbs[$0] == .read && records[$0].outcome == .ok }.map {
             plain.records[$0].output.kind
         }
+        if verbs.contains(.remove) { return .set }
         if verbs.contains(.add) {
             let addsIntegers = indices.allSatisfy { verbs[$0] != .add || plain.records[$0].input.integer != nil }
             let isBroadcast = records.contains { [name = values.keyword("broadcast")] in $0.function == name }
@@ -32,7 +33,7 @@ extension History {
         let (read, write, append) = (values.keyword("r"), values.keyword("w"), values.keyword("append"))
         let knossos = [values.keyword("read"), values.keyword("write")]
         var model: Model?
-        for record in records {
+        for record in records where record.input != .null || record.output != .null {
             guard let steps = values.elements(record.outcome == .ok ? record.output : record.input) else { return nil }
             for step in steps {
                 guard let parts = values.elements(step), parts.count == 3 else { return nil }

@@ -77,6 +77,8 @@ public struct History: Sendable, RandomAccessCollection {
     var faults: [Record] = []
     /// One more than the greatest position of an event.
     var eventCount: Int = 0
+    /// The first invocation in a file whose time contradicts the order of the lines, as when logs were concatenated.
+    var firstLineOutOfTime: Int32?
 
     /// Creates an empty history.
     public init() {}

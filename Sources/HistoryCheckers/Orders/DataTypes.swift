@@ -92,22 +92,18 @@ extension History {
     }
 
     /// The state is an array with the value of each register.
-    ///
-    /// As in Knossos, a read of `nil` matches any value.
     func multiRegisterChecker(initial: Datum?, _ budget: Budget) throws(FormatError) -> OrderChecker {
         _ = try verbs(among: [.transaction, .read, .write], "txn")
         var (registers, calls) = (Numbering(), [Call]())
         var steps = [[(isWrite: Bool, register: Int, value: Value)]](repeating: [], count: count)
         for (index, record) in records.enumerated() where record.outcome != .fail {
             let event = record.outcome == .ok ? record.completion ?? record.invocation : record.invocation
-            for step in try microOperations(of: event)
-            where step.isWrite || record.outcome == .ok && step.value != .null {
+            for step in try microOperations(of: event) where step.isWrite || record.outcome == .ok {
                 steps[index].append((step.isWrite, registers.add(step.key.asKeyword), step.value))
             }
-            calls.append(
-                Call(
-                    index, record, key: .null, steps[index].contains { $0.isWrite } ? .transaction : .read, event.value)
-            )
+            let writes = steps[index].count { $0.isWrite }
+            let kind: Call.Kind = writes == 0 ? .read : writes == steps[index].count ? .write : .transaction
+            calls.append(Call(index, record, key: .null, kind, event.value))
         }
         var (checker, store) = (OrderChecker(self, calls, budget: budget), values)
         let (start, depth) = (store.add(initial ?? .null), TreeStore.depth(for: registers.count))

@@ -161,7 +161,8 @@ struct OrderChecker {
         if keyCount > 1 { report.count("keys", keyCount) }
         report.count("search steps", Int(clamping: steps))
         switch decision {
-        case .found: break
+        case .found:
+            if !calls.contains(where: { $0.isObservation }) { report.unknownReason = "no operation read the state" }
         case .refuted(let anomaly): report.anomalies = [anomaly]
         case .undecided:
             report.unknownReason = isStopped ? "the check was stopped" : "the budget of \(budget.steps) steps ran out"

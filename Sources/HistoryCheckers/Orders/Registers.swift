@@ -196,15 +196,23 @@ extension History {
         var checker = OrderChecker(history, calls, budget: budget)
         var texts = history.values
         (checker.initial, checker.hasRegisters) = (initial, !isText)
-        checker.describe = { "the value is " + texts.text($0) }
+        // Appends in every order would fill the memory with texts, so those that lead to no read share one state.
+        let unseen = Value(true)
+        let prefixes =
+            isText && options.consistencyModels.contains("sequential") ? texts.prefixes(in: calls) : HashIndex()
+        checker.describe = { isText && $0 == unseen ? "no operation saw the value" : "the value is " + texts.text($0) }
         checker.step = { state, call, _ in
             switch call.kind {
-            case .read: state == call.first ? state : nil
-            case .mismatch: state == call.first ? nil : state
-            case .cas: state == call.first ? call.second : nil
+            case .read: return state == call.first ? state : nil
+            case .mismatch: return state == call.first ? nil : state
+            case .cas: return state == call.first ? call.second : nil
+            case .append where state == unseen: return state
             case .append where state != .null:
-                texts.add(.string, text: (Array(texts.spelling(state)) + texts.spelling(call.first))[...])
-            case _: call.first
+                let text = Array(texts.spelling(state)) + texts.spelling(call.first)
+                let hash = text.reduce(0) { HashIndex.mix($0, UInt64($1)) }
+                return text.isEmpty || prefixes.find(hash) { _ in true } != nil
+                    ? texts.add(.string, text: text[...]) : unseen
+            case _: return call.first
             }
         }
         checker.shortcut = { checker, part, limit, steps, shouldContinue in
@@ -234,5 +242,20 @@ extension History {
                     state: "the value is " + (example.state?.description ?? "nil"),
                     next: [part[example.offender].index], key: part[0].key, isRealTime: true))
         }
+    }
+}
+
+extension ValueStore {
+    /// The hashes of all prefixes of the texts that these calls compare with the state.
+    fileprivate func prefixes(in calls: [Call]) -> HashIndex {
+        var hashes = HashIndex()
+        for call in calls where call.first != .null && call.kind != .write && call.kind != .append {
+            var hash: UInt64 = 0
+            for byte in spelling(call.first) {
+                hash = HashIndex.mix(hash, UInt64(byte))
+                if hashes.find(hash, where: { _ in true }) == nil { hashes.add(hash) }
+            }
+        }
+        return hashes
     }
 }

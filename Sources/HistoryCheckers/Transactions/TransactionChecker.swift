@@ -189,11 +189,14 @@ struct TransactionChecker {
             if unordered > 0 && table.ambiguity == nil {
                 limits.append("write cycles (G0) through lists whose reads disagree (\(unordered) of them)")
             }
-        } else if models.contains(where: { !$0.upper.hasAntiDependencies }) {
+            return limits
+        }
+        if models.contains(where: { !$0.upper.hasAntiDependencies }) {
             limits.append(
                 "write cycles (G0) among writes that did not read their register first: reads of registers do not "
                     + "show the order of writes, as reads of lists do")
-        } else if unread > 0 {
+        }
+        if unread > 0 {
             limits.append(
                 "whether writes that no transaction read were applied, and in which order (\(unread) of them)")
         }
@@ -203,20 +206,25 @@ struct TransactionChecker {
 
 extension History {
     /// Checks a history of `listAppend` or `rwRegister` transactions; the default model is strict serializability.
-    func checkTransactions(
-        _ model: Model, consistencyModels: [String], initial: Value = .null, budget: Budget
-    ) throws(FormatError) -> Report {
+    func checkTransactions(_ model: Model, _ options: Options, _ budget: Budget) throws(FormatError) -> Report {
         let known = TransactionModel.all
         var models: [TransactionModel] = []
-        for name in consistencyModels.isEmpty ? ["strict-serializable"] : consistencyModels {
+        for name in options.consistencyModels.isEmpty ? ["strict-serializable"] : options.consistencyModels {
             let usualName = TransactionModel.usualName(name)
             guard let model = known.first(where: { $0.name == usualName }) else {
                 return Report(property: name, unknownReason: Self.transactionModelError([name]))
             }
             if !models.contains(where: { $0.name == usualName }) { models.append(model) }
         }
-        let table = try TransactionTable(self, areLists: model == .listAppend, initialValue: initial)
+        var history = self
+        let initial = history.values.add(options.initial ?? .null)
+        let table = try TransactionTable(history, areLists: model == .listAppend, initialValue: initial)
         var checker = TransactionChecker(table, budget: budget)
-        return checker.check(models)
+        var report = checker.check(models)
+        // A store that keeps nothing meets every level below snapshot isolation.
+        if options.requiresSuccessOfEveryKind, !checker.table.steps.contains(where: { $0.source >= 0 }) {
+            report.unknownReason = report.unknownReason ?? "no transaction read a write of another one"
+        }
+        return report
     }
 }

@@ -95,9 +95,12 @@ struct ModelOracleTests {
         let isRealTime = level == "linearizable"
         try compare("\(name), \(level)") { random in
             let keyCount = model == .multiRegister ? 1 : model == nil || random.oneIn(3) ? 2 : 1
+            var type = type
+            let hasInitial = (model == .multiRegister || model == .casRegister) && random.oneIn(2)
+            if hasInitial { type.initial = [[1], [1]] }
             let (operations, history) = type.generate(&random, keyCount: keyCount)
             let options = History.Options(
-                consistencyModels: [level], initial: model == .multiRegister ? .some(1) : .none,
+                consistencyModels: [level], initial: hasInitial ? .some(1) : .none,
                 hasIndependentKeys: keyCount > 1)
             let report =
                 try model.map { try history.check($0, options: options) }
@@ -119,9 +122,11 @@ struct ModelOracleTests {
         let model = try #require(History.Model(name: name))
         let definition = try #require(AggregateDefinition(model))
         try compare(name) { random in
-            let (operations, history) = definition.type.generate(&random, keyCount: 1)
-            let options = History.Options(initial: model == .bank ? .some(4) : .none, hasIndependentKeys: false)
-            return (history, try history.check(model, options: options), definition.allows(operations))
+            let isKeyed = [.counter, .pnCounter, .set, .setFull, .totalQueue].contains(model) && random.oneIn(4)
+            let (operations, history) = definition.type.generate(&random, keyCount: isKeyed ? 2 : 1)
+            let options = History.Options(initial: model == .bank ? .some(4) : .none, hasIndependentKeys: isKeyed)
+            let isLegal = (0..<2).allSatisfy { key in definition.allows(operations.filter { $0.key == key }) }
+            return (history, try history.check(model, options: options), isLegal)
         }
     }
 }

@@ -35,6 +35,16 @@ struct ModelTests {
         ("cas-register", "0 write 1; 0 read nil -!", "unknown"),
         ("cas-register", String(repeating: "0 write 1 -!;", count: 10) + "0 read nil", "unknown"),
         ("cas-register", "0 write 1 :node 1 -!; 0 read nil :node 1", "unknown"),
+        ("cas-register", "0 write 1; 1 write 2", "unknown"),
+        ("cas-register", "0 write nil -> 4; 1 read nil -> 4", "held"),
+        ("multi-register", "0 txn [[:write :x 1]]; 1 txn [[:read :x nil]]", "not-linearizable"),
+        ("multi-register", "0 txn [[:write :x 1] [:write :y 1]]", "unknown"),
+        ("fifo-queue", "0 enqueue 1; 0 enqueue 2", "unknown"),
+        ("set", "0 add 1; 0 remove 1; 1 read nil -> []", "held"),
+        ("set", "0 add 1; 0 remove 1; 1 read nil -> [1]", "not-linearizable"),
+        ("set-full", "0 add nil -> 1; 1 read nil -> [1]", "held"),
+        ("bank", "0 read nil -> {1 5}; 0 transfer {:from 1 :to 2 :amount 1}; 0 read nil -> {1 4 2 1}", "held"),
+        ("list-append", "0 txn nil -?; 0 txn nil -> [[:append 1 1]]; 0 txn nil -> [[:r 1 [1]]]", "held"),
         ("kv", "0 get [1 nil] -> [1 \"\"]; 0 append [1 7]; 0 get [1 nil] -> [1 \"7\"]", "held"),
         ("mutex", "0 acquire [1 nil]; 1 acquire [2 nil]", "held"),
         ("mutex", "0 acquire nil; 1 acquire nil", "not-linearizable"),
@@ -88,6 +98,23 @@ struct ModelTests {
         #expect(try history.check(.casRegister, options: .init(hasIndependentKeys: true)).verdict == .held)
     }
 
+    @Test("A report says which adds no read could have shown, and where times contradict the order of the lines")
+    func caveats() throws {
+        let late = try Self.history("0 add 1; 1 read nil -> [1]; 0 add 2").check(.setFull)
+        #expect(late.verdict == .held && late.notChecked.first?.hasSuffix("last read began (1 of them)") == true)
+        let merged = try Self.history("0 write 1 :time 7 -> 1 :time 8; 1 read nil :time 1 -> nil :time 2")
+        #expect(try merged.check(.casRegister).notes.first?.hasPrefix("line 3 has an earlier time") == true)
+    }
+
+    @Test("The search for a sequential order does not tell apart the texts that nobody read")
+    func unreadAppends() throws {
+        let appends = (0..<12).map { "\($0) append [1 \($0)];" }.joined()
+        let history = try Self.history(appends + "12 get [1 nil] -> [1 \"x\"]")
+        let report = try history.check(
+            .keyValue, options: .init(consistencyModels: ["sequential"]), budget: .init(steps: 500_000))
+        #expect(report.verdict == .broken)
+    }
+
     @Test("Sequential consistency needs one order for all keys")
     func acrossKeys() throws {
         let history = try Self.history("0 write [1 1]; 0 read [2 nil]; 1 write [2 1]; 1 read [1 nil]")
@@ -106,6 +133,8 @@ struct ModelTests {
         #expect(error?.description == "3:1: this model has no operation \"push\"; it has add and read")
         #expect(throws: History.FormatError.self) { try History().check(.mutex, options: .init(initial: 1)) }
         #expect(throws: History.FormatError.self) { try Self.history("0 read nil -> {1 0.5}").check(.bank) }
+        let wrapping = "0 read nil -> {}; 0 read nil -> [\(String(repeating: "\(1 << 61) ", count: 8))]"
+        #expect(throws: History.FormatError.self) { try Self.history(wrapping).check(.bank) }
         #expect(History.Model.bank.validate(consistencyModels: ["serializable"]) == "bank has no consistency models")
     }
 

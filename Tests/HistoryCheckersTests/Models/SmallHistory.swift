@@ -113,16 +113,18 @@ extension SmallType {
     static let store: SmallType = SmallType(
         choose: { random, _ in
             SmallOperation(
-                function: ["get", "get", "get", "put", "append", "append", "delete"][random.below(7)],
-                argument: 1 + random.below(2))
+                function: ["get", "get", "get", "put", "append", "append", "delete", "cas"][random.below(8)],
+                argument: 1 + random.below(2), second: 1 + random.below(2))
         },
         run: { operation, state in
             if operation.function == "get" { return state[operation.key] }
+            if operation.function == "cas", state[operation.key] != [operation.second, 1] { return nil }
             if operation.function != "append" { state[operation.key] = [] }
             if operation.function != "delete" { state[operation.key].append(operation.argument) }
             return []
         },
         spell: { operation, isResult in
+            if operation.function == "cas" { return ["\(operation.second)1", "\(operation.argument)"] }
             let digits = operation.function == "get" ? (isResult ? operation.result : []) : [operation.argument]
             return digits.isEmpty ? .null : .string(digits.map(String.init).joined())
         })
@@ -190,7 +192,7 @@ extension SmallType {
 
     /// A transaction reads register `second`, and then writes the other one unless `argument` is 0.
     static let registers: SmallType = SmallType(
-        initial: [[1], [1]],
+        initial: [[0], [0]],
         choose: { random, _ in SmallOperation(function: "txn", argument: random.below(4), second: random.below(2)) },
         run: { operation, state in
             if operation.argument > 0 { state[1 - operation.second] = [operation.argument] }

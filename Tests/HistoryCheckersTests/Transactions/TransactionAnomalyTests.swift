@@ -94,6 +94,12 @@ import Testing
         #expect(report.verdict == .unknown && report.unknownReason?.contains(reason) == true, "\(report)")
     }
 
+    @Test func aStoreThatKeepsNothingPassesNoStrictTest() throws {
+        let options = History.Options(consistencyModels: ["read-committed"], requiresSuccessOfEveryKind: true)
+        #expect(try history("wx1 rx=1; rx", areLists: false).check(.rwRegister, options: options).verdict == .unknown)
+        #expect(try history("wx1; rx=1", areLists: false).check(.rwRegister, options: options).verdict == .held)
+    }
+
     @Test func aRepeatedValueHidesNoAnomalyOnOtherKeys() throws {
         #expect(try check("ax1 | ax1; ay1; ry").anomalies.map { $0.name } == ["G-single-realtime"])
     }
