@@ -66,7 +66,8 @@ extension SharedDatabase {
                 guard let layout = table.layout else { continue }
                 var (count, sum): (Int, UInt64) = (0, 0)
                 try forEachHash(layout) { hash, _ in (count, sum) = (count + 1, sum &+ hash) }
-                let columns = layout.fields.map { $0.name.folded }.sorted().map { SQLValue($0) }.digest
+                let names = layout.fields.map { $0.name } + layout.definition.generatedColumns
+                let columns = names.map { $0.folded }.sorted().map { SQLValue($0) }.digest
                 digests.append(TableDigest(table: table.name, columns: columns, rowCount: count, hash: sum))
             }
             return (transaction.progress, digests)
@@ -131,8 +132,19 @@ extension SharedDatabase {
 
     /// Visits the rows that can be shared, with a hash that does not depend on the order of the columns.
     private func forEachHash(_ layout: TableLayout, _ body: (UInt64, [SQLValue]) -> Void) throws(TablesError) {
-        let order = layout.fields.indices.sorted { layout.fields[$0].name.folded < layout.fields[$1].name.folded }
-        try connection.rows(layout.selectAll + " NOT INDEXED") { row in
+        var generated = layout.definition.generatedColumns
+        let source = "FROM \(layout.quotedName) NOT INDEXED"
+        do throws(TablesError) {
+            let counts = generated.map { "count(\(quoted($0)))" }.joined(separator: ", ")
+            if !generated.isEmpty { try connection.run("SELECT \(counts) \(source)") }
+        } catch {
+            // A virtual column may need a function of the application, or fail for a row that is older than itself.
+            guard error.rejection != nil else { throw error }
+            generated = []
+        }
+        let names = layout.fields.map { $0.name } + generated
+        let order = names.indices.sorted { names[$0].folded < names[$1].folded }
+        try connection.rows("SELECT \(names.quotedList) \(source)") { row in
             let values = row.row
             guard !layout.key.contains(where: { values[$0] == .null }) else { return }
             var digest = Digest()

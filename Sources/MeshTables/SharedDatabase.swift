@@ -32,6 +32,7 @@ public final class SharedDatabase {
     var tables: [Table] = []
     var storedTables: [Int64: Bytes] = [:]
     var foreignKeys: [ForeignKey] = []
+    var links: [TableLink] = []
     /// SQLite's `schema_version` and the revision of `mesh_tables` when `tables` was loaded.
     var loadedSchema: (version: Int64, revision: SQLValue)?
     /// The state of the current transaction, or of the last one.

@@ -10,6 +10,8 @@ final class ChangeCollector {
         var newColumns: [Int: (declared: SQLValue, frequent: SQLValue)] = [:]
         /// The IDs of the columns whose affinity changed.
         var convertedColumns: [Int] = []
+        /// The record that the table had under another primary key.
+        var former: Table?
     }
 
     let database: SharedDatabase
@@ -57,6 +59,12 @@ final class ChangeCollector {
                 try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
         }
+        for table in database.tables {
+            guard let former = migrations[table.id]?.former, let change = try KeyChange(from: former, in: database)
+            else { continue }
+            migrations[former.id] = Migration()
+            try collectFormerRows(change)
+        }
         for name in backfills.sorted() {
             database.notify("the first values of \(name) count as a backfill; any that lose are listed as conflicts")
         }
@@ -70,13 +78,18 @@ final class ChangeCollector {
         }
     }
 
+    /// Prepares for the entries of one row.
+    func begin(_ touch: TouchedRows.Touch, of table: Table) {
+        version = database.version(isInherited: touch.isInherited)
+        inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
+        isRebuilt = !touch.isNoted && migrations[table.id] != nil && !database.transaction.isUpgrade
+    }
+
     private func collect(
         _ touch: TouchedRows.Touch, _ values: [SQLValue]?, _ stored: (shown: Row?, other: Row?),
         predecessor: EncodedKey?, _ table: Table, _ layout: TableLayout
     ) throws(TablesError) {
-        version = database.version(isInherited: touch.isInherited)
-        inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
-        isRebuilt = !touch.isNoted && migrations[table.id] != nil && !database.transaction.isUpgrade
+        begin(touch, of: table)
         let (shown, unshown) = stored
         guard let values else {
             if let shown { try delete(shown) }
@@ -117,7 +130,7 @@ final class ChangeCollector {
 
     // MARK: - Rows
 
-    private func delete(_ row: Row) throws(TablesError) {
+    func delete(_ row: Row) throws(TablesError) {
         let key = row.shownKey ?? []
         if row.table.isBehind, !row.table.isAppendOnly, row.state.isAlive, let layout = row.table.layout,
             try !TableWriter(database, row.table, layout).isCurrent(row)
@@ -135,6 +148,7 @@ final class ChangeCollector {
         if row.table.isAppendOnly {
             try revert(row, key)
         } else if row.state.isAlive {
+            try KeyChange.deleteSource(of: row, in: database)
             try database.write(row.state.deletion(), to: row)
         }
         try database.save(row)

@@ -89,7 +89,7 @@ extension SharedDatabase {
 
     /// Returns the rows that refer to each parent, followed by their locators.
     @_optimize(none)
-    private func children(
+    func children(
         of parents: [[SQLValue]], where condition: String, _ key: ForeignKey, _ child: TableDefinition
     ) throws(TablesError)
         -> [[[SQLValue]]]

@@ -9,6 +9,7 @@ extension SharedDatabase {
         while true {
             try publish()
             try addRowsOfBehindTables()
+            for table in tables { try KeyChange(from: table, in: self)?.forwardChanges() }
             try addParkedRows()
             guard !transaction.changedRows.isEmpty || !transaction.formerNumbers.isEmpty else { return }
             try resolveNumberCollisions()
@@ -29,24 +30,10 @@ extension SharedDatabase {
         }
     }
 
-    private func addParkedRows() throws(TablesError) {
-        var last: Table?
-        for row in transaction.changedRows where row.table !== last {
-            last = row.table
-            transaction.touchedTables.insert(row.table.id)
-        }
-        for table in tables where transaction.touchedTables.contains(table.id) && table.writableLayout != nil {
-            for found in try connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]) {
-                transaction.markChanged(try row(EncodedKey(found[0]), of: table))
-            }
-        }
-        transaction.touchedTables = []
-    }
-
     private func writeChangedRows() throws(TablesError) {
         let rows = Dictionary(grouping: transaction.changedRows) { $0.table.id }
         var writers: [TableWriter] = []
-        for table in tables {
+        for table in tablesFromParents {
             guard let rows = rows[table.id] else { continue }
             if let layout = table.writableLayout {
                 writers.append(TableWriter(self, table, layout))
@@ -63,10 +50,14 @@ extension SharedDatabase {
             changes += try runActionsOnLocalTables(writer.takeParentChanges())
         }
         for writer in writers {
-            try writer.placeRows { () throws(TablesError) in
+            try writer.placeRows(after: writers) { () throws(TablesError) in
                 changes += try runActionsOnLocalTables(writer.takeParentChanges())
             }
             changes += try runActionsOnLocalTables(writer.takeParentChanges())
+        }
+        if writers.contains(where: { !$0.refused.isEmpty }) {
+            try resolveConflicts(writers)
+            for writer in writers { changes += try runActionsOnLocalTables(writer.takeParentChanges()) }
         }
         transaction.takeChangedRows { _ in true }
         try publish()

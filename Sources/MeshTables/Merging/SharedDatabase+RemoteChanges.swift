@@ -161,7 +161,10 @@ extension SharedDatabase {
             if isNew, change.predecessor == nil, !changes.isRepair,
                 !row.table.isBehind, let layout = row.table.writableLayout, layout.isSelfContained
             {
-                if writer?.table !== row.table { writer = TableWriter(self, row.table, layout) }
+                if writer?.table !== row.table {
+                    writer = TableWriter(self, row.table, layout)
+                    transaction.touchedTables.insert(row.table.id)
+                }
                 if try writer?.insertAtOnce(entries, into: row) == true { return }
             }
             try merge(entries, into: row, context: context)

@@ -72,12 +72,13 @@ extension SharedDatabase {
         }
     }
 
-    /// The tables, each after those whose ids it holds, because a renumbered parent tells its children apart.
-    private var tablesFromParents: [Table] {
+    /// The tables, each after those to which it refers, because a renumbered parent tells its children apart.
+    var tablesFromParents: [Table] {
         var (ordered, visited): ([Table], Set<Int64>) = ([], [])
         func visit(_ id: Int64?) {
             guard let id, visited.insert(id).inserted, let table = table(id) else { return }
             for field in table.layout?.fields ?? [] { visit(field.idSource) }
+            for link in links where link.child === table { visit(link.parent.id) }
             ordered.append(table)
         }
         for table in tables { visit(table.id) }
@@ -116,7 +117,8 @@ extension SharedDatabase {
             let values = try writer.target(of: row).values
             let fields = layout.identifyingFields(of: values)
             var original: [SQLValue]?
-            for other in remaining where original == nil {
+            // ``KeyChange`` chooses among the copies of one former row, and in another order.
+            for other in remaining where original == nil && (row.source == .none || other.source != row.source) {
                 let theirs = try writer.target(of: other).values
                 if other.isWritten ? fields.allSatisfy({ theirs[$0] == values[$0] }) : theirs == values {
                     original = theirs
@@ -141,7 +143,8 @@ extension SharedDatabase {
         transaction.formerNumbers = []
         for table in tables where !numbers.isEmpty {
             guard let layout = table.layout else {
-                table.isBehind = true
+                // Sharing a table again compares all its rows anyway.
+                if !table.isUnshared { table.isBehind = true }
                 continue
             }
             for field in layout.fields {

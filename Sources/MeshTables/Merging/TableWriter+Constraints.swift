@@ -6,7 +6,16 @@ import MeshCore
 /// one that is already there. The others are *parked*: they continue to merge, and return when the conflict is gone.
 /// The visible rows therefore depend only on the set of writes, not on their order of arrival.
 extension TableWriter {
-    private struct Candidate {
+    /// The outcome of inserting the refused rows in a savepoint.
+    struct Trial {
+        /// The rows that have entered the table, in the order of their priority.
+        fileprivate var winners: [Target] = []
+        /// Those of them that are still there, by their key.
+        fileprivate var placed: [EncodedKey: Candidate] = [:]
+        fileprivate(set) var losers: [(target: Target, reason: String)] = []
+    }
+
+    fileprivate struct Candidate {
         let target: Target
         /// The row's strongest write.
         let priority: Entry?
@@ -37,15 +46,11 @@ extension TableWriter {
         return Candidate(target: target, priority: best)
     }
 
-    /// Places the rows that the table refused at first, and parks those that lose.
+    /// Places the rows that have won the trial, once it is undone and the losers are parked.
     @_optimize(none)
-    func resolveConflicts(_ refused: [Target]) throws(TablesError) {
-        // The outcome is found without triggers and undone, so that the triggers only see what really changes.
-        try connection.run("SAVEPOINT mesh_trial")
-        var (winners, losers) = try decide(refused)
-        try connection.run("ROLLBACK TO mesh_trial")
-        try connection.run("RELEASE mesh_trial")
-        for (target, reason) in losers { try park(target, reason) }
+    func placeWinners() throws(TablesError) {
+        let losers = Set(trial.losers.map { $0.target.row.id })
+        var winners = trial.winners.filter { !losers.contains($0.row.id) }
         // A shift of unique values succeeds in one of two directions.
         for _ in 0..<2 {
             var remaining: [Target] = []
@@ -57,36 +62,47 @@ extension TableWriter {
         for target in insertions { if let reason = try place(target) { try park(target, reason) } }
     }
 
+    /// Inserts the refused rows without triggers, and displaces the rows that they beat.
     @_optimize(none)
-    private func decide(_ refused: [Target]) throws(TablesError) -> (winners: [Target], losers: [(Target, String)]) {
+    func decide() throws(TablesError) {
         for target in refused { if let key = target.row.shownKey { try database.runSilently(deletion, key) } }
-        var (winners, losers): ([Target], [(Target, String)]) = ([], [])
-        var placed: [EncodedKey: Candidate] = [:]
         for next in refused.map(candidate).sorted(by: { $0.beats($1) }) {
             var displaced: [(candidate: Candidate, row: RemovedRow)] = []
             let rejection = try insertSilently(RemovedRow(values: next.target.values, rowid: nil)) {
                 key throws(TablesError) in
-                var rival = placed[EncodedKey(key)]
-                if rival == nil, let row = try database.shownRow(key, of: table) {
-                    rival = candidate(try target(of: row))
-                }
                 // A row that is not shared, such as one with NULL in its key, is never displaced.
-                guard let rival, next.beats(rival), let removed = try remove(key) else { return false }
+                guard let rival = try candidate(at: key), next.beats(rival), let removed = try remove(key) else {
+                    return false
+                }
                 displaced.append((rival, removed))
                 return true
             }
             if let rejection {
                 for (_, row) in displaced { _ = try insertSilently(row) { _ in false } }
-                losers.append((next.target, rejection))
+                trial.losers.append((next.target, rejection))
                 continue
             }
             let key = layout.key(
                 of: try connection.row(matching: layout.key(of: next.target.values), layout) ?? next.target.values)
-            placed[EncodedKey(key)] = next
-            winners.append(next.target)
-            losers += displaced.map { ($0.candidate.target, "the row \(key.listed) excludes it") }
+            trial.placed[EncodedKey(key)] = next
+            trial.winners.append(next.target)
+            trial.losers += displaced.map { ($0.candidate.target, "the row \(key.listed) excludes it") }
         }
-        return (winners, losers)
+    }
+
+    /// Returns the shared row that has a key during the trial.
+    private func candidate(at key: [SQLValue]) throws(TablesError) -> Candidate? {
+        if let placed = trial.placed[EncodedKey(key)] { return placed }
+        guard let row = try database.shownRow(key, of: table) else { return nil }
+        return candidate(try target(of: row))
+    }
+
+    /// Takes a row out of the table during the trial, and returns it unless it is not shared or has already left.
+    func withhold(_ key: [SQLValue], _ reason: String) throws(TablesError) -> Target? {
+        guard !key.contains(.null), let target = try candidate(at: key)?.target, try database.runSilently(deletion, key)
+        else { return nil }
+        trial.losers.append((target, reason))
+        return target
     }
 
     /// Updates rows that exchange unique values, although no order of updates is valid.

@@ -25,6 +25,9 @@ final class TableWriter {
     /// Copies of the rows that give up their place in the table for that of their predecessor.
     private var vacated: [Row] = []
     private var alive: [Row] = []
+    /// The rows that could not be placed at the first attempt, and what a trial has decided about them.
+    private(set) var refused: [Target] = []
+    var trial: Trial = Trial()
     /// The reasons of the parked rows.
     private var parked: [EncodedKey: String] = [:]
     /// The rows that took over the place of another row, and so have a new key without being renumbered.
@@ -147,20 +150,37 @@ final class TableWriter {
         }
     }
 
-    /// - Parameter afterUpdates: Runs before the insertions, whose triggers may need the keys that children give up.
-    func placeRows(afterUpdates: () throws(TablesError) -> Void) throws(TablesError) {
-        var refused: [Target] = []
-        // Updates come first, because they may free unique values.
-        for (isUpdate, rows) in [true, false].map({ isShown in
-            (isShown, alive.filter { ($0.shownKey != nil) == isShown })
-        }) {
-            for row in rows {
-                let target = try target(of: row)
-                if try place(target) != nil { refused.append(target) }
-            }
-            if isUpdate { try afterUpdates() }
+    /// Places the live rows, apart from those that end up in ``refused``.
+    ///
+    /// - Parameters:
+    ///   - writers: The writers of all tables, of which those of the parents have run.
+    ///   - afterUpdates: Runs before the insertions, whose triggers may need the keys that children give up.
+    func placeRows(after writers: [TableWriter], afterUpdates: () throws(TablesError) -> Void) throws(TablesError) {
+        let links = database.links.filter { $0.child === table }
+        // Triggers should not see a row come and go whose parent turns out to be parked.
+        var refusedParents = links.map { link in
+            let targets = writers.first { $0.table === link.parent }?.refused ?? []
+            return Set(targets.map { target in link.parentFields.map { target.values[$0] } })
         }
-        if !refused.isEmpty { try resolveConflicts(refused) }
+        func attempt(_ row: Row) throws(TablesError) {
+            let target = try target(of: row)
+            var mayLackParent = !links.isEmpty && parked[row.id] != nil
+            for (link, parents) in zip(links, refusedParents) where !parents.isEmpty && row.shownKey == nil {
+                if parents.contains(link.childFields.map { target.values[$0] }) { mayLackParent = true }
+            }
+            if !mayLackParent, try place(target) == nil { return }
+            refused.append(target)
+            for (index, link) in links.enumerated() where link.parent === table {
+                refusedParents[index].insert(link.parentFields.map { target.values[$0] })
+            }
+        }
+        let absent = alive.filter { $0.shownKey == nil }
+        let returning = parked.isEmpty ? [] : absent.filter { parked[$0.id] != nil }
+        let new = parked.isEmpty ? absent : absent.filter { parked[$0.id] == nil }
+        // Updates come first, because they may free unique values.
+        for row in alive where row.shownKey != nil { try attempt(row) }
+        try afterUpdates()
+        for row in returning + new { try attempt(row) }
     }
 
     @discardableResult
@@ -288,7 +308,7 @@ final class TableWriter {
 
 extension Row {
     /// Whether a deleted row was only a copy of the row that takes its key.
-    fileprivate var wasDuplicate: Bool {
+    var wasDuplicate: Bool {
         state[Entry.wholeRow].contains { $0.kind == .deletion && $0.value == Entry.duplicate }
     }
 }

@@ -114,13 +114,17 @@ extension SharedDatabase {
             return (table, ChangeCollector.Migration())
         }
         guard let ids = try matchColumns(table, definition, tracked: tracked) else {
-            setAbsent(
-                table, "the primary key of \(table.name) has changed; its rows are shared as those of a new table")
+            let effect = "computers with the former key receive its changes once they have migrated"
+            setAbsent(table, "the primary key of \(table.name) has changed; \(effect)")
             table.isShared = false
             let successor = try record(for: definition)
             (successor.isShared, successor.isAppendOnly) = (true, table.isAppendOnly)
             let ids = definition.columns.map { successor.description.column(named: $0.name) }
-            let migration = try adopt(definition, ids: ids, in: successor)
+            var migration = try adopt(definition, ids: ids, in: successor)
+            if table.wasCaptured, successor !== table {
+                try KeyChange.record(from: table, to: successor, in: self)
+                migration.former = table
+            }
             for id in successor.presentColumns where !successor.key.contains(id) {
                 let old = table.description.column(named: successor.columns[id].names.current)
                 successor.columns[id].rule = old.map { table.columns[$0].rule } ?? .lastWriterWins

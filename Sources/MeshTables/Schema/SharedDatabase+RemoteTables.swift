@@ -191,6 +191,15 @@ extension SharedDatabase {
         }
         if column.presence == .present, remote.presence == .present, table.columns[id].presence == .present {
             table.records[id].hasOtherRule = column.rule != table.columns[id].rule
+            // The sender took a renamed column for a new one, and only joins the two when it hears of the rename.
+            let names = table.columns[id].names
+            if names.folded == column.names.folded,
+                remote.columns.contains(where: {
+                    $0.presence == .dropped && names.follows($0.names) && !column.names.follows($0.names)
+                })
+            {
+                transaction.draft.describe(table)
+            }
         }
     }
 

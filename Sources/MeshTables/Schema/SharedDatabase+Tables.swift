@@ -99,6 +99,7 @@ extension SharedDatabase {
             }
         }
         for table in tables { if let layout = table.layout { findIDSources(layout) } }
+        links = findLinks()
     }
 
     private func findIDSources(_ layout: TableLayout) {

@@ -54,6 +54,9 @@ final class Table {
         set { description.columns = newValue }
     }
 
+    /// Whether the table was shared and no longer is, or has a successor with another primary key.
+    var isUnshared: Bool { wasCaptured && !isShared && description.presence == .dropped }
+
     /// The layout, if remote changes can be written to the table.
     var writableLayout: TableLayout? { obstacle == nil ? layout : nil }
 

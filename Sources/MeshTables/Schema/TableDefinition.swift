@@ -44,6 +44,7 @@ struct TableDefinition {
     let isVirtual: Bool
     /// The columns that are not generated.
     private(set) var columns: [Column] = []
+    private(set) var generatedColumns: [String] = []
     /// The indices of the primary key columns, in key order.
     private(set) var key: [Int] = []
     /// Whether the key is the rowid.
@@ -75,6 +76,7 @@ struct TableDefinition {
         let all = try connection.all(
             "SELECT name, type, \"notnull\", dflt_value, pk, hidden FROM pragma_table_xinfo(?, 'main')", [found[0]])
         let stored = all.filter { $0[5] == 0 }
+        generatedColumns = all.filter { $0[5] != 0 }.map { $0[0].string ?? "" }
         columns = stored.map { row in
             let affinity = Affinity(type: row[1].string ?? "", isStrict: options.first?[1] == 1)
             return Column(

@@ -37,6 +37,8 @@ struct Entry: Equatable {
     static let wholeRow: Int = -1
     /// The value of a deletion whose row was only a copy of another, which takes its place in the table.
     static let duplicate: SQLValue = 1
+    /// The value of a deletion that was made under a table's former primary key.
+    static let forwarded: SQLValue = 2
 
     var column: Int = Entry.wholeRow
     var kind: Kind

@@ -69,10 +69,16 @@ extension SharedDatabase {
         }
     }
 
+    /// Whether a row from before the sharing with this identity was deleted and freed.
+    func wasDeletedBefore(_ row: Row) throws(TablesError) -> Bool {
+        guard try hasDeletedHashes else { return false }
+        return try connection.hasRows("SELECT 1 FROM mesh_deleted WHERE hash = ?", [hash(of: row)])
+    }
+
     /// Deletes a row from before the sharing again, if an earlier copy of it was deleted and freed.
     func deleteIfDeletedBefore(_ row: Row) throws(TablesError) {
         guard try hasDeletedHashes, let insertion = row.state.insertion, insertion.rank < .write,
-            try connection.hasRows("SELECT 1 FROM mesh_deleted WHERE hash = ?", [hash(of: row)])
+            try wasDeletedBefore(row)
         else { return }
         try recordLostRow(try values(of: row.state, row.table), row)
         try write(row.state.deletion(), to: row)

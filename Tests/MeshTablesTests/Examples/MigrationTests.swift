@@ -72,6 +72,21 @@ import Testing
         #expect(try computers["a"].conflicts == [])
     }
 
+    @Test(arguments: ["NULL", "0"])
+    func `Computers agree on a column that replaces one with a single value`(value: String) throws {
+        let computers = try Computers(Self.schema + "UPDATE t SET n = \(value)", ["t"])
+        let rebuild = """
+            CREATE TABLE new (id TEXT PRIMARY KEY, title, public); INSERT INTO new SELECT id, title, \(value) FROM t;
+            DROP TABLE t; ALTER TABLE new RENAME TO t
+            """
+        try computers.commit("a", rebuild)
+        try computers.run("a", "UPDATE t SET public = 'P'" + (value == "0" ? "" : " WHERE id = 'k'"))
+        if value == "NULL" { try computers.run("b", "UPDATE t SET n = 'private' WHERE id = 'l'") }
+        try computers.sync()
+        try computers.run("b", rebuild)
+        try computers.expect("SELECT * FROM t ORDER BY id", "k|milk|P l|tea|" + (value == "0" ? "P" : ""))
+    }
+
     @Test(arguments: [false, true])
     func `Neither an older copy of a dropped table nor a new one with other rows is shared`(isOlder: Bool) throws {
         let computers = try Computers(Self.schema, ["t"])

@@ -32,6 +32,17 @@ import Testing
         #expect(try one.digests().tables == other.digests().tables)
     }
 
+    @Test(arguments: ["STORED", "VIRTUAL"]) func `Digests include generated columns`(kind: String) throws {
+        let computers = try Computers()
+        for (name, factor) in [("a", 2), ("b", 2), ("c", 3)] {
+            try computers.add(name, "CREATE TABLE t (id INT PRIMARY KEY, v, g AS (v * \(factor)) \(kind))", ["t"])
+        }
+        try computers.run("a", "INSERT INTO t VALUES (1, 1)")
+        try computers.expect("SELECT v FROM t", "1")
+        let digests = try ["a", "b", "c"].map { try computers[$0].digests().tables }
+        #expect(digests[0] == digests[1] && digests[0] != digests[2])
+    }
+
     @Test func `A replica that has deleted a resent row answers with the deletion`() throws {
         let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)", ["t"])
         let (one, other) = (try computers["a"], try computers["b"])

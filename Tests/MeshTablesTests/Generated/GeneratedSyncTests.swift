@@ -27,8 +27,8 @@ struct GeneratedSyncTests {
         for report in campaign.reports(attemptLimit: Int(attemptLimit)) { Issue.record("\(report)") }
         #expect(campaign.invalidSeeds.count <= count / 50, "plain SQLite rejects too many scenarios")
         guard count >= 1_000 || campaign.seeds == 1..<(1 + Self.defaultRunCount) else { return }
-        // Few scenarios need a repair; `ShrunkScenarioTests` has one.
-        let expected = SyncRun.Mark.allCases.filter { $0 != .rowsResent }
+        // Few scenarios need a repair or park a parent; `ShrunkScenarioTests` and `ParkingTests` have some.
+        let expected = SyncRun.Mark.allCases.filter { $0 != .rowsResent && (count >= 1_000 || $0 != .childParked) }
         #expect(expected.filter { !campaign.marks.contains($0) } == [], "no run reached these events")
     }
 

@@ -82,7 +82,7 @@ extension SyncRun {
         throw SyncFailure(.foreignKeyAction, "\(orphan[0]) has an orphan despite ON DELETE \(orphan[1])")
     }
 
-    /// Returns the parked rows, after checking that plain SQLite refuses each of them.
+    /// Returns the parked rows, after checking that plain SQLite refuses each of them or finds it an orphan.
     private func parkedRows(at replica: Replica) throws -> Set<[SQLValue]> {
         let (parked, application) = (try replica.database().parkedRows, try replica.application())
         guard !parked.isEmpty else { return [] }
@@ -92,10 +92,27 @@ extension SyncRun {
             application.run("ROLLBACK")
             application.enableTriggers(true)
         }
-        for (table, row, reason) in parked {
+        func insert(_ row: [SQLValue], into table: String) -> Bool {
             let parameters = row.map { _ in "?" }.joined(separator: ", ")
-            let insertion = "INSERT OR ABORT INTO \(table.quotedIdentifier) VALUES (\(parameters))"
-            guard application.query(insertion, row) == nil, application.lastError.contains("constraint failed") else {
+            return application.query("INSERT OR ABORT INTO \(table.quotedIdentifier) VALUES (\(parameters))", row)
+                != nil
+        }
+        let withheld = parked.filter { $0.reason.hasSuffix(" is parked") }
+        for (table, row, reason) in withheld {
+            let query = "SELECT parent FROM pragma_foreign_key_check WHERE \"table\" = ?"
+            let before = application.query(query, [SQLValue(table)])?.rows.count ?? 0
+            application.run("SAVEPOINT withheld")
+            let parents = insert(row, into: table) ? application.query(query, [SQLValue(table)])?.rows ?? [] : []
+            application.run("ROLLBACK TO withheld")
+            guard parents.count > before, parked.contains(where: { parents.contains([SQLValue($0.table)]) }) else {
+                throw SyncFailure(.parking, "\(replica.name) parks \(table) \(row), which has its parents: \(reason)")
+            }
+            marks.insert(.childParked)
+        }
+        // A row that is only parked with its parent still excludes others.
+        for (table, row, _) in withheld { _ = insert(row, into: table) }
+        for (table, row, reason) in parked where !reason.hasSuffix(" is parked") {
+            guard !insert(row, into: table), application.lastError.contains("constraint failed") else {
                 throw SyncFailure(.parking, "\(replica.name) parks \(table) \(row) for no reason: \(reason)")
             }
         }

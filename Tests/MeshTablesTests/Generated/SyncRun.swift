@@ -11,7 +11,7 @@ final class SyncRun {
     enum Mark: String, CaseIterable {
         case referenceCompared, writesAccounted, triggersCounted, migrated, restored, compacted, resynced, unshared,
             keyChanged
-        case conflictListed, rowParked, orphanListed, missedChangeFound, rowsResent
+        case conflictListed, rowParked, childParked, orphanListed, missedChangeFound, rowsResent
     }
 
     struct Outcome {
