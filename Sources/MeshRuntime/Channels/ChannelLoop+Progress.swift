@@ -67,12 +67,20 @@ extension ChannelLoop {
         let (machine, signer) = (channel.machine, host.signer)
         var new = own.progress.remainder(in: machine)
         var latest: UInt64?
-        for record in returned where record.version == own.version {
+        var withdrawn = [own.progress.withdrawn]
+        for record in returned where record.version == own.version && record.isSigned(by: signer) {
+            withdrawn.append(record.progress.withdrawn)
             let missing = record.progress.remainder(in: machine)
-            guard !missing.isEmpty || !own.supersedes(record), record.isSigned(by: signer) else { continue }
+            guard !missing.isEmpty || !own.supersedes(record) else { continue }
             new.merge(missing)
             latest = max(latest ?? own.revision, record.revision)
         }
+        do { try channel.checkWithdrawn(withdrawn.compactMap { $0 }) } catch {
+            channel.fail(error, since: SystemClock.now.elapsed)
+            channel.publishCondition()
+            return false
+        }
+        new.withdrawn = channel.storage.withdrawn.latestKept(on: machine.id)
         new.merge(ProgressMark(of: machine, without: channel.driver?.unsharedSeal))
         guard latest != nil || new != own.progress else { return true }
         host.memberships.update(own.marking(new, after: latest ?? own.revision, signer: signer))

@@ -55,11 +55,18 @@ extension HostedChannel {
             settle(at: now)
         }
         guard age - delay > delay + Self.checkInterval * 2 else { return (nil, rejection) }
-        let advice =
-            author == machine.id
-            ? "\"mesh channel checkpoint\" makes one, or says why it cannot"
-            : "check that \(author) is running and connected, and has the same setting \"channel-checkpoints\""
+        let advice = overdueAdvice(author: author)
         return ("the checkpoint of channel \(name) is overdue, so deleted data remains; \(advice)", rejection)
+    }
+
+    private func overdueAdvice(author: NodeID) -> String {
+        if author == machine.id { return "\"mesh channel checkpoint\" makes one, or says why it cannot" }
+        let replacement = "name another member in the setting \"channel-checkpoints\" of all nodes"
+        if peers.revoked.contains(author) { return "its author \(author) has left the cluster, so \(replacement)" }
+        if host.memberships.record(of: name, by: author)?.state == .left {
+            return "its author \(author) has left the channel, so run \"mesh channel join\" there, or \(replacement)"
+        }
+        return "check that \(author) is running and connected, and has the same setting \"channel-checkpoints\""
     }
 
     /// Whether no other node has the channel, and so none has a checkpoint from before this node lost its disk.

@@ -111,6 +111,7 @@ extension HostedChannel {
                 throw .configuration(withdrawalWarning ?? "channel \(name) has lost nothing")
             }
             return try store { () throws(FileError) in
+                try releaseFromMarks()
                 try storage.updateWithdrawn { $0 = WithdrawnEdits() }
                 try reviewWithdrawals()
             }
@@ -128,7 +129,7 @@ extension HostedChannel {
     private func releaseFromMarks() throws(FileError) {
         guard let own = host.memberships.record(of: name), own.state == .stored else { return }
         host.memberships.update(MembershipRecord(.stored, in: name, after: own, signer: host.signer))
-        peers.needsProgressPublished = true
+        (peers.needsProgressPublished, lastStateHash) = (true, nil)
         guard host.memberships.save() else { throw .explained("the channel members cannot be saved") }
     }
 

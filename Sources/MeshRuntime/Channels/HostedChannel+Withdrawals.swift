@@ -22,9 +22,13 @@ extension HostedChannel {
         guard !authors.isEmpty else { return nil }
         let names = authors.map { $0 == machine.id ? "this node" : "\($0)" }.joined(separator: ", ")
         let outlook =
-            authors == [machine.id] && machine.role == .writer
-            ? "they cannot return, because a checkpoint has replaced what they build on"
-            : "they can return if the creator makes their author a writer again"
+            if authors.contains(machine.id), storage.withdrawn.kept.isEmpty {
+                "this node has lost the only copy of its own"
+            } else if authors == [machine.id], machine.role == .writer {
+                "they cannot return, because a checkpoint has replaced what they build on"
+            } else {
+                "they can return if the creator makes their author a writer again"
+            }
         return "a change of roles has withdrawn edits of \(names) from the \(closed); \(outlook); "
             + "\"mesh channel accept-loss\" continues without them"
     }
@@ -57,6 +61,14 @@ extension HostedChannel {
         else { return false }
         driver.take(.receive(machine.enclosed(.push(withdrawn.kept)), from: machine.id), at: now)
         return true
+    }
+
+    /// Reports the withdrawn batches that this node has once recorded as kept, if it no longer has them.
+    func checkWithdrawn(_ recorded: [Channel.BatchReference]) throws(FileError) {
+        guard !recorded.isEmpty else { return }
+        let missing = recorded.filter { !machine.contains(reference: $0) }
+        try storage.updateWithdrawn { for batch in missing { $0.addLost(batch) } }
+        try reviewWithdrawals()
     }
 
     /// Forgets the withdrawn edits that have returned, and reports the others.

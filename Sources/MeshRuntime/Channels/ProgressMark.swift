@@ -7,12 +7,14 @@ struct ProgressMark: Equatable {
     /// Keeps a message of records within a frame.
     private static let headLimit: Int = 64
     /// The maximum size of an encoded mark.
-    static let byteLimit: Int = 16 + 36 * headLimit
+    static let byteLimit: Int = 16 + 36 * (headLimit + 1)
 
     /// The latest batches, which imply all others.
     private(set) var heads: Set<Channel.BatchReference> = []
     /// The number of the latest change of a closed channel's roster.
     private var rosterNumber: UInt64 = 0
+    /// The node's latest withdrawn batch, if it keeps that outside its replica.
+    var withdrawn: Channel.BatchReference?
 
     var isEmpty: Bool { heads.isEmpty && rosterNumber == 0 }
 
@@ -35,6 +37,7 @@ struct ProgressMark: Equatable {
             let list: [Channel.BatchReference] = try? reader.list(limit: Self.headLimit)
         else { return }
         (heads, rosterNumber) = (Set(list), number)
+        withdrawn = try? Channel.BatchReference(from: &reader)
     }
 
     var encoded: Bytes {
@@ -42,12 +45,14 @@ struct ProgressMark: Equatable {
         var writer = WireWriter()
         writer.number(rosterNumber)
         Array(heads).encode(into: &writer)
+        withdrawn?.encode(into: &writer)
         return Bytes(writer.take())
     }
 
     /// Returns the part that a replica lacks, without the batches that a change of roles may have withdrawn.
     func remainder(in machine: Channel.Node) -> ProgressMark {
         var rest = self
+        rest.withdrawn = nil
         rest.heads = heads.filter { !machine.contains(reference: $0) }
         guard machine.rosterNumber >= rosterNumber else { return rest }
         for change in machine.roster?.entries ?? [] where change.role != .writer || change.number > rosterNumber {
@@ -67,7 +72,9 @@ struct ProgressMark: Equatable {
 
     /// Whether the mark shows a batch of an author that a replica lacks.
     func hasBatches(of author: NodeID, missingFrom machine: Channel.Node) -> Bool {
-        heads.contains { $0.author == author && !machine.contains(reference: $0) }
+        (Array(heads) + [withdrawn].compactMap { $0 }).contains {
+            $0.author == author && !machine.contains(reference: $0)
+        }
     }
 
     /// Whether a replica lacks the latest change of a role in this mark.

@@ -27,6 +27,16 @@ struct WithdrawnEdits: Equatable {
         kept = batches.map { Channel.SyncItem($0) }.filter { !known.contains($0) } + kept
     }
 
+    /// The latest batch of which a node has the only copy.
+    func latestKept(on node: NodeID) -> Channel.BatchReference? {
+        kept.isEmpty ? nil : latest.last { $0.author == node }
+    }
+
+    /// Adds a batch that was kept, but is gone.
+    mutating func addLost(_ batch: Channel.BatchReference) {
+        if !latest.contains(batch) { latest.append(batch) }
+    }
+
     /// Forgets the edits that a replica has again.
     mutating func remove(presentIn machine: Channel.Node) {
         latest.removeAll { machine.contains(reference: $0) }

@@ -49,8 +49,8 @@ struct WithdrawalTests {
         try run("backup a saved")
     }
 
-    @Test("A demotion warns, and the edits outlast a restart of their author")
-    func demotion() throws {
+    /// Makes b a reader while it has an edit that nobody else has.
+    private func withdrawEdit() throws {
         try run("channel create a q")
         try run("channel add a q writer b")
         try run("sync a")
@@ -63,12 +63,43 @@ struct WithdrawalTests {
         #expect(try run("channel add a q reader b").contains("may be withdrawn"))
         try run("channel resume a q --creator a")
         try wait("channel status b", for: "has withdrawn edits of this node")
+    }
+
+    @Test("A demotion warns, and the edits outlast a restart of their author")
+    func demotion() throws {
+        try withdrawEdit()
         #expect(try run("leave b", status: 2).contains("withdrawn edits"))
         #expect(nodes.stop("b") == 0)
         try run("channel add a q writer b")
         try nodes.start("b")
         try wait("channel read a q s --creator a", for: "unseen")
         try run("channel status b")
+    }
+
+    @Test("The loss of withdrawn edits is reported until it is accepted", arguments: [false, true])
+    func lostWithdrawal(isWiped: Bool) throws {
+        try withdrawEdit()
+        #expect(nodes.stop("b") == 0)
+        let files = try FileManager.default.subpathsOfDirectory(atPath: nodes.path("b/log"))
+        let file = try #require(files.first { $0.hasSuffix(".withdrawn") })
+        try FileManager.default.removeItem(atPath: nodes.path(isWiped ? "b/log" : "b/log/\(file)"))
+        try nodes.start("b")
+        try wait("channel status b", for: "has lost the only copy")
+        try wait("channel members b q --creator a", for: "creator\tonline")
+        try run("sync b", status: nil)
+        try run("channel accept-loss b q --creator a")
+        #expect(nodes.stop("b") == 0)
+        try nodes.start("b")
+        try run("sync b", status: nil)
+        #expect(try !run("channel status b", status: nil).contains("withdrawn"))
+    }
+
+    @Test("Removing a node from the cluster warns of its withdrawn edits")
+    func removalAfterWithdrawal() throws {
+        try withdrawEdit()
+        let id = try #require(nodes.json("/status", of: "b")?["id"]?.string)
+        #expect(nodes.stop("b") == 0)
+        #expect(try run("remove a \(id)").contains("in these channels"))
     }
 
     @Test("A creator that is set back does not wait for an empty batch that only it had")
