@@ -18,7 +18,7 @@ extension History {
             history.records[index].invocation.value = records[index].output
         }
         var report = try history.report(model, options, budget)
-        if report.verdict == .broken, let line = firstLineOutOfTime {
+        if report.verdict == .broken, let line = firstOutOfTime.map(line(of:)) {
             report.notes.append(
                 "line \(line) has an earlier time than a completion above it; the order of the lines counts as real time"
             )

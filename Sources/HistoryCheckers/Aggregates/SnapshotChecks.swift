@@ -97,7 +97,7 @@ extension History {
                 observed.add(step.key)
                 versions.add(step.key, step.value)
                 guard isRepeated || versions.count > observed.count else { continue }
-                let reason = "key \(values.text(step.key)) has more than one write or value (line \(record.line))"
+                let reason = "key \(values.text(step.key)) has more than one write or value (\(lines(of: record)))"
                 return Report(property: "", unknownReason: reason + "; rw-register checks such histories")
             }
             guard record.outcome == .ok, !transaction.contains(where: { $0.isWrite }) else { continue }

@@ -76,9 +76,8 @@ private struct HistoryReader {
     private var processes: Numbering = Numbering()
     /// The open operation of each process that has invoked one, or -1.
     private var open: [Int] = []
-    /// The open operations that name no process.
-    private var anonymous: [Int] = []
     private var fields: [Value] = []
+    private var latestLine: Int32 = 0
     private var latestCompletionTime: Int64 = -1
 
     init(_ source: [UInt8], isJSON: Bool) {
@@ -188,10 +187,12 @@ private struct HistoryReader {
         _ event: History.Event, _ type: Value, at typeStart: ValueReader.Mark, _ process: Value, _ function: Value
     ) throws(Failure) {
         history.eventCount += 1
+        if event.line == latestLine { history.sharesLines = true }
+        latestLine = event.line
         if type != Word.invoke.keyword {
             latestCompletionTime = max(latestCompletionTime, event.time)
-        } else if event.time >= 0, event.time < latestCompletionTime, history.firstLineOutOfTime == nil {
-            history.firstLineOutOfTime = event.line
+        } else if event.time >= 0, event.time < latestCompletionTime, history.firstOutOfTime == nil {
+            history.firstOutOfTime = event
         }
         switch type {
         case Word.invoke.keyword: try invoke(event, process, function)
@@ -206,12 +207,16 @@ private struct HistoryReader {
         let number = processes.add(process)
         if number == open.count { open.append(-1) }
         guard open[number] < 0 else {
+            guard process != .null else {
+                throw history.error(at: event, "this line has no process, which operations need if they overlap")
+            }
             throw history.error(
                 at: event,
                 "process \(name(process)) starts an operation before that of line "
-                    + "\(history.records[open[number]].line) has ended; use info for an unknown outcome")
+                    + "\(history.line(of: history.records[open[number]].invocation)) has ended; use info for an unknown outcome"
+            )
         }
-        if process == .null { anonymous.append(history.records.count) } else { open[number] = history.records.count }
+        open[number] = history.records.count
         history.records.append(History.Record(process: process, function: function, invocation: event))
     }
 
@@ -225,11 +230,8 @@ private struct HistoryReader {
                 History.Record(
                     process: process, function: function, outcome: outcome, invocation: event, completion: event))
         }
-        var index = open[number]
+        let index = open[number]
         open[number] = -1
-        if process == .null, let place = anonymous.lastIndex(where: { history.records[$0].function == function }) {
-            index = anonymous.remove(at: place)
-        }
         guard index >= 0 else {
             // Jepsen also logs `info` events for a process without an open operation.
             if outcome == .info { return }
@@ -239,7 +241,8 @@ private struct HistoryReader {
         guard function == call.function else {
             throw history.error(
                 at: event,
-                "process \(name(process)) called \(name(call.function)) in line \(call.line), not \(name(function))")
+                "process \(name(process)) called \(name(call.function)) in line \(history.line(of: call.invocation)), not \(name(function))"
+            )
         }
         history.records[index].completion = event
         history.records[index].outcome = outcome

@@ -78,7 +78,9 @@ public struct History: Sendable, RandomAccessCollection {
     /// One more than the greatest position of an event.
     var eventCount: Int = 0
     /// The first invocation in a file whose time contradicts the order of the lines, as when logs were concatenated.
-    var firstLineOutOfTime: Int32?
+    var firstOutOfTime: Event?
+    /// Whether the file has several events in one line, so that evidence needs columns too.
+    var sharesLines: Bool = false
 
     /// Creates an empty history.
     public init() {}
@@ -181,13 +183,23 @@ extension History {
         var text = record.process == .null ? "" : "process \(values.label(record.process)) "
         if record.function != .null { text += values.label(record.function) + " " }
         text += values.text(record.outcome == .ok ? record.output : record.input)
-        let first = record.invocation.line
-        let lines = Int(first) == record.line ? "line \(first)" : "lines \(first) to \(record.line)"
+        let lines = lines(of: record)
         switch record.outcome {
         case .ok: return text + " (\(lines))"
         case .fail: return text + " (failed, \(lines))"
         case .info: return text + " (outcome unknown, \(lines))"
         }
+    }
+
+    /// The line of an event for a report, such as `4`, or `4:17` if the line alone is ambiguous.
+    func line(of event: Event) -> String { sharesLines ? "\(event.line):\(event.column)" : "\(event.line)" }
+
+    /// Where an operation stands in the file, such as `lines 4 to 9`.
+    func lines(of record: Record) -> String {
+        guard let completion = record.completion, record.hasInvocation else {
+            return "line " + line(of: record.invocation)
+        }
+        return "lines \(line(of: record.invocation)) to \(line(of: completion))"
     }
 
     /// An error that points to an event.

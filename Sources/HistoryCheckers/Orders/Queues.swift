@@ -20,15 +20,15 @@ extension History {
             }
         }
         var checker = OrderChecker(self, calls, budget: budget)
+        let (depth, times) = (TreeStore.depth(for: calls.count), DequeueTimes(calls))
+        checker.shortcut = { checker, part, _, _, _ in times.decide(part, isOrdered: isOrdered, checker.history) }
         guard isOrdered else {
             checker.step = Self.unorderedStep(calls)
             return checker
         }
-        let (depth, times) = (TreeStore.depth(for: calls.count), DequeueTimes(calls))
         checker.step = { state, call, trees in Self.orderedStep(state, call, &trees, depth: depth, times: nil) }
         checker.realTimeStep = { state, call, trees in Self.orderedStep(state, call, &trees, depth: depth, times: times)
         }
-        checker.shortcut = { checker, part, _, _, _ in times.violation(in: part, checker.history).map { .refuted($0) } }
         return checker
     }
 
@@ -88,7 +88,7 @@ extension History {
     }
 }
 
-/// When each element that was enqueued only once can have left a first-in, first-out queue.
+/// When each element that was enqueued only once can have left a queue.
 ///
 /// A search would learn that it ordered two concurrent enqueues wrongly only when their elements reach the head.
 ///
@@ -148,40 +148,75 @@ private struct DequeueTimes: Sendable {
         return (unclaimed < uncertain.count ? uncertain[unclaimed].invoked : Self.never)...Self.never
     }
 
-    /// Finds an element that left too often or too early, or that overtook another.
-    func violation(in calls: [Call], _ history: History) -> History.Anomaly? {
-        func anomaly(_ summary: String, _ calls: [Call]) -> History.Anomaly {
-            let indices = calls.map { $0.index }
-            return .init(
-                name: "not-linearizable", summary: summary, details: indices.map(history.describe), operations: indices)
+    /// Finds an element that left too often or too early, that overtook another, or that a dequeue missed.
+    ///
+    /// If all elements differ, a history without these is linearizable; otherwise the result may be `nil`.
+    func decide(_ calls: [Call], isOrdered: Bool, _ history: History) -> OrderChecker.Decision? {
+        func refuted(_ summary: String, _ calls: [Call]) -> OrderChecker.Decision {
+            let indices = calls.prefix(12).map { $0.index }
+            return .refuted(
+                .init(
+                    name: "not-linearizable", summary: summary, details: indices.map(history.describe),
+                    operations: indices))
         }
-        func dequeues(_ call: Call) -> [Call] { elements.find(call.key, call.first).map { uses[$0].dequeues } ?? [] }
-        for call in calls where call.kind == .dequeue && call.first != .null {
-            guard let number = elements.find(call.key, call.first), uses[number].dequeues.count > uses[number].enqueues
-            else { continue }
-            return anomaly(
-                "\(history.values.text(call.first)) was dequeued more often than it was enqueued",
-                Array(dequeues(call).prefix(12)))
-        }
-        let enqueues = calls.filter { $0.kind == .enqueue && window(of: $0) != nil }
-        var finished = enqueues.filter { !$0.isPending }.sorted { $0.completed < $1.completed }[...]
-        // Of the enqueues that have completed, the one whose element leaves last.
-        var slowest: (call: Call, leaves: Int)?
-        for call in enqueues {
-            while let earlier = finished.first, earlier.completed < call.invoked {
-                let leaves = window(of: finished.removeFirst())?.lowerBound ?? 0
-                if leaves > slowest?.leaves ?? -1 { slowest = (earlier, leaves) }
+        func text(_ call: Call) -> String { history.values.text(call.first) }
+        let stays = stays(in: calls)
+        var (latest, isExact) = (-1, true)
+        for call in calls {
+            while latest + 1 < stays.count, stays[latest + 1].enqueue.completed < call.invoked { latest += 1 }
+            if call.isReadOnly {
+                guard latest >= 0, call.completed < stays[latest].emptied else { continue }
+                let present = stays[latest...].prefix { $0.enqueue.completed < call.completed }
+                return refuted(
+                    "a dequeue found the queue empty, although it had an element all the time",
+                    [call] + present.flatMap { [$0.enqueue] + dequeues(of: $0.enqueue) })
             }
-            guard let dequeue = dequeues(call).first else { continue }
+            guard call.first != .null, let number = elements.find(call.key, call.first) else { continue }
+            if uses[number].dequeues.count > uses[number].enqueues {
+                return refuted("\(text(call)) was dequeued more often than it was enqueued", uses[number].dequeues)
+            }
+            isExact = isExact && uses[number].enqueues == 1
+            guard call.kind == .enqueue, uses[number].enqueues == 1, let dequeue = uses[number].dequeues.first else {
+                continue
+            }
             if dequeue.completed < call.invoked {
-                return anomaly(
-                    "\(history.values.text(call.first)) was dequeued before it was enqueued", [dequeue, call])
+                return refuted("\(text(call)) was dequeued before it was enqueued", [dequeue, call])
             }
-            guard let slowest, dequeue.completed < slowest.leaves else { continue }
-            return anomaly(
-                "\(history.values.text(call.first)) overtook \(history.values.text(slowest.call.first)), which was enqueued before it",
-                [slowest.call, call, dequeue] + dequeues(slowest.call))
+            guard isOrdered, latest >= 0, dequeue.completed < stays[latest].leaves else { continue }
+            let earlier = stays[latest].enqueue
+            return refuted(
+                "\(text(call)) overtook \(text(earlier)), which was enqueued before it",
+                [earlier, call, dequeue] + dequeues(of: earlier))
         }
-        return nil
+        return isExact ? .found : nil
+    }
+
+    private func dequeues(of call: Call) -> [Call] {
+        elements.find(call.key, call.first).map { uses[$0].dequeues } ?? []
+    }
+
+    /// An element that is certainly in the queue from the completion of its enqueue until `leaves`.
+    private struct Stay {
+        let enqueue: Call
+        let leaves: Int
+        /// The first position from `leaves` on at which the queue can be empty.
+        var emptied: Int
+    }
+
+    /// The stays that end after all that began earlier, in order.
+    ///
+    /// The dequeues with unknown outcomes take the oldest elements that nobody received, which is the best that they can do.
+    private func stays(in calls: [Call]) -> [Stay] {
+        var (stays, unclaimed) = ([Stay](), 0)
+        for call in calls.filter({ $0.kind == .enqueue && !$0.isPending }).sorted(by: { $0.completed < $1.completed }) {
+            guard let leaves = window(of: call, unclaimed: unclaimed)?.lowerBound else { continue }
+            if dequeues(of: call).isEmpty { unclaimed += 1 }
+            if leaves > stays.last?.leaves ?? -1 { stays.append(Stay(enqueue: call, leaves: leaves, emptied: leaves)) }
+        }
+        for index in stays.indices.dropLast().reversed() where stays[index + 1].enqueue.completed < stays[index].leaves
+        {
+            stays[index].emptied = stays[index + 1].emptied
+        }
+        return stays
     }
 }

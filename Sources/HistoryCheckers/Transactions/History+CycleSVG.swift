@@ -15,10 +15,9 @@ extension History {
         write("\(anomaly.name): \(anomaly.summary)", x: 16, y: 30, " font-weight=\"bold\"")
         for (index, edge) in edges.enumerated() {
             let (y, record) = (top + index * rowHeight, records[edge.from])
-            let lines = record.line == record.invocation.line ? "line " : "lines \(record.invocation.line) to "
             let title =
-                "T\(index + 1): " + (record.process == .null ? "" : "process \(values.text(record.process)), ")
-                + "\(lines)\(record.line)" + (record.outcome == .ok ? "" : ", outcome unknown")
+                "T\(index + 1): " + (record.process == .null ? "" : "process \(values.label(record.process)), ")
+                + lines(of: record) + (record.outcome == .ok ? "" : ", outcome unknown")
             let steps = values.text(record.outcome == .ok ? record.output : record.input, limit: 120)
             body +=
                 "<rect x=\"\(left)\" y=\"\(y)\" width=\"\(8 * Swift.max(title.utf8.count, steps.utf8.count) + 24)\" "

@@ -68,9 +68,11 @@ extension TransactionTable {
     private func explain(_ edge: CycleEdge, from: String, to: String) -> String {
         switch edge.kind {
         case .process:
-            return "process \(text(history.records[Int(edge.from)].process)) ran \(from) before \(to)"
+            return "process \(history.values.label(history.records[Int(edge.from)].process)) ran \(from) before \(to)"
         case .realTime, .link:
-            let (end, start) = (history.records[Int(edge.from)].line, history.records[Int(edge.to)].invocation.line)
+            let (earlier, later) = (history.records[Int(edge.from)], history.records[Int(edge.to)])
+            let end = history.line(of: earlier.completion ?? earlier.invocation)
+            let start = history.line(of: later.invocation)
             return "\(from) completed (line \(end)) before \(to) was invoked (line \(start))"
         case .wr:
             return "\(to) \(describe(read: edge.toStep)), which shows \(describe(write: edge.fromStep, by: from))"

@@ -191,10 +191,10 @@ struct TransactionTable {
     private mutating func markAmbiguous(_ step: Step, _ earlier: Int32?) {
         isAmbiguous[Int(step.key)] = true
         guard ambiguity == nil else { return }
-        let line = history.records[Int(step.transaction)].invocation.line
-        let other = earlier.map { "as does line \(history.records[Int(self[$0].transaction)].invocation.line)" }
+        func line(_ step: Step) -> String { history.line(of: history.records[Int(step.transaction)].invocation) }
+        let other = earlier.map { "as does line \(line(self[$0]))" }
         ambiguity =
-            "line \(line) writes \(text(step.value)) to \(name(ofKey: step.key)), \(other ?? "its initial value"); "
+            "line \(line(step)) writes \(text(step.value)) to \(name(ofKey: step.key)), \(other ?? "its initial value"); "
             + "the values written to a key must be unique, or a read does not identify its writer"
     }
 }

@@ -56,12 +56,20 @@ struct HistoryFormatTests {
         #expect(history.dropLast().map(\.input) == values && history.last?.outcome == .info)
     }
 
+    @Test("Evidence has columns if the events of a file share a line")
+    func oneLine() throws {
+        let text = "[{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}]"
+        let report = try History(parsing: Array(text.utf8)).check(.casRegister)
+        #expect(report.description.contains("process 0 read 1 (lines 1:2 to 1:38)"), "\(report)")
+    }
+
     @Test("Errors have their line and column")
     func errors() {
         let call = "{:process 0 :type :invoke :f :read}\n"
         #expect(failure("[" + call) == "1:1: this bracket is never closed")
         #expect(failure(call + "{:process 0 :type :ok :f :rea") == "2:1: this brace is never closed")
         #expect(failure(call + "{:é 1 :type :done}") == "2:13: the type \"done\" is not invoke, ok, fail or info")
+        #expect(failure("{:type :invoke}\n{:type :invoke}")?.hasPrefix("2:1: this line has no process") == true)
         #expect(failure("{:value 1 :value 2}") == "1:18: this line has :value twice")
         #expect(failure("{:value \"\\") == "1:11: unknown escape")
         #expect(failure("\u{0}\u{1}")?.contains("not a text file") == true)

@@ -40,6 +40,7 @@ struct ModelTests {
         ("multi-register", "0 txn [[:write :x 1]]; 1 txn [[:read :x nil]]", "not-linearizable"),
         ("multi-register", "0 txn [[:write :x 1] [:write :y 1]]", "unknown"),
         ("fifo-queue", "0 enqueue 1; 0 enqueue 2", "unknown"),
+        ("fifo-queue", "0 enqueue 1; 0 enqueue 2; 1 dequeue nil -?; 2 dequeue nil", "not-linearizable"),
         ("set", "0 add 1; 0 remove 1; 1 read nil -> []", "held"),
         ("set", "0 add 1; 0 remove 1; 1 read nil -> [1]", "not-linearizable"),
         ("set-full", "0 add nil -> 1; 1 read nil -> [1]", "held"),
@@ -148,6 +149,9 @@ struct ModelTests {
             for index in enqueues { history.complete(index, random.oneIn(50) ? .info : .ok) }
             for index in dequeues { history.complete(index, random.oneIn(50) ? .info : .ok, queue.removeFirst()) }
         }
+        #expect(try history.check(.fifoQueue, budget: .init(steps: 1)).verdict == .held)
+        // Only a repeated element needs a search.
+        history.complete(history.invoke(process: 0, "enqueue", 899), .ok)
         #expect(try history.check(.fifoQueue, budget: .init(steps: 500_000)).verdict == .held)
         #expect(
             try history.check(.fifoQueue, budget: .init(steps: 100)).unknownReason == "the budget of 100 steps ran out")
