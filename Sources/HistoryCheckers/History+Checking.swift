@@ -36,7 +36,6 @@ extension History {
         var report: Report
         if model.hasTransactions {
             report = try checkTransactions(model, options, budget)
-            report.unknownReason = report.unknownReason ?? untestedTransactions
         } else {
             let isKeyed = options.hasIndependentKeys ?? (model.allowsKeys && namesKeys)
             if options.consistencyModels.isEmpty, let aggregate = try checkAggregate(model, isKeyed, options, budget) {
@@ -104,23 +103,6 @@ extension History {
         return report
     }
 
-    /// Why transactions that have no anomaly prove nothing; `nil` if they do.
-    private var untestedTransactions: String? {
-        var (reads, writes) = (false, false)
-        let read = values.keyword("r")
-        for record in records where record.outcome != .fail {
-            for step in values.elements(record.input).map({ Array($0) }) ?? [] {
-                if values.elements(step)?.first?.asKeyword != read {
-                    writes = true
-                } else if record.outcome == .ok {
-                    reads = true
-                }
-            }
-            if reads && writes { return nil }
-        }
-        return "no transaction that \(reads ? "writes" : "reads") succeeded"
-    }
-
     /// Withholds the verdict `held` from a system that refused the operations which would have tested it.
     ///
     /// A history that is written by hand may well have one failed write, so a kind of operation that never succeeded
@@ -135,7 +117,7 @@ extension History {
         for members in Numbering.group(records.map { $0.function })
         where !members.contains(where: { records[$0].outcome == .ok }) {
             let (verb, name) = (verbs[members[0]], values.label(records[members[0]].function))
-            if verb == .harness { continue }
+            if verb == .harness || records[members[0]].function == .null { continue }
             if isStrict || verb == .read || verb == .dequeue || members.count >= 10 && verb != .cas {
                 reasons.append("no \(name) succeeded (\(members.count) tried)")
             } else {
@@ -182,7 +164,9 @@ extension History.Model {
             switch (self, initial) {
             case (.casRegister, _), (.keyValue, _), (.multiRegister, _), (.rwRegister, _), (.bank, .map): break
             case (.counter, _), (.pnCounter, _), (.bank, _):
-                guard isSmall else { return "the initial value of \(name) must be an integer, not \(initial)" }
+                guard isSmall else {
+                    return "the initial value of \(name) must be an integer of at most 61 bits, not \(initial)"
+                }
             case _: return "\(name) takes no initial value"
             }
         }

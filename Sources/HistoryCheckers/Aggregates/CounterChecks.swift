@@ -75,8 +75,11 @@ extension History {
                 [read.index], in: self)
         }
         report.count("final reads", finals.count)
-        if !isTested { report.unknownReason = "no final read followed an add that changed the counter" }
+        report.unknownReason = isTested ? failedLastRead : "no final read followed an add that changed the counter"
         if reads.count > finals.count { report.notChecked = ["reads before the final ones"] }
+        if adds.contains(where: { !$0.isPending && $0.completed > finals.last?.invoked ?? -1 }) {
+            report.notChecked.append("adds that completed after the final read began")
+        }
         return report
     }
 

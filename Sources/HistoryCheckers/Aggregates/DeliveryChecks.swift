@@ -5,10 +5,10 @@ extension History {
     func checkTotalQueue() throws(FormatError) -> Report {
         let verbs = try verbs(among: [.enqueue, .dequeue, .drain], "enqueue, dequeue and drain")
         var (numbers, report) = (Numbering(), Report(property: ""))
-        var elements: [(attempts: Int, acknowledged: [Int], dequeues: Int)] = []
+        var elements: [(first: Int, attempts: Int, acknowledged: [Int], dequeues: Int)] = []
         for (index, record) in records.enumerated() where verbs[index] == .enqueue && record.outcome != .fail {
             let number = numbers.add(record.input)
-            if number == elements.count { elements.append((0, [], 0)) }
+            if number == elements.count { elements.append((index, 0, [], 0)) }
             elements[number].attempts += 1
             if record.outcome == .ok { elements[number].acknowledged.append(index) }
         }
@@ -22,6 +22,12 @@ extension History {
             for value in verbs[index] == .drain ? Array(try self.elements(returnedBy: record)) : [record.output] {
                 if let number = numbers.find(value) {
                     elements[number].dequeues += 1
+                    let enqueue = elements[number].first
+                    guard records[enqueue].invoked > record.completed else { continue }
+                    unexpected += 1
+                    report.add(
+                        "unexpected", "\(values.text(value)) was dequeued before it was enqueued", [index, enqueue],
+                        in: self)
                     continue
                 }
                 unexpected += 1

@@ -36,10 +36,11 @@ struct KafkaChecker {
     consuming func check() -> History.Report {
         checkOffsets()
         checkOrigins()
-        checkPolls()
+        let log = slots.sorted { ($0.key, $0.offset ?? 0) < ($1.key, $1.offset ?? 0) }
+        checkPolls(log)
         checkSends()
         checkDelivery()
-        checkCommits()
+        checkCommits(log)
         if polled.isEmpty { report.unknownReason = "no poll returned a message" }
         if verbs.contains(.transaction) { report.notChecked.append("cycles between transactions") }
         if verbs.contains(.subscribe) { report.notChecked.append("the order between two polls of a subscriber") }
@@ -48,9 +49,11 @@ struct KafkaChecker {
 
     private mutating func decode(_ index: Int, _ record: History.Record) throws(Failure) {
         let (values, isOK) = (history.values, record.outcome == .ok)
-        let event = isOK ? record.completion ?? record.invocation : record.invocation
+        let event = try history.stepsEvent(of: record)
         let malformed = history.error(
-            inValueOf: event, "expected steps such as [:send key [offset message]] and [:poll {key [[offset message]]}]"
+            inValueOf: event,
+            "expected steps such as [:send key [offset message]] and [:poll {key [[offset message]]}], "
+                + "with offsets of at most 62 bits"
         )
         guard let steps = values.elements(event.value) else { throw malformed }
         for step in steps {
@@ -126,8 +129,7 @@ struct KafkaChecker {
     }
 
     /// Polls neither go back nor skip a message.
-    private mutating func checkPolls() {
-        let log = slots.sorted { ($0.key, $0.offset ?? 0) < ($1.key, $1.offset ?? 0) }
+    private mutating func checkPolls(_ log: [Message]) {
         let (requested, rebalances) = (history.values.keyword("offsets"), history.values.keyword("rebalance-log"))
         var (processes, cursors) = (Numbering(), Numbering())
         // The last operation after which the position of each process is unknown, and whether the process subscribes.
@@ -225,10 +227,8 @@ struct KafkaChecker {
         if unseen > 0 { report.notChecked.append("whether the last messages survived: \(unseen) were never polled") }
     }
 
-    /// No listed offset exceeds those that were committed.
-    ///
-    /// Servers may list 0 for a key without a commit.
-    private mutating func checkCommits() {
+    /// A consumer that starts at a listed offset skips no message beyond those that were committed.
+    private mutating func checkCommits(_ log: [Message]) {
         var (keys, limits) = (Numbering(), [Int64]())
         let lists = history.indices.filter { verbs[$0] == .listCommitted && history.records[$0].outcome == .ok }
         var commits = history.indices.filter { verbs[$0] == .commit && history.records[$0].outcome != .fail }[...]
@@ -236,14 +236,15 @@ struct KafkaChecker {
             while let commit = commits.first, history.records[commit].invoked < history.records[list].completed {
                 for (key, offset) in entries(history.records[commits.removeFirst()].input) {
                     let number = keys.add(key)
-                    if number == limits.count { limits.append(0) }
+                    if number == limits.count { limits.append(offset) }
                     limits[number] = max(limits[number], offset)
                 }
             }
-            for (key, offset) in entries(history.records[list].output)
-            where offset > keys.find(key).map({ limits[$0] }) ?? 0 {
-                let summary = "nobody committed offset \(offset) of key \(history.values.text(key))"
-                report.add("uncommitted-offset", summary, [list], in: history)
+            for (key, offset) in entries(history.records[list].output) {
+                let start = keys.find(key).map { limits[$0] + 1 } ?? .min
+                guard let next = Self.first(in: log, key, from: start), next.offset ?? 0 < offset else { continue }
+                let summary = "offset \(offset) was listed, but \(text(next)), which nobody committed"
+                report.add("uncommitted-offset", summary, [next.operation, list], in: history)
             }
         }
     }
@@ -264,7 +265,7 @@ struct KafkaChecker {
             let middle = (low + high) / 2
             if (log[middle].key, log[middle].offset ?? 0) < (key, offset) { low = middle + 1 } else { high = middle }
         }
-        return low < log.count ? log[low] : nil
+        return low < log.count && log[low].key == key ? log[low] : nil
     }
 
     private func text(_ message: Message) -> String {

@@ -60,6 +60,8 @@ struct SetChecker {
             report.unknownReason = "the set was never read"
         } else if !elements.contains(where: { $0.lastPresent >= 0 || completed($0.acknowledgement) < start }) {
             report.unknownReason = "no add took effect before the final read"
+        } else {
+            report.unknownReason = history.failedLastRead
         }
         if elements.contains(where: { $0.acknowledgement >= 0 && completed($0.acknowledgement) > start }) {
             report.notChecked.append("adds that completed after the final read began")

@@ -29,7 +29,7 @@ extension History {
                 throw error(inResultOf: records[read], "a read of a bank must return a map from accounts to balances")
             }
             guard balances.allSatisfy({ $0.amount == .null || $0.amount.kind == .integer }) else {
-                throw error(inResultOf: records[read], "a balance must be an integer")
+                throw error(inResultOf: records[read], "a balance must be an integer of at most 62 bits")
             }
             var magnitude: UInt64 = 0
             for balance in balances where magnitude < 1 << 63 { magnitude += balance.amount.integer?.magnitude ?? 0 }
@@ -89,8 +89,7 @@ extension History {
         var (versions, orders, witnesses) = (Numbering(), Numbering(), [Int]())
         var (reads, steps, isTested) = (0, UInt64(0), false)
         for (index, record) in records.enumerated() where record.outcome != .fail {
-            let transaction = try microOperations(
-                of: record.outcome == .ok ? record.completion ?? record.invocation : record.invocation)
+            let transaction = try microOperations(of: stepsEvent(of: record))
             for step in transaction where step.isWrite || record.outcome == .ok && step.value != .null {
                 let isRepeated = step.isWrite && written.find(step.key) != nil
                 if step.isWrite { written.add(step.key) }

@@ -10,7 +10,11 @@ extension History {
             guard let (key, argument) = values.pair(record.input) else { return false }
             if verb == .cas, values.pair(argument) == nil { return false }
             let returnsValue = verb == .read || verb == .dequeue || verb == .drain || verb == .generate
-            if returnsValue, record.outcome == .ok, values.pair(record.output)?.first != key { return false }
+            if returnsValue, argument != .null || values.elements(record.output)?.count ?? 0 > 2, record.outcome == .ok,
+                values.pair(record.output)?.first != key
+            {
+                return false
+            }
             let takesNoArgument = returnsValue || verb == .acquire || verb == .release
             hasEvidence = hasEvidence || takesNoArgument || verb == .cas && key.kind != .list
         }

@@ -79,6 +79,18 @@ extension History {
         return records.map { $0.function == finalRead || field(name, of: $0) == Value(true) }
     }
 
+    /// Why the last successful read cannot stand in for final reads that are not marked; `nil` if it can.
+    var failedLastRead: String? {
+        let verbs = verbs
+        guard !finalMarks.contains(true), let last = verbs.lastIndex(of: .read), records[last].outcome != .ok,
+            let read = indices.last(where: { verbs[$0] == .read && records[$0].outcome == .ok }),
+            indices.contains(where: {
+                verbs[$0] == .add && records[$0].outcome == .ok && records[$0].completed > records[read].invoked
+            })
+        else { return nil }
+        return "the last read did not succeed: " + describe(last)
+    }
+
     /// An error that points to the result of an operation.
     func error(inResultOf record: Record, _ message: String) -> FormatError {
         error(inValueOf: record.completion ?? record.invocation, message)

@@ -32,8 +32,8 @@ struct Call: Sendable {
     /// Whether the call may take effect at any time after its invocation, or never.
     var isPending: Bool { completed == .max }
 
-    /// Whether some state contradicts the call's result.
-    var isObservation: Bool { !isPending && ![.write, .append, .delete, .add, .remove, .enqueue].contains(kind) }
+    /// Whether a state can contradict the call.
+    var hasResult: Bool { ![.write, .append, .delete, .add, .remove, .enqueue].contains(kind) }
 
     /// Whether the call changes no state in which it is legal.
     var isReadOnly: Bool { kind == .read || kind == .mismatch || kind == .dequeue && first == .null && !isPending }

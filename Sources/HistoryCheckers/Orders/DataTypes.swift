@@ -36,7 +36,7 @@ extension History {
             let key = keys?[index] ?? .null
             if verbs[index] == .add {
                 guard let delta = record.input.integer else {
-                    throw error(inValueOf: record.invocation, "an add takes an integer")
+                    throw error(inValueOf: record.invocation, "an add takes an integer of at most 62 bits")
                 }
                 magnitude += delta.magnitude
                 calls.append(Call(index, record, key: key, .add, record.input))
@@ -97,7 +97,7 @@ extension History {
         var (registers, calls) = (Numbering(), [Call]())
         var steps = [[(isWrite: Bool, register: Int, value: Value)]](repeating: [], count: count)
         for (index, record) in records.enumerated() where record.outcome != .fail {
-            let event = record.outcome == .ok ? record.completion ?? record.invocation : record.invocation
+            let event = try stepsEvent(of: record)
             for step in try microOperations(of: event) where step.isWrite || record.outcome == .ok {
                 steps[index].append((step.isWrite, registers.add(step.key.asKeyword), step.value))
             }
@@ -120,6 +120,30 @@ extension History {
             return state
         }
         return checker
+    }
+
+    /// The completion of a transaction that succeeded, which must repeat its steps; otherwise the invocation.
+    func stepsEvent(of record: Record) throws(FormatError) -> Event {
+        guard record.outcome == .ok, let completion = record.completion else { return record.invocation }
+        guard let request = values.elements(record.input), let answer = values.elements(completion.value) else {
+            return completion
+        }
+        var isFaithful = request.count == answer.count
+        for index in request.indices where isFaithful && request[index] != answer[index] {
+            guard let asked = values.elements(request[index]), let got = values.elements(answer[index]) else {
+                continue
+            }
+            isFaithful = asked.first?.asKeyword == got.first?.asKeyword
+            guard isFaithful, asked.count == 3, got.count == 3 else { continue }
+            let verb = Verb(values.name(asked[0]))
+            let value = verb == .send ? values.pair(got[2])?.second ?? asked[2] : got[2]
+            isFaithful = asked[1] == got[1] && (verb == .read || asked[2] == value)
+        }
+        guard isFaithful else {
+            throw error(
+                inValueOf: completion, "these are not the steps of the invocation, \(values.text(record.input))")
+        }
+        return completion
     }
 
     /// The steps of a transaction such as `[[:r 1 nil] [:w 2 3]]`.

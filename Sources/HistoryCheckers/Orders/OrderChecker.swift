@@ -57,8 +57,9 @@ struct OrderChecker {
             if !call.isPending { ends[process] = call.completed }
         }
         let parts = parts()
-        var decision = decide(parts, isRealTime: true, limit: budget.steps / 4)
+        var decision = decide(parts, isRealTime: true, limit: budget.steps)
         if case .found = decision { return report("sequential", decision, keyCount: parts.count) }
+        steps = 0
         decision = parts.count > 1 ? decide(parts, isRealTime: false, limit: budget.steps / 2) : .undecided
         switch decision {
         case .refuted: break
@@ -156,13 +157,23 @@ struct OrderChecker {
             details: details, operations: shown + next)
     }
 
-    private func report(_ property: String, _ decision: Decision, keyCount: Int) -> History.Report {
+    /// Whether a result follows an update of its key, or contradicts the initial state.
+    private mutating func observesAnUpdate() -> Bool {
+        var (keys, updated) = (Numbering(), [Int](repeating: .max, count: calls.count))
+        for call in calls where !call.isPending {
+            let key = keys.add(call.key)
+            if call.hasResult, updated[key] < call.invoked || step(initial, call, &trees) == nil { return true }
+            if !call.isReadOnly { updated[key] = min(updated[key], call.completed) }
+        }
+        return false
+    }
+
+    private mutating func report(_ property: String, _ decision: Decision, keyCount: Int) -> History.Report {
         var report = History.Report(property: property)
         if keyCount > 1 { report.count("keys", keyCount) }
         report.count("search steps", Int(clamping: steps))
         switch decision {
-        case .found:
-            if !calls.contains(where: { $0.isObservation }) { report.unknownReason = "no operation read the state" }
+        case .found: if !observesAnUpdate() { report.unknownReason = "no operation read the state after an update" }
         case .refuted(let anomaly): report.anomalies = [anomaly]
         case .undecided:
             report.unknownReason = isStopped ? "the check was stopped" : "the budget of \(budget.steps) steps ran out"

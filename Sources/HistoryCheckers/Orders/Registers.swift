@@ -193,6 +193,12 @@ extension History {
             let empty = history.values.add("")
             if options.initial == nil, seen.contains(empty), !seen.contains(.null) { initial = empty }
         }
+        // Such a store answers the same for a key that was deleted.
+        if initial == history.values.add(""),
+            !calls.contains(where: { $0.kind == .read && !$0.isPending && $0.first == .null })
+        {
+            for index in calls.indices where calls[index].kind == .delete { calls[index].first = initial }
+        }
         var checker = OrderChecker(history, calls, budget: budget)
         var texts = history.values
         (checker.initial, checker.hasRegisters) = (initial, !isText)

@@ -159,6 +159,7 @@ struct TransactionChecker {
         if let ambiguity = table.ambiguity { return ambiguity }
         if !table.outcomes.contains(.ok) { return "no transaction committed" }
         if table.steps.allSatisfy({ $0.isWrite }) { return "no committed transaction read anything" }
+        if !readsAWrittenKey { return "no committed transaction wrote to a key that was read" }
         if isProven(model.upper) { return nil }
         if isRuledOut(model.upper) {
             return "\(model.name) is decided only where \(model.upper.name) holds or a known anomaly rules it out; "
@@ -166,6 +167,14 @@ struct TransactionChecker {
         }
         return "no cycle was found among the known dependencies, but the search for an order of the remaining writes "
             + "used up its budget of \(budget.steps) steps"
+    }
+
+    private var readsAWrittenKey: Bool {
+        var isWritten = [Bool](repeating: false, count: table.keys.count)
+        for step in table.steps where step.isWrite && table.isCommitted[Int(step.transaction)] {
+            isWritten[Int(step.key)] = true
+        }
+        return table.steps.contains { !$0.isWrite && isWritten[Int($0.key)] }
     }
 
     /// What the history cannot show about these models.

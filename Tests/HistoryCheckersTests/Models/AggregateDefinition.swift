@@ -69,8 +69,10 @@ struct AggregateDefinition {
 
     private static func everythingLeaves(_ operations: [SmallOperation]) -> Bool {
         var left = operations.successful("enqueue").map(\.argument)
-        for element in operations.successful("dequeue").flatMap(\.result) {
-            guard operations.attempted("enqueue").contains(where: { $0.argument == element }) else { return false }
+        for dequeue in operations.successful("dequeue") {
+            guard let element = dequeue.result.first else { continue }
+            let enqueues = operations.attempted("enqueue").filter { $0.invoked < dequeue.completed }
+            guard enqueues.contains(where: { $0.argument == element }) else { return false }
             if let index = left.firstIndex(of: element) { left.remove(at: index) }
         }
         return left.count <= operations.count { $0.function == "dequeue" && $0.outcome == .info }

@@ -47,7 +47,15 @@ struct ModelTests {
         ("bank", "0 read nil -> {1 5}; 0 transfer {:from 1 :to 2 :amount 1}; 0 read nil -> {1 4 2 1}", "held"),
         ("list-append", "0 txn nil -?; 0 txn nil -> [[:append 1 1]]; 0 txn nil -> [[:r 1 [1]]]", "held"),
         ("kv", "0 get [1 nil] -> [1 \"\"]; 0 append [1 7]; 0 get [1 nil] -> [1 \"7\"]", "held"),
-        ("mutex", "0 acquire [1 nil]; 1 acquire [2 nil]", "held"),
+        ("mutex", "0 acquire [1 nil]; 1 acquire [2 nil]; 0 release [1 nil]", "held"),
+        ("mutex", "0 acquire nil", "unknown"),
+        ("cas-register", "0 read nil; 0 cas [1 2] -!; 0 write 1", "unknown"),
+        ("cas-register", "0 write [1 3]; 0 read [2 nil]", "unknown"),
+        ("multi-register", "0 txn [[:write :x 1]] -!; 0 txn [[:read :x nil]]", "unknown"),
+        ("rw-register", "0 txn [[:w 1 1]] -?; 1 txn [[:r 1 nil]]", "unknown"),
+        ("list-append", "0 txn [[:append 1 1]]; 1 txn [[:r \"1\" nil]]", "unknown"),
+        ("total-queue", "0 dequeue nil -> 1; 0 enqueue 1; 0 drain nil -> []", "unexpected"),
+        ("kv", "0 append [1 7]; 0 delete [1 nil]; 0 get [1 nil] -> [1 \"\"]", "held"),
         ("mutex", "0 acquire nil; 1 acquire nil", "not-linearizable"),
         ("counter", "0 add 0; 0 read nil -> 0", "unknown"),
         ("counter", "0 add [1 2]; 0 add [2 3]; 0 read [1 nil] -> [1 2]; 0 read [2 nil] -> [2 2]", "out-of-bounds"),
@@ -74,7 +82,9 @@ struct ModelTests {
         ("kafka", sends + poll("[0 :a]") + ";" + poll("[0 :a]"), "nonmonotonic-poll"),
         ("kafka", sends + poll("[0 :a]") + "; 1 assign [1]; 0 crash nil -?;" + poll("[0 :a]"), "held"),
         ("kafka", sends + "1 assign [1] :seek-to-beginning? true;" + poll("[0 :a]"), "lost-write"),
-        ("kafka", sends + poll("[0 :a]") + "; 1 commit {1 0}; 1 list-committed [1] -> {1 5}", "uncommitted-offset"),
+        ("kafka", sends + poll("[0 :a]") + "; 1 commit {1 0}; 1 list-committed [1] -> {1 6}", "uncommitted-offset"),
+        ("kafka", sends + poll("[0 :a]") + "; 1 commit {1 0}; 1 list-committed [1] -> {1 5}", "held"),
+        ("kafka", sends + poll("[0 :a]") + "; 1 list-committed [1] -> {1 1}", "uncommitted-offset"),
         ("list-append", "0 txn [[:append 1 1]]", "unknown"),
         ("rw-register", "0 txn [[:w 1 1]]; 0 txn [[:r 1 nil]] -> [[:r 1 1]]", "held"),
     ]
@@ -97,6 +107,26 @@ struct ModelTests {
         let history = try Self.history("0 write [1 3]; 0 write [2 4]; 0 read nil -?; 0 read nil -> [1 3]")
         #expect(try history.check(.casRegister).notes == ["if the values are [key value], check with independent keys"])
         #expect(try history.check(.casRegister, options: .init(hasIndependentKeys: true)).verdict == .held)
+    }
+
+    @Test("An earlier read does not replace a last one that failed", arguments: [History.Model.set, .pnCounter])
+    func lastRead(model: History.Model) throws {
+        let start = "0 add 1; 0 read nil -> \(model == .set ? "[1]" : "1");"
+        #expect(try Self.history(start + "0 add 2; 0 read nil -?").check(model).verdict == .unknown)
+        #expect(try Self.history(start + "1 read nil -?").check(model).verdict == .held)
+    }
+
+    @Test(
+        "A completion must answer its invocation",
+        arguments: [
+            "0 txn [[:read :x nil]] -> [[:read :y nil]]", "0 txn [[:write :x 1]] -> [[:write :x 7]]",
+            "0 txn [[:write :x 1]] -> []; 0 txn [[:read :x nil]]", "0 read [[:r 1 nil] [:r 2 nil]] -> [[:r 1 nil]]",
+            "0 send [[:send 1 5]] -> [[:send 1 [0 6]]]", "0 send [[:send 1 5]] -> [[:send 2 [0 5]]]",
+            "0 write [1 5]; 0 read [1 nil] -> [2 6]", "0 write [1 5]; 0 read [2 nil] -> nil",
+        ])
+    func otherSteps(script: String) throws {
+        let history = try Self.history(script)
+        #expect(throws: History.FormatError.self) { try history.check(history.inferredModel ?? .multiRegister) }
     }
 
     @Test("A report says which adds no read could have shown, and where times contradict the order of the lines")

@@ -20,13 +20,22 @@ import Testing
             let expected = isolationLevelNames.indices.map { levels >> $0 & 1 == 1 }
             for index in held.indices where expected[index] { held[index] += 1 }
             let report = try history.checkIsolation(isolationLevelNames, areLists: areLists)
+            // Only a history whose reads concern no committed write may be unknown.
+            let written = transactions.filter { $0.outcome == .ok }.flatMap { $0.steps.filter { $0.written != nil } }
+            let isTested = transactions.contains { reader in
+                reader.outcome == .ok
+                    && reader.steps.contains { read in read.written == nil && written.contains { $0.key == read.key } }
+            }
+            let isUntested =
+                !isTested && report.unknownReason == "no committed transaction wrote to a key that was read"
             var isRight =
-                report.unknownReason == nil && isolationLevelNames.map { !report.ruledOut.contains($0) } == expected
+                (report.unknownReason == nil || isUntested)
+                && isolationLevelNames.map { !report.ruledOut.contains($0) } == expected
             // One model alone takes other paths through the searches.
             if seed % 4 == 0 {
                 let index = random.number(below: expected.count)
                 let single = try history.checkIsolation([isolationLevelNames[index]], areLists: areLists)
-                isRight = isRight && single.verdict == (expected[index] ? .held : .broken)
+                isRight = isRight && single.verdict == (!expected[index] ? .broken : isUntested ? .unknown : .held)
             }
             for cycle in report.anomalies.map({ $0.cycle }) {
                 for index in cycle.indices where cycle[index].to != cycle[(index + 1) % cycle.count].from {
