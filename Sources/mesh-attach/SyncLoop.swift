@@ -120,6 +120,11 @@ final class SyncLoop {
             try exchange.compactIfDue()
         }
         try log.update(database)
+        if try database.sharedTables.isEmpty { throw NoSharedTable() }
+    }
+
+    private struct NoSharedTable: Error, CustomStringConvertible {
+        var description: String { "the file has no shared table; unless a migration is running, restart with --tables" }
     }
 
     /// Reads the channel again from the start, because a restored file has lost what it had received.

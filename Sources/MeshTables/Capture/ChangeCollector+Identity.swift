@@ -4,7 +4,7 @@ import MeshCore
 extension ChangeCollector {
     /// A row's integer id as all replicas know it.
     struct SharedID {
-        let id: SQLValue
+        var id: SQLValue
         var origin: UInt64 = 0
         /// Whether the row is new in this batch.
         var isNew: Bool = false
@@ -29,15 +29,42 @@ extension ChangeCollector {
 
     /// Returns the row to which a value refers, or the value itself if the column holds no automatic ids.
     func sharedID(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> SharedID {
-        guard case .integer = value, let source = field.idSource, let parent = database.table(source) else {
+        guard let source = field.idSource, let id = value.referencedID, let parent = database.table(source) else {
             return SharedID(id: value)
         }
-        return try sharedID(value, touched[source]?[[value]], try database.shownRow([value], of: parent), parent)
+        var shared = try sharedID(id, touched[source]?[[id]], try database.shownRow([id], of: parent), parent)
+        shared.id = value.referring(to: shared.id)
+        return shared
+    }
+
+    /// Adds origins to this database's references to the tables that are shared later than their children.
+    @_optimize(none)
+    func identifyParents(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        let fields = layout.cells.map { layout.fields[$0] }.filter { field in
+            field.idSource.flatMap { migrations[$0]?.isFirstShare } == true
+        }
+        guard !fields.isEmpty, migrations[table.id]?.isFirstShare != true else { return }
+        for row in try database.allRows(of: table) where row.shownKey != nil {
+            var entries: [Entry] = []
+            for field in fields {
+                for var entry in row.state[field.id] where entry.version.author == database.author && entry.tag == 0 {
+                    guard entry.isLive, row[shown: field.id] == .some(entry.value) else { continue }
+                    // With its version unchanged, the entry replaces itself and beats no other.
+                    let shared = try sharedID(entry.value, in: field)
+                    (entry.value, entry.tag) = (shared.id, shared.origin)
+                    if entry.tag != 0 { entries.append(entry) }
+                }
+            }
+            if entries.isEmpty { continue }
+            try database.write(entries, to: row)
+            try database.save(row)
+        }
+        table.isBehind = true
     }
 
     /// Whether a value may refer to a row that has taken over the id of a deleted one in this batch.
     func isReusedID(_ value: SQLValue, in field: TableLayout.Field) -> Bool {
-        field.idSource.flatMap { touched[$0]?[[value]]?.origin } != nil
+        field.idSource.flatMap { touched[$0]?[[value.referencedID ?? value]]?.origin } != nil
     }
 
     /// The result is the same before and after the row itself is collected.

@@ -6,6 +6,8 @@ final class ChangeCollector {
     struct Migration {
         /// Whether the table is shared for the first time.
         var isFirstShare: Bool = false
+        /// Whether it is shared again, so that no remote change can have arrived between a copy and its use.
+        var wasUnshared: Bool = false
         /// The new columns by ID, with their declared default and their most frequent value.
         var newColumns: [Int: (declared: SQLValue, frequent: SQLValue)] = [:]
         /// The IDs of the columns whose affinity changed.
@@ -59,7 +61,10 @@ final class ChangeCollector {
                 try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
         }
-        for table in database.tables {
+        for table in database.tables where !migrations.isEmpty {
+            guard let layout = table.layout else { continue }
+            try identifyParents(of: table, layout)
+            try fillParkedRows(of: table, layout)
             guard let former = migrations[table.id]?.former, let change = try KeyChange(from: former, in: database)
             else { continue }
             migrations[former.id] = Migration()
@@ -78,11 +83,29 @@ final class ChangeCollector {
         }
     }
 
+    /// Gives the parked rows, which a migration has not seen, a value for new columns that need one.
+    @_optimize(none)
+    private func fillParkedRows(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        for (field, column) in zip(layout.fields, layout.definition.columns) where column.isNotNull {
+            guard let fill = migrations[table.id]?.newColumns[field.id], fill.declared == .null, fill.frequent != .null
+            else { continue }
+            version = database.version()
+            for found in try database.connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]) {
+                let row = try database.row(EncodedKey(found[0]), of: table)
+                guard row.state.isAlive, row.state.winner(.value, field.id) == nil else { continue }
+                try database.write([try entry(fill.frequent, field, rank: .declaredDefault)], to: row)
+                try database.save(row)
+                let name = "\(table.name) \(try database.key(of: row).listed)"
+                database.notify("\(name) is parked, and gets the most frequent \(field.name), \(fill.frequent)")
+            }
+        }
+    }
+
     /// Prepares for the entries of one row.
     func begin(_ touch: TouchedRows.Touch, of table: Table) {
         version = database.version(isInherited: touch.isInherited)
         inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
-        isRebuilt = !touch.isNoted && migrations[table.id] != nil && !database.transaction.isUpgrade
+        isRebuilt = !touch.isNoted && migrations[table.id]?.wasUnshared == false && !database.transaction.isUpgrade
     }
 
     private func collect(
@@ -214,7 +237,7 @@ final class ChangeCollector {
     {
         let migration = migrations[row.table.id]
         var entries: [Entry] = []
-        var isChanged = false
+        var (isChanged, isReverted) = (false, false)
         for index in layout.cells {
             let (field, new) = (layout.fields[index], values[index])
             let old = row[shown: field.id]
@@ -231,7 +254,8 @@ final class ChangeCollector {
                     database.transaction.markChanged(row)
                 }
             } else if row.table.isAppendOnly {
-                try revert(row, layout.key(of: values))
+                if !isReverted { try revert(row, layout.key(of: values)) }
+                isReverted = true
             } else {
                 try addWrite(of: new, field, row, to: &entries)
             }
@@ -240,6 +264,7 @@ final class ChangeCollector {
         }
         let predecessor = predecessor == row.id ? nil : predecessor
         if !entries.isEmpty || predecessor != nil { try database.write(entries, to: row, predecessor: predecessor) }
+        if isReverted { try database.recordLostRow(row.shown, row) }
         if isChanged { try database.save(row) }
     }
 }

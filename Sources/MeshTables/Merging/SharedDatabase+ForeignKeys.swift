@@ -16,6 +16,8 @@ struct ParentChange {
     var origin: UInt64?
     /// Whether the row was not deleted, but has just taken the id in `old`, to which orphans may refer.
     var isArrival: Bool = false
+    /// Whether the row was parked or has returned, which only concerns tables that were never shared.
+    var isParking: Bool = false
 
     init(_ table: TableDefinition, old: [SQLValue], new: [SQLValue]?, context: SyncProgress?) {
         (self.table, self.old, self.new, self.context) = (table, old, new, context)
@@ -65,8 +67,10 @@ extension SharedDatabase {
             let shared = sharedTable(named: key.child).flatMap { $0.layout == nil ? nil : $0 }
             guard (shared != nil) == onSharedTables, shared?.isAppendOnly != true else { continue }
             let parentIndices = key.parentColumns.compactMap { changes[0].table.index(of: $0) }
+            let wasShared = tables.contains { $0.wasCaptured && $0.name.folded == key.child }
             let relevant = changes.filter { change in
-                change.isArrival
+                if change.isParking, wasShared { return false }
+                return change.isArrival
                     ? onSharedTables && parentIndices == change.table.key
                     : parentIndices.contains { change.old[$0] != change.new?[$0] }
             }
@@ -179,7 +183,10 @@ extension SharedDatabase {
         }
         guard !change.isLocal, let context = change.context else { return true }
         // A copy of a row from before the sharing is no news to an author that had seen another copy.
-        let hasSeenCopy = writes.contains { $0.rank < .write && context.includes($0.version) }
+        let copies = row.state.entries.filter { entry in
+            entry.rank < .write && writes.contains { $0.column == entry.column && $0.value == entry.value }
+        }
+        let hasSeenCopy = copies.contains { context.includes($0.version) }
         return writes.contains {
             !(hasSeenCopy && $0.rank < .write) && !context.includes($0.version)
                 && transaction.earlierProgress.includes($0.version)
@@ -230,6 +237,7 @@ extension SharedDatabase {
         }
         var change = ParentChange(child, old: action.values, new: new, context: action.cause.context)
         (change.isRenumbering, change.isLocal) = (action.cause.isRenumbering, action.cause.isLocal || shared != nil)
+        change.isParking = action.cause.isParking
         guard let shared, let layout = shared.layout else { return change }
         let childKey = layout.key(of: action.values)
         // The statement may have run without the capture triggers.
@@ -241,7 +249,16 @@ extension SharedDatabase {
                 [shared.sqlID, .integer(CaptureTriggers.Event.update.rawValue)] + key)
         }
         if new == nil, let row = try shownRow(childKey, of: shared) {
-            try recordLostRow(row.shown, row)
+            var shown = row.shown
+            if action.cause.origin != nil, let id = shared.description.column(named: key.childColumns[0]),
+                let value = row[shown: id], let number = value.referencedID?.integer, number > 0,
+                try connection.hasRows(
+                    "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", [value])
+            {
+                // Restoring the row must not give it to the parent that has taken the id.
+                shown[id] = value.referring(to: .integer(-number))
+            }
+            try recordLostRow(shown, row)
             // The conflicts of its cells end with the row.
             for loser in row.state.losers where loser.column < row.shown.count {
                 var values = row.shown

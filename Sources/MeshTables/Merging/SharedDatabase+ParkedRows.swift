@@ -51,8 +51,9 @@ extension SharedDatabase {
     /// Places the rows that their tables refused at first, and parks those that lose together with their children.
     ///
     /// - Parameter writers: The writers of the tables with changed rows, parents first.
+    /// - Returns: These writers, and those of further tables in which children were parked.
     @_optimize(none)
-    func resolveConflicts(_ writers: [TableWriter]) throws(TablesError) {
+    func resolveConflicts(_ writers: [TableWriter]) throws(TablesError) -> [TableWriter] {
         // The outcome is found without triggers and undone, so that the triggers only see what really changes.
         try connection.run("SAVEPOINT mesh_trial")
         for writer in writers { try writer.decide() }
@@ -63,6 +64,24 @@ extension SharedDatabase {
             for (target, reason) in writer.trial.losers { try writer.park(target, reason) }
         }
         for writer in all { try writer.placeWinners() }
+        return all
+    }
+
+    /// Parks or returns a row without letting the application's triggers change its children in unshared tables.
+    @_optimize(none)
+    func keepingChildren(of table: Table, _ body: () throws(TablesError) -> Void) throws(TablesError) {
+        var names: [String] = []
+        for key in foreignKeys where key.parent == table.name.folded && table.layout?.hasTriggers == true {
+            for event in ["INSERT", "UPDATE", "DELETE"] where sharedTable(named: key.child) == nil {
+                let name = "mesh_keep_\(names.count)"
+                try connection.run(
+                    "CREATE TEMP TRIGGER \(name) BEFORE \(event) ON main.\(quoted(key.child)) "
+                        + "BEGIN SELECT RAISE(IGNORE); END")
+                names.append(name)
+            }
+        }
+        defer { for name in names { try? connection.run("DROP TRIGGER IF EXISTS temp.\(name)") } }
+        try body()
     }
 
     /// Adds the descendants of the losers to the losers, and returns the writers with those of further tables.

@@ -56,8 +56,9 @@ extension SharedDatabase {
             changes += try runActionsOnLocalTables(writer.takeParentChanges())
         }
         if writers.contains(where: { !$0.refused.isEmpty }) {
-            try resolveConflicts(writers)
-            for writer in writers { changes += try runActionsOnLocalTables(writer.takeParentChanges()) }
+            for writer in try resolveConflicts(writers) {
+                changes += try runActionsOnLocalTables(writer.takeParentChanges())
+            }
         }
         transaction.takeChangedRows { _ in true }
         try publish()

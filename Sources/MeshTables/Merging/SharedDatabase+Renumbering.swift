@@ -150,7 +150,7 @@ extension SharedDatabase {
             for field in layout.fields {
                 guard let former = field.idSource.flatMap({ numbers[$0] }) else { continue }
                 // One query per column reads a table without an index on it only once.
-                let list = former.compactMap { $0.number.integer }.map { "\($0)" }.joined(separator: ", ")
+                let list = former.compactMap { $0.number.integer }.map { "\($0), \"\($0)\"" }.joined(separator: ", ")
                 let query = """
                     SELECT \(layout.definition.keyNames.quotedList) FROM \(layout.quotedName)
                     WHERE \(quoted(field.name)) IN (SELECT value FROM json_each(?))

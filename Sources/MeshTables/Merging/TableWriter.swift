@@ -141,7 +141,9 @@ final class TableWriter {
         }
         for row in deleted {
             if let key = row.shownKey {
-                try run(deletion, key)
+                // After a change that capture missed, a key that is only equal under a collation may be another row's.
+                let isExact = layout.hasAutomaticIDs || layout.definition.uniqueConstraints.isEmpty
+                if isExact ? true : try connection.row(key, layout) != nil { try run(deletion, key) }
                 try recordParentChange(of: row, to: nil)
                 row.shownKey = nil
             }
@@ -194,7 +196,14 @@ final class TableWriter {
         let row = target.row
         do throws(TablesError) {
             if row.shownKey == nil {
-                try run(insertion, target.values)
+                if parked[row.id] != nil, let former = row[shown: table.key[0]] {
+                    try database.keepingChildren(of: table) { () throws(TablesError) in
+                        try run(insertion, target.values)
+                    }
+                    recordParking(target.values, id: former, isReturn: true)
+                } else {
+                    try run(insertion, target.values)
+                }
                 try recordArrival(of: row, target.values, isRenumbered: row.state.has(.number, Entry.wholeRow))
             } else if let key = row.shownKey, !target.changed.isEmpty {
                 // An index that triggers keep by id must follow a renumbering, even if they ignore updates of the id.
@@ -259,8 +268,13 @@ final class TableWriter {
             try database.recordLostRow(row.shown, row)
             database.transaction.touchedTables.insert(table.id)
         }
-        if let key = row.shownKey { try run(deletion, key) }
-        (row.shownKey, row.shown) = (nil, [])
+        if let key = row.shownKey {
+            try database.keepingChildren(of: table) { () throws(TablesError) in try run(deletion, key) }
+            recordParking(shownValues(of: row), id: key[0], isReturn: false)
+            // A row that was in the table keeps its id, by which its children are found when it returns.
+            (row.shownKey, row.shown) = (nil, [])
+            row[shown: table.key[0]] = .some(key[0])
+        }
         try database.save(row)
         let earlier = parked.updateValue(reason, forKey: row.id)
         guard earlier != reason else { return }
@@ -288,6 +302,17 @@ final class TableWriter {
         if layout.hasAutomaticIDs, values == nil { change.origin = try row.id.parts(count: 1).origins.first ?? 0 }
         parentChanges.append(change)
         if let values, change.isRenumbering { try recordArrival(of: row, values, isRenumbered: true) }
+    }
+
+    /// Negates the references to a row while it is parked, because SQLite may give its id to another.
+    private func recordParking(_ values: [SQLValue], id: SQLValue, isReturn: Bool) {
+        guard isParent, layout.hasAutomaticIDs, let id = id.integer, id > 0 else { return }
+        var negated = values
+        negated[layout.key[0]] = .integer(-id)
+        var change = ParentChange(
+            layout.definition, old: isReturn ? negated : values, new: isReturn ? values : negated, context: nil)
+        (change.isRenumbering, change.isParking) = (true, true)
+        parentChanges.append(change)
     }
 
     private func recordArrival(of row: Row, _ values: [SQLValue], isRenumbered: Bool) throws(TablesError) {

@@ -50,6 +50,26 @@ extension SQLValue {
         }
     }
 
+    /// The integer id to which the value refers, which a column of another type holds as text or as a real number.
+    var referencedID: SQLValue? {
+        switch self {
+        case .integer: self
+        case .real(let value): Int64(exactly: value).map { .integer($0) }
+        case .text(let text): text.count > 20 ? .none : string.flatMap { Int64($0) }.map { .integer($0) }
+        case .null, .blob: .none
+        }
+    }
+
+    /// Returns a reference to an id, which is this value or else has its storage class.
+    func referring(to id: SQLValue) -> SQLValue {
+        guard referencedID != .some(id), let number = id.integer else { return self }
+        return switch self {
+        case .real: .real(Double(number))
+        case .text: SQLValue("\(number)")
+        case .integer, .null, .blob: id
+        }
+    }
+
     private var number: Double? {
         switch self {
         case .integer(let value): Double(value)

@@ -55,7 +55,7 @@ extension SharedDatabase {
         if let id = vanished.first(where: { !ids.contains($0) }), let index = ids.firstIndex(of: nil) {
             let (name, new) = (table.columns[id].names.current, definition.columns[index].name)
             notify(
-                "\(table.name).\(new) counts as a new column and not as \(name) renamed, because they have too few values in common"
+                "\(table.name).\(new) counts as a new column and not as \(name) renamed, because its values do not show that"
             )
         }
         return ids
@@ -98,8 +98,10 @@ extension SharedDatabase {
         let isInPlace = hasPlace && table.records[id].affinity == definition.columns[index].affinity
         // The values of a counter or set may all have changed since the rebuild.
         if isInPlace, !isAwaited, table.columns[id].rule != .lastWriterWins { return true }
-        // Taking a column without values for a new one loses nothing, whereas a wrong guess mixes two columns.
-        guard hasOwnValue || !equal.isEmpty else { return false }
+        // Taking a column for a new one loses nothing, whereas a wrong guess mixes two. One value may be a backfill.
+        let values = Set(sample.map { $0.after[index] })
+        let isDistinctive = values.count > 1 || sample.count == 1 && hasOwnValue && values.isDisjoint(with: [0, 1, ""])
+        guard isDistinctive || table.columns[id].names.former.contains(name) else { return false }
         return equal.count >= different && (isInPlace && !isAwaited || Set(equal).count > 1)
     }
 

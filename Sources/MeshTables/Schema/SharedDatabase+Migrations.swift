@@ -26,6 +26,7 @@ extension SharedDatabase {
                 table, definition, tracked: tracker.map { CaptureTriggers.trackedColumns(in: $0.sql) })
             migrations[found.id] = migration
             guard let request = requests[table.id] else { continue }
+            migrations[found.id]?.wasUnshared = true
             for id in found.presentColumns where !found.key.contains(id) {
                 found.columns[id].rule = request.rule(of: found.columns[id].names.current)
                 found.records[id].hasOtherRule = false

@@ -48,10 +48,7 @@ extension SharedDatabase {
             let isKept = 2 * common >= columns.count ? equal >= different : equal > 0 && different == 0
             if isKept { kept += 1 } else { missing += 1 }
         }
-        guard kept + missing == 0 else { return kept > 0 && missing <= max(1, kept / 10) }
-        // Without rows, only distinctive columns tell, and only at the moment at which the table vanishes.
-        return table.description.presence == .present && common >= table.key.count + 2
-            && 2 * common > max(columns.count, other.columns.count)
+        return kept > 0 && missing <= max(1, kept / 10)
     }
 
     /// Returns the keys of the rows that may have changed since they were last collected.

@@ -83,7 +83,9 @@ extension SharedDatabase {
     /// Returns the key that a row should have in its table.
     func key(of row: Row) throws(TablesError) -> [SQLValue] {
         var (key, origins) = try row.id.parts(count: row.table.key.count)
-        for index in origins.indices { key[index] = try number(of: origins[index]) ?? key[index] }
+        for index in origins.indices {
+            key[index] = try number(of: origins[index]).map(key[index].referring) ?? key[index]
+        }
         return key
     }
 
@@ -111,8 +113,9 @@ extension SharedDatabase {
 
     /// Returns the value that a cell has if an entry wins.
     func value(of entry: Entry, in state: RowState) throws(TablesError) -> SQLValue {
+        if let number = try number(of: entry.tag) { return entry.value.referring(to: number) }
         guard case .integer(let base) = entry.value else { return entry.value }
-        return try number(of: entry.tag) ?? .integer(base &+ state.sum(entry.column))
+        return .integer(base &+ state.sum(entry.column))
     }
 
     /// Returns the values of all columns of a row by ID.

@@ -230,4 +230,41 @@ import Testing
         try FileManager.default.moveItem(atPath: computers.path("copy"), toPath: computers.path("a"))
         #expect(throws: TablesError.replaced) { try computers["a"].progress }
     }
+
+    @Test(arguments: ["TEXT", "REAL", "INT"], [false, true])
+    func `References of any type follow a parent, even one that is shared later`(type: String, isLate: Bool) throws {
+        let computers = try Computers(
+            "CREATE TABLE p (id INTEGER PRIMARY KEY, u); CREATE TABLE c (k TEXT PRIMARY KEY, p \(type) REFERENCES p)",
+            isLate ? ["c"] : ["c", "p"])
+        for name in ["a", "b"] {
+            try computers.commit(name, "INSERT INTO p (u) VALUES ('\(name)'); INSERT INTO c VALUES ('\(name)', 1)")
+        }
+        for name in ["b", "a"] {
+            try computers.sync()
+            try computers[name].share(["p"])
+        }
+        try computers.expect("SELECT k, u FROM c JOIN p ON p.id = c.p ORDER BY k", "a|a b|b")
+        #expect(try computers["a"].digests().tables == computers["b"].digests().tables)
+    }
+
+    @Test func `The conflict of a deleted child does not refer to the row that has taken its parent's id`() throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE p (id INTEGER PRIMARY KEY, u); INSERT INTO p VALUES (1, 'old');
+            CREATE TABLE c (k TEXT PRIMARY KEY, p REFERENCES p ON DELETE CASCADE)
+            """, ["p", "c"])
+        try computers.commit("a", "DELETE FROM p; INSERT INTO p (u) VALUES ('new')")
+        try computers.commit("b", "INSERT INTO c VALUES ('k', 1)")
+        try computers.expect("SELECT count(*) FROM c", "0")
+        #expect(try computers["b"].conflicts.map { $0.lost } == [["k", -1]])
+    }
+
+    @Test func `A row that replaces one of an append-only table is listed`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id INT PRIMARY KEY, v); INSERT INTO t VALUES (1, 'old')",
+            [SharedTable("t", isAppendOnly: true)])
+        try computers.run("a", "REPLACE INTO t VALUES (1, 'new')")
+        try computers.expect("SELECT v FROM t", "old")
+        #expect(try computers["a"].conflicts.map { $0.lost } == [[1, "new"]])
+    }
 }

@@ -80,11 +80,12 @@ import Testing
             DROP TABLE t; ALTER TABLE new RENAME TO t
             """
         try computers.commit("a", rebuild)
-        try computers.run("a", "UPDATE t SET public = 'P'" + (value == "0" ? "" : " WHERE id = 'k'"))
-        if value == "NULL" { try computers.run("b", "UPDATE t SET n = 'private' WHERE id = 'l'") }
-        try computers.sync()
+        try computers.run("a", "UPDATE t SET public = 'P' WHERE id = 'k'")
+        try computers.run("b", "UPDATE t SET n = 'private' WHERE id = 'l'")
+        try computers.expect("SELECT count(*) FROM t", "2")
+        #expect(computers.text("a", "SELECT count(*) FROM t WHERE public = 'private'") == "0")
         try computers.run("b", rebuild)
-        try computers.expect("SELECT * FROM t ORDER BY id", "k|milk|P l|tea|" + (value == "0" ? "P" : ""))
+        try computers.expect("SELECT * FROM t ORDER BY id", "k|milk|P l|tea|" + (value == "0" ? "0" : ""))
     }
 
     @Test(arguments: [false, true])
@@ -94,6 +95,12 @@ import Testing
         try computers.run("a", "CREATE TABLE u (id TEXT PRIMARY KEY, title, n); INSERT INTO u SELECT \(values) FROM t")
         if isOlder { try computers.sync() }
         try computers.run("a", "DROP TABLE t")
+        #expect(try computers["a"].sharedTables == [])
+    }
+
+    @Test func `A new table with the columns of an empty one that is dropped is not shared`() throws {
+        let computers = try Computers(Self.schema + "DELETE FROM t", ["t"])
+        try computers.run("a", "DROP TABLE t; CREATE TABLE u (id TEXT PRIMARY KEY, title, n, secret)")
         #expect(try computers["a"].sharedTables == [])
     }
 
@@ -234,7 +241,7 @@ import Testing
         try computers.commit("a", "REPLACE INTO t VALUES ('k', 'oat', 5); DELETE FROM t WHERE id = 'l'")
         for step in steps { try computers.commit("a", step) }
         try computers.run("b", steps.joined(separator: "; "))
-        // Without rows, an id and one more column are too little to recognize the table.
+        // A table is only recognized by its rows.
         if !hasRows { try computers["b"].share(["u"]) }
         try computers.expect("SELECT * FROM u", "k|5")
     }
@@ -248,6 +255,17 @@ import Testing
         try computers["a"].share(["t"])
         try computers.expect("SELECT * FROM t", "k|a|1")
         #expect(Set(try computers["a"].conflicts.map { $0.lost }) == [["b"], ["l", "b", 2]])
+    }
+
+    @Test func `What is changed while a table is not shared conflicts with nothing that the table showed`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        try computers.run("b", "UPDATE t SET title = 'b'")
+        try computers.sync()
+        try computers["a"].unshare("t")
+        try computers.run("a", "UPDATE t SET title = 'a'; DELETE FROM t WHERE id = 'l'")
+        try computers["a"].share(["t"])
+        try computers.expect("SELECT * FROM t", "k|a|1")
+        #expect(try computers["a"].conflicts == [])
     }
 
     @Test func `A parked row returns when its index is dropped`() throws {

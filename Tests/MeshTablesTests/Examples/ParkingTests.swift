@@ -53,4 +53,42 @@ import Testing
         try computers.expect("SELECT count(*) FROM t", "0")
         #expect(try computers["a"].parkedRows.count == 2)
     }
+
+    private static let collision: String =
+        "CREATE TABLE t (id INTEGER PRIMARY KEY, u UNIQUE); INSERT INTO t VALUES (1, 'x'), (2, 'y');"
+
+    private func parkSecondRow(_ computers: Computers) throws {
+        try computers.commit("a", "UPDATE t SET u = 'k' WHERE id = 2")
+        try computers.commit("b", "UPDATE t SET u = 'k' WHERE id = 1")
+        try computers.expect("SELECT * FROM t", "1|k")
+    }
+
+    @Test func `Unshared children outlast the triggers of a parked row, and a row that takes its id`() throws {
+        let computers = try Computers(
+            Self.collision + """
+                CREATE TABLE local (t REFERENCES t, v); INSERT INTO local VALUES (2, 'note');
+                CREATE TRIGGER tidy AFTER DELETE ON t BEGIN DELETE FROM local WHERE t = OLD.id; END;
+                CREATE TRIGGER start AFTER INSERT ON t BEGIN INSERT INTO local VALUES (NEW.id, 'start'); END;
+                """, ["t"])
+        try parkSecondRow(computers)
+        try computers.commit("a", "INSERT INTO t (u) VALUES ('new')")
+        try computers.sync()
+        try computers.run("b", "UPDATE t SET u = 'x' WHERE id = 1")
+        try computers.expect("SELECT u, v FROM local LEFT JOIN t ON id = t ORDER BY u", "k|note new|start")
+    }
+
+    @Test func `A row that is parked while a required column is added can return`() throws {
+        let computers = try Computers(Self.collision, ["t"])
+        try parkSecondRow(computers)
+        for name in ["a", "b"] {
+            try computers.commit(
+                name,
+                """
+                CREATE TABLE new (id INTEGER PRIMARY KEY, u UNIQUE, w NOT NULL); INSERT INTO new SELECT *, 7 FROM t;
+                DROP TABLE t; ALTER TABLE new RENAME TO t
+                """)
+        }
+        try computers.run("b", "UPDATE t SET u = 'x' WHERE id = 1")
+        try computers.expect("SELECT * FROM t ORDER BY id", "1|x|7 2|k|7")
+    }
 }

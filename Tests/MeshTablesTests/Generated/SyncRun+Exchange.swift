@@ -99,6 +99,7 @@ extension SyncRun {
         log(nil, "-- capture missed changes")
         for replica in replicas where try replica.database().captureMissedChanges() > 0 {
             marks.insert(.missedChangeFound)
+            tracker.resolveConflicts(at: replica.index)
         }
         try sync()
     }

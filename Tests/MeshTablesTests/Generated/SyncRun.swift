@@ -170,7 +170,7 @@ final class SyncRun {
     func collect(at replica: Replica) throws {
         try shareAgain(at: replica)
         let database = try replica.database()
-        if hasBypassedCapture { _ = try database.captureMissedChanges() }
+        if hasBypassedCapture, try database.captureMissedChanges() > 0 { tracker.resolveConflicts(at: replica.index) }
         _ = try database.progress
         try database.flushBookkeeping()
     }
@@ -206,11 +206,13 @@ final class SyncRun {
         if plain !== application {
             let isLibrary = transaction.route == .library
             let errors = isLibrary ? run(transaction, through: try replica.database()) : application.run(transaction)
-            guard isLibrary ? errors.count == expected.count : errors == expected else {
+            // With a `BEFORE` trigger, SQLite checks the types of a strict table before its other constraints.
+            let isAlike = errors.elementsEqual(expected) { isLibrary || $0 == $1 || $0.hasPrefix("cannot store") }
+            guard isAlike else {
                 // Without a trigger, SQLite 3.40 lets `OR REPLACE` insert an orphan into a table that refers to itself.
-                if errors.contains("FOREIGN KEY constraint failed"),
-                    !plain.text("PRAGMA foreign_key_check").isEmpty
-                {
+                let selfReferences = "SELECT 1 FROM sqlite_schema, pragma_foreign_key_list(name) WHERE \"table\" = name"
+                let mayReplace = (transaction.statements + scenario.schema).contains { $0.contains("REPLACE") }
+                if errors.contains("FOREIGN KEY constraint failed"), mayReplace, !plain.text(selfReferences).isEmpty {
                     throw SyncFailure(.invalidScenario, "plain SQLite has not enforced a foreign key")
                 }
                 throw SyncFailure(.application, "\(replica.name) reports \(errors), and plain SQLite \(expected)")

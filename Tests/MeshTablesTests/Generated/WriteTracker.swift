@@ -19,6 +19,7 @@ struct WriteTracker {
         var mayReturn: Bool = false
         /// Whether a replica has listed the value in a lost row, or as a conflict that it may since have resolved.
         var isListed: Bool = false
+        var isPreexisting: Bool = false
     }
 
     /// The marker of the parent that a child's author chose, and that of the parent which it joins instead.
@@ -50,7 +51,7 @@ struct WriteTracker {
     }
 
     /// Lets the conflicts that a replica lists disappear, as they may if it writes or is restored.
-    private mutating func resolveConflicts(at replica: Int) {
+    mutating func resolveConflicts(at replica: Int) {
         for value in openConflicts[replica] ?? [] { writes[value]?.isListed = true }
     }
 
@@ -71,7 +72,7 @@ struct WriteTracker {
         let (old, new) = (uniqueValues(in: before), uniqueValues(in: after))
         for (value, column) in new where writes[value] == nil {
             let mayBeLost = !isCaptured || knownColumns?.contains(column) == false
-            writes[value] = Write(column: column, author: replica, mayBeLost: mayBeLost)
+            writes[value] = Write(column: column, author: replica, mayBeLost: mayBeLost, isPreexisting: before.isEmpty)
         }
         for (value, column) in old {
             if new[value] == nil, !hasTriggers, scenario.markers.contains(column) {
@@ -100,7 +101,12 @@ struct WriteTracker {
             if checksIdentity, let column = conflict.column.flatMap({ scenario.ids[$0] }),
                 scenario.markers.contains(column)
             {
-                throw SyncFailure(.rowIdentity, "two inserted rows were merged: \(conflict)")
+                // Rows from before the sharing are copies if they have the same id and unique text.
+                let isCopy = conflict.lost.compactMap(Self.uniqueValue).contains { writes[$0]?.isPreexisting == true }
+                guard isCopy, scenario.schema.joined().contains("UNIQUE") else {
+                    throw SyncFailure(.rowIdentity, "two inserted rows were merged: \(conflict)")
+                }
+                checksIdentity = false
             }
         }
     }
