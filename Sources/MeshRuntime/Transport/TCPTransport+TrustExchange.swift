@@ -131,15 +131,16 @@ extension TCPTransport {
                         let peer = peers[contact.key.id], peer.link == nil,
                         known.address == nil || peer.failures > 3
                     else { continue }
-                } else if isUnrestricted {
-                    fresh.append(item)
-                } else {
+                } else if !isUnrestricted {
                     if contact.key != identity.publicKey, !trust.isRevoked(contact.key) {
                         reportIgnored("the admission of \(contact.key.id)", from: sender.id)
                     }
                     continue
                 }
+                let isNew = trust[contact.key.id] == nil
                 guard trust.learn(contact) else { continue }
+                // A key that is refused, such as a revoked one, would be new each time, and circulate forever.
+                if isNew { fresh.append(item) }
                 syncPeer(contact.key.id)
                 hasNewTrust = true
             }

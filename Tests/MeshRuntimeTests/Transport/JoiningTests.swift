@@ -56,6 +56,31 @@ struct JoiningTests {
         #expect((0..<3).map { isShutOut(network.events(of: $0)) } == [false, false, true])
     }
 
+    @Test("A revoked key that a node still trusts does not circulate among the others")
+    func outdatedIntroduction() throws {
+        let identities = (0..<4).map { _ in Identity() }
+        let gone = Identity().publicKey
+        var addresses: [Address?] = [nil, nil, nil, nil]
+        let network = try LocalNetwork(identities.map(\.publicKey.id)) { index in
+            let peers = (0..<4).filter { $0 != index }.map {
+                Contact(key: identities[$0].publicKey, address: addresses[$0])
+            }
+            var made = try node(identities[index], peers)
+            if index < 3 { made.revoke(gone) }
+            addresses[index] = made.address
+            return made
+        }
+        network.stop(3)
+        #expect(network.move { network.isLinked(0, with: 1) && network.isLinked(1, with: 2) })
+        #expect(network.move { network.isLinked(0, with: 2) })
+        try network.restart(3)
+        _ = network.with(3) { $0.learn(Contact(key: gone, address: nil)) }
+        #expect(network.move { (0..<3).allSatisfy { network.isLinked(3, with: $0) } })
+        for _ in 0..<500 { network.move() }
+        let sent = try #require(network.with(0) { $0.counters.bytesSent })
+        #expect(sent < 20_000)
+    }
+
     private func isShutOut(_ events: [TransportEvent]) -> Bool {
         events.contains { if case .shutOut = $0 { true } else { false } }
     }
