@@ -15,7 +15,7 @@ package struct ChannelFolder {
     /// Returns the channels below a node's log folder, in the order of their names.
     package static func all(below root: String) throws(FileError) -> [ChannelFolder] {
         var folders: [ChannelFolder] = []
-        for name in try ChannelStorage.names(in: root) {
+        for name in Set(try ChannelStorage.names(in: root) + recordedNames(in: root)).sorted() {
             let (parent, shortName) = ChannelDirectory.location(of: name, in: root)
             let statePath = ChannelDirectory.path(of: shortName, in: "\(parent)/channel-states") + ".state"
             var phase: ChannelMembership.Phase?
@@ -31,6 +31,14 @@ package struct ChannelFolder {
                     isRecovering: phase == .recovering))
         }
         return folders
+    }
+
+    /// The channels with data that the node has told its peers about, whose files may all be gone.
+    private static func recordedNames(in root: String) -> [Bytes] {
+        guard let owner = IncarnationHistory.nodes(in: root)?.owner,
+            let records = try? MembershipFile(in: root).read()[owner]
+        else { return [] }
+        return records.values.filter { $0.state == .stored && !$0.isSealed }.map(\.channel)
     }
 
     /// Whether the folder exists and has no file of a log, or is missing.

@@ -103,6 +103,16 @@ package final class IncarnationHistory: @unchecked Sendable {
         do { try history.save() } catch { throw .storage(error) }
     }
 
+    /// Returns the owner of a log folder and the nodes that it has been linked to; `nil` if the folder does not say.
+    package static func nodes(in folder: String) -> (owner: NodeID, peers: [NodeID])? {
+        guard let content = try? WholeFile.read("\(folder)/\(fileName)") else { return nil }
+        let lines = String(decoding: content, as: UTF8.self).split(separator: "\n").map { $0.split(separator: " ") }
+        func ids(_ name: Substring) -> [NodeID] {
+            lines.filter { $0.count > 1 && $0[0] == name }.compactMap { UInt64($0[1]) }.map { NodeID($0) }
+        }
+        return ids("owner").first.map { (owner: $0, peers: ids("peer")) }
+    }
+
     /// Creates the history in the log folder of a restored node, whose first start adds the owner.
     static func create(in folder: String, clusterID: UInt64) throws(FileError) {
         try write(line("cluster", clusterID, []), to: "\(folder)/\(fileName)")

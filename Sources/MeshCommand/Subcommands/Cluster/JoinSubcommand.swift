@@ -24,7 +24,7 @@ enum JoinSubcommand {
             FOLDER defaults to "node".
             The node gets its own key. Once it runs, every member trusts it, and it becomes a voter of the
             replicated log after catching up. If FOLDER contains a node whose token has expired, only its token and
-            the member's address are replaced.
+            the member's address are replaced. A node that has joined cannot move to another cluster.
             """,
         exitStatuses: [
             .success: "the folder was created, or its token was replaced",
@@ -57,6 +57,7 @@ enum JoinSubcommand {
             guard !token.isExpired(at: SystemClock.now.wall) else {
                 throw UsageError("this token has expired", hint: "\"mesh token\" on a member prints a new one")
             }
+            if Files.exists(folder.keyPath) { try folder.checkMayJoin(through: token.issuer) }
             if try NodeSetting.search(target).local != nil {
                 setting = ("discover", target)
             } else {

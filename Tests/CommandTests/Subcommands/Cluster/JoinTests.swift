@@ -27,6 +27,14 @@ struct JoinTests {
         defer { nodes.kill("d") }
         let written = try MeshCommand.run(["propose", "d", "put", "colour", "blue"], folder: nodes.folder)
         #expect(written.status == 0, "\(written.error)")
+
+        #expect(nodes.stop("d") == 0)
+        let other = try NodeProcesses(["x"])
+        #expect(other.leads("x", within: .seconds(20)))
+        let token = try MeshCommand.run(["token", "x"], folder: other.folder).output.split { $0.isWhitespace }
+        let foreign = try MeshCommand.run(["join", "d"] + token.map(String.init), folder: nodes.folder)
+        #expect(foreign.status == 2 && foreign.error.contains("has joined a cluster"), "\(foreign.error)")
+        #expect(try join("d", life: "1h").output.contains("token replaced"))
     }
 
     @Test("A message arrives with its sender, and one to nobody is refused")

@@ -41,4 +41,24 @@ struct WalChannelTests {
         let verdict = try mesh("wal verify a", status: 1)
         #expect(verdict.contains("records of this channel are gone") && verdict.contains("whole  a/log/channels/other"))
     }
+
+    @Test(
+        "The loss of all files of a channel shows in the verdict and in a backup",
+        arguments: [["channels-closed"], ["channels", "channel-states", "channels-closed"]])
+    func lostFolders(folders: [String]) throws {
+        let nodes = try NodeProcesses(["a"], options: ["--patience", "60s"])
+        func mesh(_ line: String) throws -> MeshCommand.Result {
+            try MeshCommand.run(line.split(separator: " ").map(String.init), folder: nodes.folder)
+        }
+        for line in ["append a chat lines x", "create a diary", "append a diary lines y --creator self"] {
+            #expect(try mesh("channel \(line)").status == 0)
+        }
+        #expect(nodes.stop("a") == 0)
+        #expect(try mesh("wal verify a").status == 0)
+        for folder in folders { try FileManager.default.removeItem(atPath: nodes.path("a/log/\(folder)")) }
+        let verdict = try mesh("wal verify a")
+        #expect(verdict.status == 1 && verdict.output.contains("diary  the records of this channel are gone"))
+        let backup = try mesh("backup --offline a saved")
+        #expect((backup.output + backup.error).contains("diary had lost records"))
+    }
 }

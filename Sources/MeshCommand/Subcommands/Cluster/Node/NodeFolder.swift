@@ -44,6 +44,18 @@ struct NodeFolder {
         try Files.replace(settingsPath, with: Array(text.utf8), isPrivate: true)
     }
 
+    /// Throws if the folder holds a member of a cluster in which it does not know this key.
+    func checkMayJoin(through issuer: PublicKey) throws {
+        let text = String(decoding: (try? Files.bytes(trustPath)) ?? [], as: UTF8.self)
+        let trusted = (try? Trust(own: identity().publicKey, text: text))?.contacts.map(\.key.id) ?? []
+        let linked = IncarnationHistory.nodes(in: logPath)?.peers ?? []
+        // A node trusts the issuer of its token before it has joined.
+        guard !linked.isEmpty || trusted.count > 1, !(linked + trusted).contains(issuer.id) else { return }
+        throw UsageError(
+            "\(path): this node has joined a cluster in which it does not know \(issuer.id), and would share its data",
+            hint: "join with a new folder; if the cluster is the same, run \"mesh keys \(path) --trust \(issuer)\"")
+    }
+
     /// Replaces the join settings of a node that has not joined yet, and keeps its other settings.
     ///
     /// - Returns: `false` if the settings contain no token, which means that the node needs none.

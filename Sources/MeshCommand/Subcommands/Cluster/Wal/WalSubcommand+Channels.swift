@@ -48,7 +48,8 @@ extension WalSubcommand {
             do { return try ChannelFolder.all(below: root) } catch { throw UsageError(error.description) }
         }
         let folders = ["channels", "channel-states", ChannelFolder.closedFolder]
-        if folders.contains(where: { Files.isFolder("\(path)/\($0)") == true }),
+        if folders.contains(where: { Files.isFolder("\(path)/\($0)") == true })
+            || Files.exists("\(path)/channel-members"),
             Files.exists("\(path)/lock") || hasLog(path)
         {
             return (path, try all(below: path))
