@@ -11,4 +11,4 @@ class Empty(Node):
         tell(timer="tick", after=1)
 
 
-run(Empty)
+run(Empty, shared=True)

@@ -31,22 +31,26 @@ class Node:
         self.peers: list[str] = [node for node in start["nodes"] if node != self.id]
 
 
-def run(node_class: type[Node]) -> None:
-    """Serves inputs until Mesh ends the process. What the program prints goes to standard error."""
+def run(node_class: type[Node], shared: bool = False) -> None:
+    """Serves inputs until Mesh ends the process. What the program prints goes to standard error.
+
+    With shared=True, one process serves all nodes, which is faster. They must then not change any global variable.
+    """
+    done = '{"done":true,"shared":true}\n' if shared else '{"done":true,"reusable":true}\n'
     output = open(sys.stdout.fileno(), "wb", closefd=False)
     sys.stdout = sys.stderr
     decode = json.JSONDecoder().raw_decode
-    node = None
+    nodes: dict[int, Node] = {}
     for text in sys.stdin.buffer:
         line = decode(text.decode())[0]
         if line["input"] == "start":
             if node_class.declaration is not None:
                 tell(declare=node_class.declaration)
-            node = node_class(line)
+            nodes[line.get("instance", 0)] = node_class(line)
         else:
-            getattr(node, line["input"])(line)
+            getattr(nodes[line.get("instance", 0)], line["input"])(line)
         # Each write can cost two context switches, so a step makes only one.
-        _effects.append('{"done":true,"reusable":true}\n')
+        _effects.append(done)
         output.write("\n".join(_effects).encode())
         output.flush()
         _effects.clear()

@@ -50,4 +50,4 @@ class Tags(Node):
         tell(state={"tags": {key: entry[2] for key, entry in self.entries.items() if entry[2] is not None}})
 
 
-run(Tags)
+run(Tags, shared=True)

@@ -1,6 +1,7 @@
 import CPages
 import Dispatch
 import Foundation
+import ProgramProtocol
 #if !WITHOUT_NODES
 import MeshRuntime
 #endif

@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 import Scenarios
 import Synchronization
 
@@ -9,7 +10,7 @@ struct CommandLineTool: Sendable {
     var name = "mesh"
     var customSubjects: [any Subject.Type] = []
     /// The protocols that a scenario can name: the custom ones, external programs, and channels.
-    private var named: [any Subject.Type] { customSubjects + [ProgramSubject.self, SimulatedChannelNode.self] }
+    private var named: [any Subject.Type] { customSubjects + [Programs.subject, SimulatedChannelNode.self] }
 
     private static let storage = Mutex(CommandLineTool())
 

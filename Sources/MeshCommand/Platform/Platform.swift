@@ -26,20 +26,6 @@ enum Platform {
         for number in [SIGINT, SIGTERM] { signal(number, handler) }
     }
 
-    /// Installs a handler for SIGINT and SIGTERM unless they already have one.
-    static func onUnhandledTerminationSignal(_ handler: @convention(c) (Int32) -> Void) {
-        for number in [SIGINT, SIGTERM] {
-            var present = sigaction()
-            guard unsafe sigaction(number, nil, &present) == 0 else { continue }
-            #if canImport(Darwin)
-            let isFree = unsafe present.__sigaction_u.__sa_handler == nil
-            #else
-            let isFree = unsafe present.__sigaction_handler.sa_handler == nil
-            #endif
-            if isFree { signal(number, handler) }
-        }
-    }
-
     /// Replaces this process with another program, which then receives its signals and sets its exit status.
     ///
     /// - Parameter words: The name of the program, then its arguments.

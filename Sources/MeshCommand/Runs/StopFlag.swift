@@ -1,4 +1,5 @@
 import Foundation
+import ProgramProtocol
 import Synchronization
 
 /// The number of SIGINT and SIGTERM signals received.
@@ -57,7 +58,7 @@ enum Interruption {
     static func exitOnSignals() {
         // There is no program yet; this allocates the table, which a signal handler must not do.
         ProcessGroups.killAll()
-        Platform.onUnhandledTerminationSignal { Interruption.exit(128 + $0) }
+        ProcessGroups.onUnhandledTerminationSignal { Interruption.exit(128 + $0) }
     }
 
     /// Ends the process if it is still running when the grace period after a signal is over.

@@ -1,11 +1,9 @@
 import Foundation
 import Testing
 
-private let hasPython = ["/usr/bin", "/usr/local/bin", "/bin"].contains {
-    FileManager.default.isExecutableFile(atPath: "\($0)/python3")
-}
-
-@Suite("A program passes only with positive evidence", .enabled(if: hasPython, "Python is missing: install python3"))
+@Suite(
+    "A program passes only with positive evidence",
+    .enabled(if: SystemPython.isInstalled, "Python is missing: install python3"))
 struct ProgramEvidenceTests {
     /// A stepped program whose first argument says what it does wrong; one that `floods` a set is correct.
     private static let program = """
@@ -58,7 +56,9 @@ struct ProgramEvidenceTests {
     private func replay(_ mode: String, _ lines: String, _ check: (MeshCommand.Result) -> Void) throws {
         try MeshCommand.withFile(Self.program) { program in
             let head = "scenario \"t\"\nformat 2\nseed 1\nduration 5s\ncluster\n  nodes 3\n"
-            try MeshCommand.withFile(head + "  run program \"python3 \(program) \(mode)\"\n" + lines + "\n") { path in
+            try MeshCommand.withFile(
+                head + "  run program \"\(SystemPython.command) \(program) \(mode)\"\n" + lines + "\n"
+            ) { path in
                 check(try MeshCommand.run("replay", path))
             }
         }

@@ -1,11 +1,6 @@
 import Foundation
 import Testing
 
-/// Whether a program of the system can be started.
-private func has(_ program: String) -> Bool {
-    ["/usr/bin", "/usr/local/bin", "/bin"].contains { FileManager.default.isExecutableFile(atPath: "\($0)/\(program)") }
-}
-
 /// Writes an executable program into a temporary folder and passes its path to the closure.
 private func withProgram(_ text: String, _ body: (String) throws -> Void) throws {
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("mesh-\(UUID().uuidString)")
@@ -17,17 +12,21 @@ private func withProgram(_ text: String, _ body: (String) throws -> Void) throws
     try body(file.path)
 }
 
-@Suite("Programs of any language", .serialized, .enabled(if: has("python3"), "Python is missing: install python3"))
+@Suite(
+    "Programs of any language", .serialized,
+    .enabled(if: SystemPython.isInstalled, "Python is missing: install python3"))
 struct ProgramTests {
     @Test("A store in Python is replayed, and its deliberate bug is found and shrunk")
     func python() throws {
         let words = ["replay", "Examples/programs/python.mesh", "--seed", "1", "--json"]
-        let first = try MeshCommand.run(words)
+        let first = try MeshCommand.run(words, environment: SystemPython.environment)
         #expect(first.status == 1)
         #expect(first.output.contains("\"linearizable\""))
-        #expect(try MeshCommand.run(words).output == first.output, "the same seed gives the same digest")
+        let second = try MeshCommand.run(words, environment: SystemPython.environment)
+        #expect(second.output == first.output, "the same seed gives the same digest")
         let shrunk = try MeshCommand.run(
-            "shrink", "Examples/programs/python.mesh", "--seed", "1", "--budget", "20")
+            ["shrink", "Examples/programs/python.mesh", "--seed", "1", "--budget", "20"],
+            environment: SystemPython.environment)
         #expect(shrunk.output.contains("run program \"python3 Examples/programs/node.py\""))
     }
 
@@ -46,7 +45,7 @@ struct ProgramTests {
 
     /// A store on one node that remembers the answers of sessions, and counts the messages of its peers by their type.
     private static let keeper = """
-        #!/usr/bin/env python3
+        #!\(SystemPython.command)
         import json, sys
         def tell(**effect): print(json.dumps(effect))
         store, answers, got = {}, {}, {"ping": 0, "pong": 0, "writes": 0}
@@ -120,7 +119,7 @@ struct ProgramTests {
     @Test("A stepped program serves Maelstrom's workloads, and nodes that never communicate are reported")
     func calls() throws {
         let program = """
-            #!/usr/bin/env python3
+            #!\(SystemPython.command)
             import json, sys
             values = []
             for line in sys.stdin:
@@ -152,7 +151,7 @@ struct ProgramTests {
     @Test("The debugger goes back, though a process cannot")
     func debugger() throws {
         let debug = try MeshCommand.run(
-            ["debug", "Examples/programs/python.mesh", "--seed", "12"],
+            ["debug", "Examples/programs/python.mesh", "--seed", "12"], environment: SystemPython.environment,
             input: "step 60\nback 30\nstep 30\nquit\n")
         #expect(debug.status == 0)
         #expect(!debug.output.contains("program-contract"))
@@ -172,7 +171,7 @@ struct ProgramTests {
         ])
     func check(step: String, status: Int32, text: String) throws {
         let program = """
-            #!/usr/bin/env python3
+            #!\(SystemPython.command)
             import sys, time
             for line in sys.stdin:
                 if '"request"' in line:
@@ -211,9 +210,9 @@ private func replay(_ command: String, _ nodes: Int, _ lines: String, _ options:
 
 @Suite(
     "Programs for Maelstrom in scenarios", .serialized,
-    .enabled(if: has("python3"), "Python is missing: install python3"))
+    .enabled(if: SystemPython.isInstalled, "Python is missing: install python3"))
 struct MaelstromScenarioTests {
-    private static let program = "python3 Examples/programs/broadcast.py"
+    private static let program = "\(SystemPython.command) Examples/programs/broadcast.py"
 
     @Test("A value that is sent once misses a node that was cut off, and one that is resent does not")
     func broadcast() throws {
@@ -228,7 +227,7 @@ struct MaelstromScenarioTests {
             """
         let once = try replay(Self.program, 3, lines)
         #expect(once.status == 1, "\(once.output)")
-        #expect(once.output.contains("acknowledged values, such as"), "\(once.output)")
+        #expect(once.output.contains("was acknowledged, and a final read does not have it"), "\(once.output)")
         let again = try replay(Self.program + " --again", 3, lines)
         #expect(again.status == 0, "\(again.output)")
     }
@@ -253,7 +252,7 @@ struct MaelstromScenarioTests {
     @Test("A request that a node passes on as it is may be answered by another one")
     func passing() throws {
         let program = """
-            #!/usr/bin/env python3
+            #!\(SystemPython.command)
             import json, sys
             store = {}
             def send(source, to, body):

@@ -15,7 +15,7 @@ enum ModuleGraph {
         "COpenSSL": [],
         "MeshDriver": ["MeshCore"],
         "MeshHTTP": [],
-        "ProgramProtocol": ["MeshCore"],
+        "ProgramProtocol": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": ["MeshCore", "MeshDriver", "MeshHTTP", "CLinux", "COpenSSL"],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],

@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 import Scenarios
 import Simulator
 
@@ -44,7 +45,7 @@ enum ShrinkSubcommand {
         }
         let file = try Files.read(scenarioPath(path))
         // With a real-time program, each run takes as long as the scenario's duration.
-        let defaultBudget = ProgramSubject.isInRealTime(file.scenario) ? "2min" : "2000"
+        let defaultBudget = Programs.isInRealTime(file.scenario) ? "2min" : "2000"
         let (runs, time) = try budget(arguments.value("--budget") ?? defaultBudget)
         let seeds = try arguments.value("--seed").map { try OptionValueParser.seeds($0) } ?? file.scenario.seeds
         let stop = StopFlag()

@@ -1,4 +1,5 @@
 import Foundation
+import ProgramProtocol
 import Scenarios
 
 /// `mesh check`: reports errors in scenario files without running them.

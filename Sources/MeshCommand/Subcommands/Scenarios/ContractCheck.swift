@@ -1,4 +1,5 @@
 import MeshCore
+import ProgramProtocol
 import Scenarios
 import Simulator
 
@@ -111,13 +112,17 @@ enum ContractCheck {
     /// - Parameter isLast: Whether the scenario has several nodes, and so should test every declared property.
     private static func check(_ scenario: Scenario, _ title: String, isLast: Bool) -> ExitStatus? {
         var first = scenario.run(seed: 1, trace: .jsonLines)
-        var second = scenario.run(seed: 1, trace: .jsonLines)
         _ = first.advance()
         if let violation = first.report.violation { return printViolation(violation, in: title) }
         for case .broken(let violation) in first.report.outcomes.map(\.result) {
             return printViolation(violation, in: title)
         }
-        _ = second.advance()
+        // Nodes that share a process must not share any state, so separate processes must give the same run.
+        var second = Programs.withSeparateProcesses {
+            var run = scenario.run(seed: 1, trace: .jsonLines)
+            _ = run.advance()
+            return run
+        }
         guard first.report.digest == second.report.digest else {
             return printDifference(first.takeTrace(), second.takeTrace(), in: title)
         }
@@ -143,6 +148,7 @@ enum ContractCheck {
             for line in [pair.0, pair.1] { Terminal.print("    \(String(decoding: line, as: UTF8.self))") }
         }
         Terminal.print("  take time and random numbers from the inputs, and iterate over maps and sets in sorted order")
+        Terminal.print("  if the process is \"reusable\" or \"shared\", keep no state outside of a node")
         return .notDeterministic
     }
 
@@ -157,6 +163,6 @@ enum ContractCheck {
         Terminal.print("\(Terminal.red("wrong")) \(title)")
         Terminal.print("  \(violation.text)")
         for evidence in violation.evidence { Terminal.print("    \(evidence.text)") }
-        return violation.property == ProgramChecker.contract ? .contractViolation : .failure
+        return violation.property == Programs.contract ? .contractViolation : .failure
     }
 }

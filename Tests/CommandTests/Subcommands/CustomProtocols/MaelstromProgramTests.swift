@@ -1,10 +1,6 @@
 import Foundation
 import Testing
 
-private let hasPython = ["/usr/bin", "/usr/local/bin", "/bin"].contains {
-    FileManager.default.isExecutableFile(atPath: "\($0)/python3")
-}
-
 /// A temporary folder with a program named `node`, in which `mesh` runs.
 private final class TestFolder {
     let url = FileManager.default.temporaryDirectory.appendingPathComponent("mesh-\(UUID().uuidString)")
@@ -21,7 +17,7 @@ private final class TestFolder {
     convenience init(change: String = "pass") throws {
         try self.init(
             program: """
-                #!/usr/bin/env -S python3 -S
+                #!\(SystemPython.command)
                 import json, os, select, sys
                 def send(dest, **body): print(json.dumps({"src": me, "dest": dest, "body": body}), flush=True)
                 store, values, logs, committed = {}, [], {}, {}
@@ -77,7 +73,7 @@ extension MeshCommand.Result {
     }
 }
 
-@Suite("mesh test", .serialized, .enabled(if: hasPython, "Python is missing: install python3"))
+@Suite("mesh test", .serialized, .enabled(if: SystemPython.isInstalled, "Python is missing: install python3"))
 struct MaelstromProgramTests {
     @Test(
         "The nodes of mesh maelstrom pass the tests of their workloads",
@@ -125,7 +121,8 @@ struct MaelstromProgramTests {
             ("-w kafka", "if kind == 'poll': r.update(type='error', code=11)", 3, "the final read failed at n0"),
             ("-w g-set", "r['extra'] = 1", 3, "does not define, such as \"extra\""),
             ("-w echo --rate 0", "pass", 3, "no request was sent"),
-            ("-w echo --availability total", "if count == 2: r.update(type='error', code=11)", 1, "availability"),
+            ("-w echo", "if count == 2: r.update(type='error', code=11)", 1, "availability"),
+            ("-w unique-ids --availability total", "if count == 2: r.update(type='error', code=11)", 1, "availability"),
             ("-w echo --rate 1000", "select.select([], [], [], 0.02)", 0, "instead of 1000"),
             ("-w unique-ids", "if count: r['type'] = kind", 5, "must have the type \"generate_ok\""),
             ("-w g-counter sum", "if kind == 'read': r['value'] = '7'", 5, "an integer"),

@@ -1,6 +1,7 @@
 import Foundation
 import MeshCore
 import MeshRuntime
+import ProgramProtocol
 
 /// Translates the requests of Maelstrom's clients into commands, and the node's outputs into replies.
 protocol MaelstromWorkload {
@@ -73,4 +74,21 @@ struct MaelstromOutbox {
         body["in_reply_to"] = request.number
         replies.append((request.client, body))
     }
+}
+
+/// The error codes of the Maelstrom protocol.
+///
+/// Source: Maelstrom, doc/protocol.md, the table of errors. A definite error means that the operation had no effect.
+enum MaelstromError: Int {
+    /// The result is unknown: the operation may have happened.
+    case timeout = 0
+    /// The workload has no such operation.
+    case notSupported = 10
+    /// The operation did not happen, and the client may repeat it.
+    case temporarilyUnavailable = 11
+    /// The request lacks a field.
+    case malformedRequest = 12
+    case keyDoesNotExist = 20
+    /// The value of the key differs from the expected one.
+    case preconditionFailed = 22
 }

@@ -1,4 +1,5 @@
 import MeshCore
+import ProgramProtocol
 
 /// `mesh test`: tests programs that were written for Maelstrom, without needing Maelstrom.
 enum TestSubcommand {
@@ -98,8 +99,10 @@ enum TestSubcommand {
 
     private static func runOnce(_ options: TestOptions, seed: UInt64, stop: StopFlag) throws -> ExitStatus {
         let folder = try options.out.map { try ResultFolder(out: $0) } ?? store(options.workload)
-        let test = try MaelstromTest(options, seed: seed, folder: folder, stop: stop)
+        let console = TerminalConsole(folder: folder, stop: stop)
+        let test = try MaelstromTest(options, seed: seed, console: console)
         test.run()
+        console.clearProgress()
         // The check of a long history does not watch for signals; one thread does so for all tests.
         if seed == options.seed { Interruption.exitWhenOverdue() }
         let report = TestReport(result: TestResult(test, stop: stop))

@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 import Scenarios
 
 /// The options of `mesh fuzz`.
@@ -54,10 +55,8 @@ struct FuzzOptions: Sendable {
             explorationName = name
         }
         try ProgramTrial.validate(arguments)
-        if let command = arguments.value("--program") {
-            guard arguments.operands.isEmpty else {
-                throw UsageError("--program does not apply to scenario files", hint: "omit the files or --program")
-            }
+        let command = try Self.program(arguments)
+        if let command {
             profile = try .program(
                 command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
         }
@@ -78,7 +77,7 @@ struct FuzzOptions: Sendable {
             try arguments.value("--shrink-time").map { try Self.duration($0, of: "--shrink-time") }
             ?? .seconds(120)
         annotates = ProcessInfo.processInfo.environment["GITHUB_ACTIONS"] == "true"
-        if let command = arguments.value("--program"), RealTimeProgram.isStarted(by: command) { runInRealTime() }
+        if let command, RealTimeProgram.isStarted(by: command) { runInRealTime() }
         try readMarks(arguments)
         guard !arguments.operands.isEmpty else {
             guard !arguments.has("--boundaries") else {
@@ -90,8 +89,18 @@ struct FuzzOptions: Sendable {
             throw UsageError("--profile does not apply to scenario files", hint: "omit the files or --profile")
         }
         files = try Files.find(arguments.operands).map { try Files.read($0) }
-        if files.contains(where: { ProgramSubject.isInRealTime($0.scenario) }) { runInRealTime() }
+        if files.contains(where: { Programs.isInRealTime($0.scenario) }) { runInRealTime() }
         if arguments.has("--boundaries") { try readBoundaries(arguments) }
+    }
+
+    /// The command of `--program`, unless there are files, which name their own.
+    private static func program(_ arguments: Arguments) throws -> String? {
+        guard arguments.has("--program"), !arguments.operands.isEmpty else { return arguments.value("--program") }
+        guard !arguments.has("--workload") else {
+            throw UsageError("--workload does not apply to scenario files", hint: "omit the files or --workload")
+        }
+        Terminal.error("warning: --program is ignored, because a scenario file names its program in its \"run\" line")
+        return nil
     }
 
     private mutating func runInRealTime() {

@@ -1,4 +1,5 @@
 import MeshCore
+import ProgramProtocol
 import Scenarios
 import Synchronization
 
@@ -66,19 +67,7 @@ struct ScenarioProfile: Sendable {
     static func program(_ command: String, workload: String?, consistency: String?) throws -> ScenarioProfile {
         let trial = try ProgramTrial(command, workload: workload, consistency: consistency)
         let head = ["program", workload, consistency].compactMap { $0 }.joined(separator: ":")
-        return ScenarioProfile(name: "\(head) \(command)") { seed in
-            // The command is not set yet, so no program can run to show whether it has leaders.
-            var scenario = try ProgramSubject.fuzzed(seed: seed) { false }
-            scenario.cluster.custom?.operand = Bytes(command)
-            scenario.workloads.removeAll { $0.kind == .own }
-            var faultEnd = scenario.end
-            for case .event(let event) in scenario.timeline where event.action == .healEverything {
-                if case .at(let time) = event.trigger { faultEnd = time.value }
-            }
-            let workload = trial.workloads.isEmpty ? nil : trial.workloads[Int(seed % UInt64(trial.workloads.count))]
-            trial.fit(&scenario, to: workload, faultEnd: faultEnd)
-            return scenario
-        }
+        return ScenarioProfile(name: "\(head) \(command)") { try trial.scenario(seed: $0) }
     }
 }
 

@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 import Scenarios
 import Simulator
 
@@ -10,7 +11,7 @@ import Simulator
 enum DeterminismCheck {
     static func run(_ files: [ScenarioFile], _ options: ReplaySubcommand.Options) throws -> ExitStatus {
         var worst = ExitStatus.success
-        if let file = files.first(where: { ProgramSubject.isInRealTime($0.scenario) }) {
+        if let file = files.first(where: { Programs.isInRealTime($0.scenario) }) {
             throw UsageError(
                 "\(file.path) runs a program in real time, so its runs are not deterministic",
                 hint: "only stepped programs are deterministic: see docs/guides/external-programs.md")

@@ -1,4 +1,5 @@
 import Foundation
+import ProgramProtocol
 
 /// The folder with the results of one test.
 final class ResultFolder {
@@ -63,8 +64,8 @@ final class ResultFolder {
     }
 }
 
-/// A file that is written in large blocks while a test runs.
-final class OutputFile {
+/// A buffered file that keeps its first failure for the end of the test.
+final class OutputFile: TestFile {
     /// The first failure, after which nothing more is written.
     private(set) var error: UsageError?
     private let path: String

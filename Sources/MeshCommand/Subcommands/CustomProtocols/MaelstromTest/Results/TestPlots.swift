@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProgramProtocol
 
 /// The latencies and the rate of a test over time, with its faults shaded.
 struct TestPlots {

@@ -1,6 +1,7 @@
 import HistoryCheckers
 import MeshCore
 import MeshPages
+import ProgramProtocol
 import Scenarios
 
 extension TestReport {

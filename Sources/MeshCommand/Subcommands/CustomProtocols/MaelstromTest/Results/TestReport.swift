@@ -1,5 +1,6 @@
 import HistoryCheckers
 import MeshCore
+import ProgramProtocol
 import Scenarios
 
 /// The result of a test as text, as JSON, and in the shape of Maelstrom's `results.edn`.

@@ -1,6 +1,7 @@
 import Foundation
 import HistoryCheckers
 import MeshCore
+import ProgramProtocol
 
 /// The verdict and the statistics of a finished test.
 struct TestResult {
@@ -48,7 +49,7 @@ struct TestResult {
                 status.show { "checking: \(progress.phase), \(Units.wall($0))" }
                 return true
             }
-            let result = test.history.check(test.workload.model, test.options.consistencyModels, budget: budget)
+            let result = test.history.check(test.model, test.options.consistencyModels, budget: budget)
             status.clear()
             report = try? result.get()
             findings = test.history.findings(of: result)

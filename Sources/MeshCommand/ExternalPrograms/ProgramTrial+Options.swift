@@ -1,0 +1,34 @@
+import MeshCore
+import ProgramProtocol
+
+extension ProgramTrial {
+    /// The options that choose a workload, for `mesh fuzz` and `mesh check`.
+    static let options: [Option] = [
+        Option(
+            name: "--workload", value: "NAME",
+            summary: "with --program: kv, a workload of Maelstrom, or a declared one (default: all declared, or kv)"),
+        Option(
+            name: "--consistency", value: "MODEL",
+            summary: "with --workload: the consistency model to check, such as snapshot-isolation"),
+    ]
+
+    /// Rejects the ``options`` where they would have no effect.
+    static func validate(_ arguments: Arguments) throws {
+        for (option, needed) in [("--workload", "--program"), ("--consistency", "--workload")]
+        where arguments.value(option) != nil && arguments.value(needed) == nil {
+            throw UsageError("\(option) needs \(needed)")
+        }
+    }
+
+    /// Starts the program to read its declaration, and applies the values of the ``options``.
+    init(_ command: String, workload name: String?, consistency: String?) throws {
+        self.init(command)
+        guard let name, let choices else { return }
+        var workload = try OptionValueParser.choice(name == "lin-kv" ? "kv" : name, "workload", among: choices) {
+            "\($0.name)"
+        }
+        workload.consistency = consistency ?? workload.consistency
+        if let text = workload.consistencyError { throw UsageError(text) }
+        workloads = [workload]
+    }
+}

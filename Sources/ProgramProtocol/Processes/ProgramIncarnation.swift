@@ -1,0 +1,130 @@
+import MeshCore
+import Synchronization
+
+/// The inputs and responses of a node since its last start, and the process that produced them.
+///
+/// Copies of a state machine share it. A process cannot be copied, so a copy that diverges starts a new process and
+/// replays the inputs up to that point. The same inputs must then produce the same responses.
+final class ProgramIncarnation: Sendable {
+    private struct LockedState: Sendable {
+        var steps: [(line: [UInt8], response: ProgramResponse)] = []
+        /// At most one of the two is set.
+        var process: ProgramProcess?
+        var instance: SharedProcess.Instance?
+        var parser: ResponseParser
+        /// Whether the process has served another incarnation before.
+        var isReused: Bool = false
+        /// The violation that ended the process.
+        var fault: ContractViolation?
+    }
+
+    let command: String
+    private let nodes: [NodeID]
+    private let state: Mutex<LockedState>
+
+    /// The timeout for one response; the first gets longer, because the program may need to be compiled.
+    private static let stepTimeout: Duration = .seconds(10)
+    private static let startTimeout: Duration = .seconds(60)
+
+    init(_ command: String, among nodes: [NodeID]) {
+        (self.command, self.nodes) = (command, nodes)
+        state = Mutex(LockedState(parser: ResponseParser(among: nodes)))
+    }
+
+    deinit {
+        let (process, isReusable) = state.withLock { ($0.process, $0.isReused || $0.parser.isReusable == true) }
+        guard let process else { return }
+        if isReusable { ProgramPool.put(process) } else { process.end() }
+    }
+
+    /// Returns the response to the input at `position`, and a new incarnation if the input diverges from the recorded
+    /// one.
+    ///
+    /// - Parameter isAwaited: Whether to wait until a real-time program is ready.
+    func response(_ line: [UInt8], after position: Int, isAwaited: Bool) -> (ProgramResponse, ProgramIncarnation) {
+        let known: ProgramResponse? = state.withLock { state in
+            guard position == state.steps.count else {
+                return state.steps[position].line == line ? state.steps[position].response : nil
+            }
+            let response = next(line, isFirst: position == 0, isAwaited, &state)
+            state.steps.append((line, response))
+            return response
+        }
+        if let known { return (known, self) }
+        let branch = ProgramIncarnation(command, among: nodes)
+        for (index, past) in state.withLock({ Array($0.steps[..<position]) }).enumerated()
+        where !branch.response(past.line, after: index, isAwaited: isAwaited).0.isSame(as: past.response) {
+            var fault = ContractViolation(.different, "answers the same inputs differently the second time")
+            fault.input = String(decoding: past.line, as: UTF8.self)
+            return (ProgramResponse(fault: fault), branch)
+        }
+        return branch.response(line, after: position, isAwaited: isAwaited)
+    }
+
+    /// Starts the program as the first node, with an empty disk, unless it has been started.
+    func start() -> ProgramResponse {
+        let input = ProgramInput.start(nodes[0], among: nodes, ProgramDisk())
+        return response(input.line(now: .zero, random: 0), after: 0, isAwaited: true).0
+    }
+
+    /// Returns the response of a started program to an input that does not change its state, without recording it.
+    func query(_ line: [UInt8]) -> ProgramResponse { state.withLock { next(line, isFirst: false, true, &$0) } }
+
+    /// Sends an input to the process, and kills the process if it violates the contract.
+    private func next(
+        _ line: [UInt8], isFirst: Bool, _ isAwaited: Bool, _ state: inout LockedState
+    ) -> ProgramResponse {
+        do throws(ContractViolation) {
+            if isFirst, !isAwaited, RealTimeProgram.isKnown(command) {
+                return ProgramResponse(program: RealTimeProgram(try ProgramProcess(command), sent: line))
+            }
+            if isFirst { state.instance = SharedProcess.makeInstance(of: command) }
+            if isFirst, state.instance == nil {
+                state.process = ProgramPool.take(command)
+                state.isReused = state.process != nil
+                if state.process == nil { state.process = try ProgramProcess(command) }
+            }
+            let timeout = isFirst ? Self.startTimeout : Self.stepTimeout
+            let output =
+                if let instance = state.instance {
+                    try instance.exchange(line, timeout: timeout)
+                } else {
+                    try state.process?.exchange(line, timeout: timeout)
+                }
+            guard let lines = output else {
+                return state.instance == nil ? ProgramResponse(fault: state.fault) : resume(with: line, &state)
+            }
+            if isFirst, let process = state.process, let last = lines.last, ProgramProcess.isMessage(last) {
+                state.process = nil
+                RealTimeProgram.record(command, isRealTime: true)
+                return ProgramResponse(program: RealTimeProgram(process, after: lines))
+            }
+            let effects: [ProgramEffect]
+            do { effects = try state.parser.effects(in: lines) } catch {
+                throw ContractViolation(error, timeout: timeout)
+            }
+            if isFirst, state.parser.isShared, SharedProcess.isEnabled.load(ordering: .relaxed), let own = state.process
+            {
+                (state.instance, state.process) = (SharedProcess.adopt(own), nil)
+            }
+            return ProgramResponse(effects: effects)
+        } catch {
+            var fault = error
+            fault.input = String(decoding: line.dropLast(), as: UTF8.self)
+            if fault.errors.isEmpty { fault.errors = state.process?.errorText ?? state.instance?.errorText ?? "" }
+            state.process?.end()
+            (state.process, state.instance, state.fault) = (nil, nil, fault)
+            return ProgramResponse(fault: fault)
+        }
+    }
+
+    /// Replays the inputs in a new process, because another incarnation has ended the shared one, and then continues.
+    private func resume(with line: [UInt8], _ state: inout LockedState) -> ProgramResponse {
+        (state.instance, state.parser) = (nil, ResponseParser(among: nodes))
+        for (index, past) in state.steps.enumerated() {
+            let response = next(past.line, isFirst: index == 0, true, &state)
+            if response.fault != nil { return response }
+        }
+        return next(line, isFirst: state.steps.isEmpty, true, &state)
+    }
+}

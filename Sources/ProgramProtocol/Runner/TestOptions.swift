@@ -1,0 +1,49 @@
+package import MeshCore
+
+/// The options of `mesh test`.
+///
+/// Source: the names and defaults are those of Maelstrom's `core.clj` and Jepsen's `cli.clj`.
+package final class TestOptions {
+    package enum Distribution: String, CaseIterable { case constant, uniform, exponential }
+
+    package var workload: String = "lin-kv"
+    /// The shell command that starts a node.
+    package var command: String = ""
+    package var nodes: [String] = []
+    package var timeLimit: Interval = .seconds(60)
+    package var testCount: Int = 1
+    package var rate: Double = 5
+    package var clientCount: Int = 1
+    /// The mean latency in milliseconds.
+    package var latency: Double = 0
+    package var distribution: Distribution = .constant
+    package var loss: Double = 0
+    package var faults: [TestNemesis.Kind] = []
+    package var faultInterval: Interval = .seconds(10)
+    package var topology: TestTopology = .grid
+    package var limits: WorkloadLimits = WorkloadLimits(keyCount: 10, transactionLength: 4, writesPerKey: 16)
+    /// Empty for the workload's default.
+    package var consistencyModels: [String] = []
+    /// The fraction of requests that must succeed; `nil` for no requirement.
+    package var availability: Double?
+    package var recovery: Interval = .seconds(10)
+    /// The seed of the first test.
+    package var seed: UInt64 = 1
+    package var showsErrors: Bool = false
+    package var showsSent: Bool = false
+    package var showsReceived: Bool = false
+    package var isJSON: Bool = false
+    package var out: String?
+
+    package init() {}
+
+    /// How long a client waits for a reply.
+    var requestTimeout: Interval { workload == "lin-kv" ? .milliseconds(Int64(max(10 * latency, 1_000))) : .seconds(5) }
+
+    /// Whether all nodes have names such as `n1`, which are the only ones that a diagram can show.
+    package var hasNumberedNodes: Bool { nodes.allSatisfy { Self.isNumbered($0, after: "n") } }
+
+    package static func isNumbered(_ name: String, after letter: Character) -> Bool {
+        name.first == letter && UInt32(name.dropFirst()) != nil
+    }
+}

@@ -1,0 +1,163 @@
+import MeshCore
+import Scenarios
+import Simulator
+
+/// What the checker knows about the states that the nodes of a program with declared properties publish.
+struct PublishedStates: Sendable {
+    var declaration: ProgramDeclaration
+    /// An extra process of the program, which answers the `check` inputs so that they cannot affect a node.
+    let checkingProcess: ProgramIncarnation
+    /// The latest state of each node that is not down.
+    var latest: SortedMap<NodeID, ProgramState> = SortedMap()
+    var hasCheckedInvariants: Bool = false
+    /// The names that any state has had, as far as they must converge.
+    var names: [Bytes] = []
+    /// Whether a value that must converge has changed on some node.
+    var hasChanged: Bool = false
+
+    /// Returns the values of a state that must converge.
+    func convergingValues(of state: ProgramState?) -> [(name: Bytes, value: Bytes)] {
+        let wanted = declaration.converging ?? []
+        return (state?.values ?? []).filter { wanted.isEmpty || wanted.contains($0.name) }
+    }
+
+    mutating func record(_ state: ProgramState, of node: NodeID) {
+        defer { latest[node] = state }
+        guard !hasChanged || names.count < declaration.converging?.count ?? 0 else { return }
+        let values = convergingValues(of: state)
+        for (name, _) in values where !names.contains(name) { names.append(name) }
+        // A node that publishes nothing at its start differs from the others when it does.
+        let others = latest[node].map { [$0] } ?? latest.values
+        if others.contains(where: { !convergingValues(of: $0).elementsEqual(values, by: ==) }) { hasChanged = true }
+    }
+
+    /// Asks the program whether states have a property.
+    func violation(
+        of name: Bytes, as property: Property, _ states: [(node: NodeID, state: Bytes)], _ context: EventContext
+    ) -> Violation? {
+        let line = ProgramInput.check(property: name, states: states).line(now: context.time, random: 0)
+        let start = checkingProcess.start()
+        let response = start.fault == nil ? checkingProcess.query(line) : start
+        if let fault = response.fault { return ProgramChecker.violation(fault, by: "the checking process", context) }
+        for case .broken(let text) in response.effects {
+            let evidence = states.map { node, state in
+                Evidence(event: context.event, time: context.time, node: node, "state \(ProgramMessage(state))")
+            }
+            return Violation(property, "\(name) does not hold: \(ProgramChecker.quoted(text))", evidence: evidence)
+                .labeled(name)
+        }
+        return nil
+    }
+}
+
+/// Checks the properties that concern the published states of all nodes.
+extension ProgramChecker {
+    mutating func declare(
+        _ declaration: ProgramDeclaration, _ context: EventContext, _ simulation: borrowing Simulation<ProgramNode>
+    ) {
+        guard let known = published?.declaration else {
+            let process = ProgramIncarnation(simulation[context.node].command, among: simulation.nodes)
+            published = PublishedStates(declaration: declaration, checkingProcess: process)
+            needsOrderedLinks = declaration.needsOrderedLinks
+            return
+        }
+        guard known != declaration else { return }
+        let fault = ProgramDeclaration.error("something other than it or another node did before")
+        violations.append(Self.violation(fault, by: "the program of \(context.node)", context))
+    }
+
+    mutating func publish(_ state: ProgramState, _ context: EventContext) {
+        published?.record(state, of: context.node)
+        guard let published, !published.declaration.invariants.isEmpty else { return }
+        self.published?.hasCheckedInvariants = true
+        let states = published.latest.map { (node: $0.key, state: $0.value.text) }
+        for name in published.declaration.invariants {
+            guard let violation = published.violation(of: name, as: Self.invariants, states, context) else { continue }
+            return violations.append(violation)
+        }
+    }
+
+    /// Checks `program-convergence`, on a branch that continues for as long as the program may need.
+    func convergenceViolation(atEndOf simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+        guard let declaration = published?.declaration, declaration.hasFinalState else { return nil }
+        var branch = copy simulation
+        var observer = FinalReadObserver(environment: self)
+        let end = simulation.now + declaration.settlingTime - Self.settlingTime
+        while var violation = finalStateViolation(in: branch) {
+            guard branch.now < end, violation.property != Self.contract else {
+                // Reports and diagrams know only the events of the run itself.
+                for index in violation.evidence.indices { violation.evidence[index].event = simulation.eventCount }
+                return violation
+            }
+            _ = RealTimeRunner.run(&branch, until: min(branch.now + .seconds(1), end), observing: &observer)
+            if let other = observer.environment.violations.dropFirst(violations.count).first { return other }
+        }
+        return nil
+    }
+
+    private func finalStateViolation(in simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+        guard let published else { return nil }
+        if published.declaration.converging != nil, let violation = divergence(in: simulation) { return violation }
+        let states = Self.runningStates(simulation).compactMap { node, state in state.map { (node, $0.text) } }
+        guard let first = states.first else { return nil }
+        let context = simulation.eventContext(at: first.0)
+        return published.declaration.eventualProperties.lazy.compactMap {
+            published.violation(of: $0, as: Self.convergence, states, context)
+        }.first
+    }
+
+    /// Reports a value that must converge and differs between two running nodes.
+    func divergence(in simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+        let nodes = Self.runningStates(simulation).map { node, state in
+            (id: node, values: published?.convergingValues(of: state) ?? state?.values ?? [])
+        }
+        guard let first = nodes.first else { return nil }
+        for other in nodes.dropFirst() {
+            for (name, _) in first.values + other.values {
+                let values = [first, other].map { $0.values.first { $0.name == name }?.value ?? "nothing" }
+                guard values[0] != values[1] else { continue }
+                let shown = values.map(Self.quoted)
+                let text = "state.\(name) is \(shown[0]) on \(first.id), \(shown[1]) on \(other.id)"
+                var evidence: [Evidence] = []
+                for (node, value) in zip([first.id, other.id], values) {
+                    evidence.append(
+                        simulation.eventContext(at: node).evidence(
+                            "has state.\(name) \(ContractViolation.short("\(value)"))"))
+                }
+                return Violation(Self.convergence, text, evidence: evidence).labeled(name)
+            }
+        }
+        return nil
+    }
+
+    static func runningStates(_ simulation: borrowing Simulation<ProgramNode>) -> [(NodeID, ProgramState?)] {
+        var states: [(NodeID, ProgramState?)] = []
+        for node in simulation.nodes where simulation.status(of: node) == .running {
+            states.append((node, simulation[node].state))
+        }
+        return states
+    }
+
+    var untestedInvariantsReason: UntestedReason? {
+        guard let published, !published.declaration.invariants.isEmpty else {
+            return UntestedReason(reason: "the program declares no invariant", advice: "declare \"invariants\"")
+        }
+        guard !published.hasCheckedInvariants else { return idleReason }
+        return UntestedReason(reason: "no node published a state", advice: "write the effect \"state\"")
+    }
+
+    var untestedConvergenceReason: UntestedReason? {
+        guard let published, published.declaration.hasFinalState else {
+            return UntestedReason(
+                reason: "the program declares nothing about its final state",
+                advice: "declare \"converges\" or \"eventually\"")
+        }
+        if let name = published.declaration.converging?.first(where: { !published.names.contains($0) }) {
+            return UntestedReason(reason: "no node has state.\(name)", advice: "publish it with the effect \"state\"")
+        }
+        guard !published.hasChanged else { return nil }
+        return UntestedReason(
+            reason: "the published state never changed",
+            advice: "add a workload, and publish \"state\" after each change")
+    }
+}

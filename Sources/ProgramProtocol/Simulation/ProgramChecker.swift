@@ -1,0 +1,162 @@
+import Foundation
+import MeshCore
+import Scenarios
+import Simulator
+import Synchronization
+
+/// Checks that programs follow the contract, that their claims hold, and that their replies and states are correct.
+///
+/// It does not check the linearizability of `workload kv`, which a scenario requests with `always linearizable`.
+struct ProgramChecker: Checker {
+    typealias Machine = ProgramNode
+
+    static let contract = Property(
+        "program-contract", "a program answers every input as docs/guides/external-programs.md says")
+    static let agreement = Property("program-agreement", "nodes agree on what they name with \"agree\"")
+    static let claims = Property("program-claims", "no program reports \"broken\"")
+    static let invariants: Property = Property(
+        "program-invariants", "the states of all nodes satisfy the declared invariants")
+    static var properties: [Property] { [contract, agreement, claims, invariants] }
+    static var alwaysCheckedProperties: [Property] { properties }
+
+    /// Checked at the end of a run; see `ProgramChecker+Workloads.swift`.
+    static let workload = Property("program-workload", "answers are as the workload or its model demands")
+    static let convergence: Property = Property(
+        "program-convergence", "the nodes end in the states that the program declares")
+    static var eventualProperties: [Property] { [workload, convergence] }
+    static var settlingTime: Interval { .seconds(3) }
+
+    var violations: [Violation] = []
+    /// The client calls, in order.
+    var calls: [RecordedCall] = []
+    var callIndices: [UInt64: Int] = [:]
+    /// The workloads that can be checked, in order of their first call.
+    var workloads: [ProgramWorkload] = []
+    let undecided: UndecidedCheck = UndecidedCheck()
+    /// `nil` unless the program has written `declare`.
+    var published: PublishedStates?
+    /// Whether a duplicated or reordered message would deserve a warning.
+    var needsOrderedLinks: Bool = false
+    /// Whether a node has started, and its program does not run in real time.
+    private(set) var isStepped: Bool = false
+    private var hasStarted: Bool = false
+    /// How many events of its program each node has received.
+    var eventCounts = SortedMap<NodeID, Int>()
+    /// The Maelstrom services, and their in-flight replies in order of arrival.
+    var services = MaelstromServices()
+    var serviceReplies: [(due: Instant, node: NodeID, line: Bytes)] = []
+    var random = TestRandom(seed: 1)
+    private var values = SortedMap<Bytes, (value: Bytes, evidence: Evidence)>()
+    /// Whether a program has done anything but refuse requests.
+    private var hasActed: Bool = false
+    /// Whether two claims about the same subject were compared.
+    private var hasCompared: Bool = false
+
+    mutating func didStep(
+        _ effects: borrowing Outbox<Effect<ProgramNode>>, at node: NodeID,
+        in simulation: borrowing Simulation<ProgramNode>
+    ) {
+        // Inspect the effects immediately, because a crash can lose an output that is waiting for the disk.
+        var outputs: [ProgramOutput]?
+        effects.forEach { effect in
+            switch effect {
+            case .output(let output): outputs = (outputs ?? []) + [output]
+            case .send: hasActed = true
+            case _: break
+            }
+        }
+        if !hasStarted { (hasStarted, isStepped) = (true, simulation[node].program == nil) }
+        if needsOrderedLinks { warnIfUnordered(simulation.network.statistics) }
+        guard let outputs else { return }
+        let context = simulation.eventContext(at: node)
+        var state: ProgramState?
+        for output in outputs {
+            switch output {
+            case .fault(let fault): violations.append(Self.violation(fault, by: "the program of \(node)", context))
+            case .asked(let call): record(call, context)
+            case .declared(let declaration, _): declare(declaration, context, simulation)
+            case .published(let latest): state = latest
+            case .answer, .note, .agree, .broken, .answered, .external: break
+            }
+        }
+        if let state { publish(state, context) }
+    }
+
+    static func violation(_ fault: ContractViolation, by culprit: String, _ context: EventContext) -> Violation {
+        ContractViolation.record()
+        return Violation(contract, "\(culprit) \(fault.text)", evidence: fault.evidence.map { context.evidence($0) })
+            .labeled(Bytes(fault.kind.rawValue))
+    }
+
+    private static let hasWarned: Atomic<Bool> = Atomic(false)
+
+    private mutating func warnIfUnordered(_ statistics: NetworkStatistics) {
+        guard statistics.duplicated > 0 || statistics.reordered > 0 else { return }
+        needsOrderedLinks = false
+        guard !Self.hasWarned.exchange(true, ordering: .relaxed) else { return }
+        let text = "warning: the program declares ordered links, but the scenario duplicates or reorders messages\n"
+        try? FileHandle.standardError.write(contentsOf: Data(text.utf8))
+    }
+
+    func violation(of property: Property, atEndOf simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+        if property == Self.convergence { return convergenceViolation(atEndOf: simulation) }
+        if property == CodeProperties.converged, Self.runningStates(simulation).contains(where: { $1 != nil }) {
+            return divergence(in: simulation)
+        }
+        return workloadViolation(atEndOf: simulation)
+    }
+
+    mutating func didOutput(_ output: ProgramOutput, _ context: EventContext) {
+        switch output {
+        case .note, .fault, .asked, .external, .declared, .published: break
+        case .answer(let reply):
+            if reply.result != nil { hasActed = true }
+            // A node cannot tell that it answers a call if another node or incarnation got it.
+            guard let index = callIndices[reply.request] else { return }
+            didOutput(.answered(reply.request, calls[index].call.reply(reply.result)), context)
+        case .answered(let id, let body):
+            guard let index = callIndices[id], calls[index].answer == nil else { return }
+            calls[index].answer = (body, context.time, calls.count)
+        case .broken(let text):
+            violations.append(
+                Violation(Self.claims, "\(context.node) reports: \(text)", evidence: [context.evidence("\(output)")]))
+        case .agree(let subject, let value):
+            let evidence = context.evidence("\(output)")
+            hasActed = true
+            guard let other = values[subject] else { return values[subject] = (value, evidence) }
+            hasCompared = true
+            guard other.value != value else { return }
+            let text =
+                "\(subject): \(Self.quoted(other.value)) on \(other.evidence.node), "
+                + "\(Self.quoted(value)) on \(context.node)"
+            violations.append(Violation(Self.agreement, text, evidence: [other.evidence, evidence]).labeled(subject))
+        }
+    }
+
+    /// Encloses a value in one pair of quotes, so that the signature of a failure leaves out all of it.
+    static func quoted(_ value: Bytes) -> String {
+        let text = CanonicalForm.parse(value.storage)?.string.map { "\(Bytes($0))" } ?? "\(value)"
+        return "\"\(ContractViolation.short(String(text.map { $0 == "\"" ? "'" : $0 })))\""
+    }
+
+    func untestedReason(for property: Property) -> UntestedReason? {
+        switch property {
+        case Self.workload: return untestedWorkloadReason
+        case Self.invariants: return untestedInvariantsReason
+        case Self.convergence: return untestedConvergenceReason
+        case CodeProperties.converged: return published?.declaration.converging == nil ? nil : untestedConvergenceReason
+        case Self.agreement:
+            guard !hasCompared else { return nil }
+            return UntestedReason(
+                reason: "no name was reported twice with \"agree\"", advice: "let the nodes report what they decide")
+        case _: return idleReason
+        }
+    }
+
+    /// Why any safety property would have held, because the program did nothing.
+    var idleReason: UntestedReason? {
+        guard !hasActed, !calls.contains(where: { $0.operation.outcome == .succeeded }) else { return nil }
+        return UntestedReason(
+            reason: "the program sent no message and served no request", advice: "add a workload that it serves")
+    }
+}

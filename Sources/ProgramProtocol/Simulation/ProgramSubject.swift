@@ -1,0 +1,131 @@
+import Foundation
+import MeshCore
+import Scenarios
+import Simulator
+
+/// The subject for `run program "python3 node.py"`, where each node is an external process in any language.
+///
+/// The process reads one line per input and responds with its effects. The manual specifies this contract.
+enum ProgramSubject: Subject {
+    typealias Machine = ProgramNode
+    typealias PropertyChecker = ProgramChecker
+
+    static var name: StaticString { "program" }
+    static var operand: StaticString? { "the command that starts a node, such as \"python3 node.py\"," }
+
+    static let openKinds: DynamicMessageKinds? = {
+        var open = DynamicMessageKinds(
+            names: { ProgramMessageKinds.names }, kind: { ProgramMessageKinds.kind(named: $0) })
+        open.defaultMix = { defaultMix(of: "\($0)") }
+        open.modelError = { ProgramWorkload.modelError($0) }
+        return open
+    }()
+
+    /// Equal shares of the workloads that a program declares; a program that cannot start fails in the run instead.
+    private static func defaultMix(of command: String) -> [Scenario.CustomShare] {
+        guard let workloads = (try? ProgramDeclaration.of(command))?.workloads?.filter({ !$0.isKeyValue }) else {
+            return []
+        }
+        guard !workloads.isEmpty else { return [Scenario.CustomShare(ProgramWorkload.undeclared, .one)] }
+        return workloads.map { Scenario.CustomShare($0.name, Ratio(millionths: 1_000_000 / Int64(workloads.count))) }
+    }
+
+    static func makeMachine(_ plan: NodePlan<NoSettings>) -> ProgramNode { ProgramNode(plan) }
+
+    static func command(for request: KeyValueStore.Request) -> ProgramNodeInput? { .request(request) }
+
+    /// The workloads of `mesh test` except `lin-kv`, which is `workload kv`.
+    static var operations: [StaticString] {
+        [
+            "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "txn-list-append", "txn-rw-register",
+            "kafka",
+        ]
+    }
+    static func command(for operation: CustomOperation) -> ProgramNodeInput? { .operation(ProgramOperation(operation)) }
+
+    static func answer(in output: ProgramOutput) -> (request: UInt64, result: KeyValueStore.Result?)? {
+        guard case .answer(let reply) = output else { return nil }
+        return (reply.request, reply.result)
+    }
+
+    static func leads(_ machine: borrowing ProgramNode) -> UInt64? { machine.term }
+    static func facts(of machine: borrowing ProgramNode) -> [Fact] { machine.state?.facts ?? [] }
+    static func reseed(_ machine: inout ProgramNode, _ random: Random) { machine.random = random }
+}
+
+/// The values that a program has published with `state`.
+struct ProgramState: Equatable, Sendable {
+    /// A canonical JSON object.
+    var text: Bytes
+
+    var facts: [Fact] {
+        guard case .object(let members)? = CanonicalForm.parse(text.storage) else { return [] }
+        return members.sorted { $0.0 < $1.0 }.map { name, value in
+            var fact = Fact("", 0)
+            fact.name = Bytes(name)
+            fact.value =
+                value.literal.flatMap { Int64($0) }.map { .number($0) }
+                ?? .word(value.string.map { Bytes($0) } ?? Bytes(value.encoded(.minimal)))
+            return fact
+        }
+    }
+
+    /// The values by name, as JSON.
+    var values: [(name: Bytes, value: Bytes)] {
+        guard case .object(let members)? = CanonicalForm.parse(text.storage) else { return [] }
+        return members.map { (Bytes($0), Bytes($1.encoded(.minimal))) }
+    }
+}
+
+/// An output from a program to the harness.
+enum ProgramOutput: Traceable, FieldListable {
+    case answer(KeyValueStore.Reply)
+    /// A free-form note for readers of the trace.
+    case note(Bytes)
+    /// A claim that must have the same value on every node that makes it about this subject.
+    case agree(subject: Bytes, value: Bytes)
+    /// The program reports that one of its own assertions failed.
+    case broken(Bytes)
+    /// The program violated the contract and has been terminated.
+    case fault(ContractViolation)
+    /// A client calls the program.
+    case asked(ProgramCall)
+    /// The response to a call.
+    case answered(UInt64, Bytes)
+    /// The program sent a line to a Maelstrom service, or to a client that called another node.
+    case external(Bytes)
+    /// What a program declared, with the JSON text of it.
+    case declared(ProgramDeclaration, Bytes)
+    /// A program that has declared properties of its state published another state.
+    case published(ProgramState)
+
+    var description: String {
+        switch self {
+        case .answer(let reply): "answer \(reply)"
+        case .note(let text): "\(ProgramMessage(text))"
+        case .agree(let subject, let value): "\(subject): \(value)"
+        case .broken(let text): "broken: \(text)"
+        case .fault(let fault): fault.text
+        case .asked(let call): "asked by c\(call.client + 1)"
+        case .answered(_, let body): "answer \(ProgramMessage(body))"
+        case .external(let line): "\(ProgramMessage(line))"
+        case .declared(_, let text): "declare \(ProgramMessage(text))"
+        case .published(let state): "state \(ProgramMessage(state.text))"
+        }
+    }
+
+    func list<Sink: FieldSink>(into sink: inout Sink) {
+        switch self {
+        case .answer(let reply): sink.tag(0, reply)
+        case .note(let text): sink.tag(1, text)
+        case .agree(let subject, let value): sink.tag(2, subject, value)
+        case .broken(let text): sink.tag(3, text)
+        case .fault(let fault): sink.tag(4, Bytes(fault.kind.rawValue))
+        case .asked(let call): sink.tag(5, call.id)
+        case .answered(let id, let body): sink.tag(6, id, body)
+        case .external(let line): sink.tag(7, line)
+        case .declared(_, let text): sink.tag(8, text)
+        case .published(let state): sink.tag(9, state.text)
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package import MeshCore
+package import Scenarios
+import Simulator
+
+/// Fits the scenarios that Mesh makes up for a program, which are written for `workload kv`, to its declaration.
+package struct ProgramTrial: Sendable {
+    private let command: String
+    private let declaration: ProgramDeclaration
+    /// The workloads that a user can choose; `nil` if the program fails to start, which its runs then report.
+    package let choices: [ProgramWorkload]?
+    /// The workloads to run, each in scenarios of its own; empty if the program has no clients.
+    package var workloads: [ProgramWorkload]
+
+    /// Starts the program to read its declaration.
+    package init(_ command: String) {
+        let declared = try? ProgramDeclaration.of(command)
+        (self.command, declaration) = (command, declared ?? ProgramDeclaration())
+        workloads = declaration.workloads ?? [ProgramWorkload(name: "kv")]
+        var choices = declaration.workloads ?? []
+        for name in ["kv"] + ProgramWorkload.maelstromNames where !choices.contains(where: { $0.name == name }) {
+            choices.append(ProgramWorkload(name: name))
+        }
+        self.choices = declared == nil ? nil : choices
+    }
+
+    /// Generates the scenario of a seed; the seeds use the workloads in turn.
+    package func scenario(seed: UInt64) throws -> Scenario {
+        // The command is not set yet, so no program can run to show whether it has leaders.
+        var scenario = try ProgramSubject.fuzzed(seed: seed) { false }
+        scenario.cluster.custom?.operand = Bytes(command)
+        scenario.workloads.removeAll { $0.kind == .own }
+        var faultEnd = scenario.end
+        for case .event(let event) in scenario.timeline where event.action == .healEverything {
+            if case .at(let time) = event.trigger { faultEnd = time.value }
+        }
+        let workload = workloads.isEmpty ? nil : workloads[Int(seed % UInt64(workloads.count))]
+        fit(&scenario, to: workload, faultEnd: faultEnd)
+        if needsQuietEnd(workload) { scenario.disturbLastOperations(before: faultEnd, seed: seed) }
+        return scenario
+    }
+
+    /// Whether the scenarios of a workload need a fault-free period at their end.
+    package func needsQuietEnd(_ workload: ProgramWorkload?) -> Bool {
+        declaration.hasFinalState || workload?.isChecked == true
+    }
+
+    /// Replaces the clients, and adds the expectations that apply.
+    ///
+    /// - Parameter faultEnd: The time at which the scenario heals everything.
+    package func fit(_ scenario: inout Scenario, to workload: ProgramWorkload?, faultEnd: Interval) {
+        func expect(_ property: Property) { scenario.expectations.append(Scenario.Expectation(.always(property.key))) }
+        if workload?.isKeyValue != true {
+            scenario.expectations.removeAll { $0.claim == .always(LinearizabilityProperties.linearizable.key) }
+            scenario.workloads = scenario.workloads.compactMap { stated in workload.map { Self.clients(stated, $0) } }
+        }
+        if declaration.needsOrderedLinks { scenario.keepLinksOrdered() }
+        if !declaration.invariants.isEmpty { expect(ProgramChecker.invariants) }
+        if declaration.hasFinalState { expect(ProgramChecker.convergence) }
+        if workload?.isChecked == true { expect(ProgramChecker.workload) }
+        guard needsQuietEnd(workload) else { return }
+        for index in scenario.workloads.indices { scenario.workloads[index].until = .fixed(faultEnd) }
+        // The margin covers faults that take a while to end.
+        scenario.duration = .fixed(faultEnd + ProgramChecker.settlingTime + .seconds(2))
+    }
+
+    private static func clients(_ stated: Scenario.Workload, _ workload: ProgramWorkload) -> Scenario.Workload {
+        var clients = Scenario.Workload(.own)
+        (clients.clients, clients.keys) = (stated.clients, stated.keys)
+        // These clients do not wait for replies, so they would reach rates that key-value clients do not.
+        clients.rate = stated.rate.map { .fixed(Scenario.Rate(millihertz: min($0.value.millihertz, 60_000))) }
+        clients.customMix = [Scenario.CustomShare(workload.name, .one)]
+        clients.consistency = workload.consistency.map { Bytes($0) }
+        return clients
+    }
+}
+
+extension Scenario {
+    /// In two of three scenarios, stops the clients before the faults end, and adds a fault for their last operations.
+    ///
+    /// A later operation often repairs the loss of an earlier one, and so hides that nothing else would.
+    fileprivate mutating func disturbLastOperations(before faultEnd: Interval, seed: UInt64) {
+        var random = TestRandom(seed: seed)
+        let milliseconds = Int(faultEnd.nanoseconds / 1_000_000)
+        guard milliseconds >= 3_000, !workloads.isEmpty, random.number(3) > 0 else { return }
+        let end = Interval.milliseconds(Int64(2_000 + random.number(milliseconds - 2_500)))
+        // At a low rate, each operation has spread before the next one begins.
+        let rate = Rate(millihertz: random.element(of: [5_000, 5_000, 20_000]))
+        for index in workloads.indices { (workloads[index].rate, workloads[index].until) = (.fixed(rate), .fixed(end)) }
+        let lead = Interval(nanoseconds: rate.interval.nanoseconds * random.element(of: [1, 1, 2, 5]))
+        var loss = LinkConditions()
+        loss.loss = .fixed(.percent(70))
+        let actions: [Action] = [.isolate(.random(.fixed(1), of: .all)), .degrade(LinkRule(conditions: loss))]
+        let lasting = JitteredInterval(.fixed(lead + .milliseconds(400)))
+        timeline.append(.event(TimelineEvent(.at(.fixed(end - lead)), random.element(of: actions), lasting: lasting)))
+    }
+
+    /// Removes all duplication and reordering of messages.
+    fileprivate mutating func keepLinksOrdered() {
+        (network.conditions.duplicate, network.conditions.reorder) = (nil, nil)
+        timeline = timeline.compactMap { statement in
+            guard case .event(var event) = statement, case .degrade(var rule) = event.action else { return statement }
+            (rule.conditions.duplicate, rule.conditions.reorder) = (nil, nil)
+            event.action = .degrade(rule)
+            return rule.conditions.isEmpty ? nil : .event(event)
+        }
+    }
+}
