@@ -220,7 +220,9 @@ final class ChangeCollector {
             }
         }
         if row.state.isAlive,
-            row.state.entries.contains(where: { $0.version.author == version.author && $0.rank == .write })
+            row.state.entries.contains(where: {
+                $0.version.author == version.author && ($0.rank == .write || !isPreexisting)
+            })
         {
             // An author has one entry per cell, so its writes to a parked row cannot stay beside the new ones.
             try database.recordLostRow(try database.values(of: row.state, row.table), row)

@@ -141,9 +141,7 @@ final class TableWriter {
         }
         for row in deleted {
             if let key = row.shownKey {
-                // After a change that capture missed, a key that is only equal under a collation may be another row's.
-                let isExact = layout.hasAutomaticIDs || layout.definition.uniqueConstraints.isEmpty
-                if isExact ? true : try connection.row(key, layout) != nil { try run(deletion, key) }
+                if try mayHold(key) { try run(deletion, key) }
                 try recordParentChange(of: row, to: nil)
                 row.shownKey = nil
             }
@@ -191,6 +189,12 @@ final class TableWriter {
         return try database.runWithTriggers(statement, values, on: layout.definition, isTarget: layout.isTriggerTarget)
     }
 
+    /// Returns false if, after a change that capture missed, a statement would find a row whose key is merely equal.
+    private func mayHold(_ key: [SQLValue]) throws(TablesError) -> Bool {
+        if layout.definition.hasRowidKey || layout.definition.uniqueConstraints.isEmpty { return true }
+        return try connection.row(key, layout) != nil
+    }
+
     /// Writes a row and saves it, or returns why the table refuses it.
     func place(_ target: Target) throws(TablesError) -> String? {
         let row = target.row
@@ -213,7 +217,7 @@ final class TableWriter {
                 let assignments = changed.map { layout.fields[$0].name }.assignments
                 let update = RowStatement(
                     "UPDATE", "\(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)")
-                guard try run(update, changed.map { target.values[$0] } + key) else {
+                guard try mayHold(key), try run(update, changed.map { target.values[$0] } + key) else {
                     // The row was deleted without a note, and another may be about to take its key.
                     row.shownKey = nil
                     if table.isAppendOnly { return try place(try self.target(of: row)) }

@@ -40,7 +40,9 @@ extension SharedDatabase {
             guard let key = row.shownKey, let values = try connection.row(key, layout) else { continue }
             sample.append(SampledRow(before: row, after: values, isEdited: noted.contains(EncodedKey(key))))
         }
-        if isKeyRenamed, sample.isEmpty, !rows.isEmpty { return nil }
+        if isKeyRenamed, sample.isEmpty, rows.contains(where: { !noted.contains(EncodedKey($0.shownKey ?? [])) }) {
+            return nil
+        }
         for id in vanished {
             var matches: [Int] = []
             for index in ids.indices where ids[index] == nil {
@@ -97,7 +99,11 @@ extension SharedDatabase {
             || hasOwnValue && predecessor == (index == 0 ? nil : ids[index - 1] ?? -1)
         let isInPlace = hasPlace && table.records[id].affinity == definition.columns[index].affinity
         // The values of a counter or set may all have changed since the rebuild.
-        if isInPlace, !isAwaited, table.columns[id].rule != .lastWriterWins { return true }
+        if !isAwaited, table.columns[id].rule != .lastWriterWins,
+            isInPlace || different == 0 && equal.contains(where: { $0 != 0 && $0 != "[]" && $0 != fill })
+        {
+            return true
+        }
         // Taking a column for a new one loses nothing, whereas a wrong guess mixes two. One value may be a backfill.
         let values = Set(sample.map { $0.after[index] })
         let isDistinctive = values.count > 1 || sample.count == 1 && hasOwnValue && values.isDisjoint(with: [0, 1, ""])

@@ -71,7 +71,12 @@ extension SharedDatabase {
         }
         for other in candidates
         where other !== table && !isPresent(other) && !other.isRebuilding {
-            guard remote.names.follows(other.description.names), other.description.namesakes.isEmpty else { continue }
+            let isKeyRenamed = zip(remote.key, other.key).contains {
+                remote.columns[$0].names.follows(other.columns[$1].names)
+            }
+            guard remote.names.follows(other.description.names) || isKeyRenamed && hasName(other) && !other.isShared,
+                other.description.namesakes.isEmpty
+            else { continue }
             try absorb(other, into: table)
         }
         return TableMapping(table: table, columns: try columns(of: table, for: remote))

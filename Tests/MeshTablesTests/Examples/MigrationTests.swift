@@ -204,6 +204,14 @@ import Testing
         try computers.expect("SELECT id, done FROM t ORDER BY id", "k|1 l|0 m|0")
     }
 
+    @Test func `A new computer reads batches from before the key was renamed`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        for name in ["a", "b"] { try computers.commit(name, "ALTER TABLE t RENAME id TO code") }
+        try computers.add("c", "CREATE TABLE t (code TEXT PRIMARY KEY, title, n)", ["t"])
+        try computers.expect("SELECT code FROM t ORDER BY code", "k l")
+        #expect(try computers["c"].blockedReasons == [])
+    }
+
     @Test func `A new computer with the final schema reads batches with old names`() throws {
         let computers = try Computers(Self.schema, ["t"])
         for name in ["a", "b"] {

@@ -47,6 +47,10 @@ extension SyncRun {
 
     private func checkIntegrity(of replica: Replica) throws {
         let result = try replica.application().text("PRAGMA integrity_check")
+        if result.hasPrefix("NULL value in"), transcript.contains(where: { $0.contains("WITHOUT ROWID") }) {
+            // SQLite 3.40 reports this for some valid tables without a rowid, and never stores such a NULL.
+            throw SyncFailure(.invalidScenario, result)
+        }
         guard result == "ok\n" else { throw SyncFailure(.integrity, "at \(replica.name): \(result)") }
     }
 

@@ -65,6 +65,8 @@ extension SyncRun {
         replica.hasInheritedChanges = hasChanges && replica.attached == nil
         if hasChanges, !knowsTime || backup?.isRecognizable == false { tracker.recordRepeatedChanges() }
         guard isWriter, reference != nil else { return }
+        // A migration is a write, before which a replica that was set back with its sidecar must hear from a peer.
+        if replica.isRolledBack { try sync() }
         try converge()
         // The rowids and sequences of the restored file differ from the reference's, and affect later statements.
         if reference != nil { try resetReference() }

@@ -259,6 +259,14 @@ final class SyncRun {
     private func unshare(_ table: String, at replica: Replica) throws {
         guard let id = scenario.ids[table], !replica.unshared.contains(id), let name = try replica.contents()[id]?.name
         else { return }
+        // Triggers also write to an unshared table for remote changes, which would make this replica a second writer.
+        let writers = """
+            SELECT 1 FROM sqlite_schema
+            WHERE type = 'trigger' AND name NOT GLOB 'mesh_*' AND instr(substr(sql, instr(sql, 'BEGIN')), ?)
+            """
+        if reference != nil, try replica.application().query(writers, [SQLValue(name)])?.rows.isEmpty == false {
+            return
+        }
         log(replica, "-- unshare \(name)")
         try replica.database().unshare(name)
         replica.unshared.insert(id)
