@@ -28,7 +28,7 @@ extension ControlHandler {
         }
         let channels = try await mesh.syncChannels(with: peer)
         let status = try await mesh.status
-        let separate = try await mesh.inspect { $0.node.liveSeparateLogMembers }
+        let separate = try await mesh.inspect { $0.liveSeparateLogMembers }
         return [
             "applied": .number(applied(status)), "new": .number(applied(status) - min(applied(status), before)),
             "keys": ["store": .count(status.keyCounts.store), "state": .count(status.keyCounts.gossip)],

@@ -34,9 +34,6 @@ extension MeshNode {
             .sorted()
     }
 
-    /// The running members that belong to another replicated log than this node, sorted.
-    package var liveSeparateLogMembers: [NodeID] { separateLogMembers.filter { swim?.status(of: $0)?.isLive == true } }
-
     private func node(after prefix: String, in metadata: Swim.Metadata?) -> NodeID? {
         guard let capability = metadata?.capabilities.first(where: { $0.slice.starts(with: prefix.utf8) }) else {
             return nil

@@ -124,9 +124,21 @@ extension NodeFolder {
 
 /// Finds ports that are currently unused.
 enum FreePorts {
+    /// Below the ephemeral ports, one of which any outgoing connection may take while the node is stopped.
+    private static let range: Range<UInt16> = 10_000..<30_000
+
     static func find(_ count: Int) throws -> [UInt16] {
-        let listeners = try (0..<count).map { _ in try Sockets.listen(on: Address(host: "127.0.0.1", port: 0)) }
-        defer { for (socket, _) in listeners { close(socket) } }
-        return listeners.map { $0.1.port }
+        var listeners: [(socket: Int32, address: Address)] = []
+        defer { for listener in listeners { close(listener.socket) } }
+        for _ in 0..<count { listeners.append(try listen()) }
+        return listeners.map(\.address.port)
+    }
+
+    private static func listen() throws -> (Int32, Address) {
+        for _ in 0..<100 {
+            let address = Address(host: "127.0.0.1", port: .random(in: range))
+            if let listener = try? Sockets.listen(on: address) { return listener }
+        }
+        return try Sockets.listen(on: Address(host: "127.0.0.1", port: 0))
     }
 }

@@ -29,7 +29,7 @@ struct SeparateLogMonitor: Sendable {
     /// Publishes the node's metadata if it has changed, and raises or clears the warning.
     mutating func check() async {
         let sponsor = settings.token?.issuer.id
-        let view = try? await mesh.inspect { ($0.node.logCapability(sponsor: sponsor), $0.node.liveSeparateLogMembers) }
+        let view = try? await mesh.inspect { ($0.node.logCapability(sponsor: sponsor), $0.liveSeparateLogMembers) }
         guard let (capability, found) = view else { return }
         var metadata = settings.metadata
         if let capability { metadata.capabilities.append(capability) }

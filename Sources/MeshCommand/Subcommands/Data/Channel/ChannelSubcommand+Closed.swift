@@ -68,8 +68,9 @@ extension ChannelSubcommand {
             guard json["incomplete"]?.bool == true else { continue }
             if role != nil {
                 Terminal.error(
-                    "mesh: warning: \(key.id) has made edits that this node lacks, which may be withdrawn; to keep them, "
-                        + "make it a writer again, run \"mesh sync\" while it is connected, and then make it a reader")
+                    "mesh: warning: \(key.id) has made edits that this node lacks, which may be withdrawn; "
+                        + "to keep them, make it a writer again, run \"mesh sync\" while it is connected, "
+                        + "and then make it a reader")
             } else {
                 Terminal.error(
                     "mesh: warning: \(key.id) has edits that this node lacks; its own may be withdrawn, and those of "
