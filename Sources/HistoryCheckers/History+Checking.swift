@@ -20,7 +20,8 @@ extension History {
         var report = try history.report(model, options, budget)
         if report.verdict == .broken, let line = firstOutOfTime.map(line(of:)) {
             report.notes.append(
-                "line \(line) has an earlier time than a completion above it; the order of the lines counts as real time"
+                "line \(line) has an earlier time than a completion above it; "
+                    + "the order of the lines counts as real time"
             )
         }
         return report

@@ -213,7 +213,8 @@ private struct HistoryReader {
             throw history.error(
                 at: event,
                 "process \(name(process)) starts an operation before that of line "
-                    + "\(history.line(of: history.records[open[number]].invocation)) has ended; use info for an unknown outcome"
+                    + "\(history.line(of: history.records[open[number]].invocation)) has ended; "
+                    + "use info for an unknown outcome"
             )
         }
         open[number] = history.records.count
@@ -241,7 +242,8 @@ private struct HistoryReader {
         guard function == call.function else {
             throw history.error(
                 at: event,
-                "process \(name(process)) called \(name(call.function)) in line \(history.line(of: call.invocation)), not \(name(function))"
+                "process \(name(process)) called \(name(call.function)) in line "
+                    + "\(history.line(of: call.invocation)), not \(name(function))"
             )
         }
         history.records[index].completion = event

@@ -3,11 +3,15 @@ extension History {
     ///
     /// Literals work: `nil`, `true`, `3`, `"text"`, `[1, 2]` and `["a": 1]`.
     public enum Datum: Hashable, Sendable {
+        /// EDN's `nil` or JSON's `null`.
         case null
+        /// A Boolean.
         case bool(Bool)
+        /// An integer of up to 64 bits.
         case integer(Int64)
         /// Any other number as EDN writes it, such as `1.5`, `##Inf` or an integer beyond 64 bits.
         case number(String)
+        /// A string.
         case string(String)
         /// EDN's `:name`, without the colon. Where a checker expects a keyword, it also accepts a string.
         case keyword(String)

@@ -1,3 +1,5 @@
+import MeshCore
+
 /// A value of a history in one word: a small integer, or a reference into a `ValueStore`.
 ///
 /// The store keeps each distinct value once, so equal values have equal bits. Integers are ordered numerically; the
@@ -44,7 +46,7 @@ struct Elements: RandomAccessCollection, Sendable {
     var startIndex: Int { 0 }
 
     subscript(index: Int) -> Value {
-        precondition(index >= 0 && index < endIndex)
+        invariant(index >= 0 && index < endIndex, "the index is within the collection")
         return words[start &+ index]
     }
 }

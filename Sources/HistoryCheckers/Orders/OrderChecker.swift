@@ -153,7 +153,8 @@ struct OrderChecker {
         return History.Anomaly(
             name: isRealTime ? "not-linearizable" : "not-sequential",
             summary:
-                "no legal order of the operations\(subject) respects \(isRealTime ? "real time" : "the order of each process")",
+                "no legal order of the operations\(subject) respects "
+                + (isRealTime ? "real time" : "the order of each process"),
             details: details, operations: shown + next)
     }
 

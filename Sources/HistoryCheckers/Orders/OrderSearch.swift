@@ -43,7 +43,7 @@ struct OrderSearch {
     private var keyNumbers: [Int] = []
     private var keyDepth: Int = 0
     private var pending: [Int] = []
-    /// For each call, the previous and the next completed call of its process, and an earlier equal pending call; or -1.
+    /// For each call, the previous and next completed call of its process, and an earlier equal pending call; or -1.
     private var links: [(previous: Int, next: Int, twin: Int)] = []
     private var isTaken: [Bool]
     private var frames: [Frame] = []

@@ -205,7 +205,7 @@ private struct DequeueTimes: Sendable {
 
     /// The stays that end after all that began earlier, in order.
     ///
-    /// The dequeues with unknown outcomes take the oldest elements that nobody received, which is the best that they can do.
+    /// At best, the dequeues with unknown outcomes take the oldest elements that nobody received.
     private func stays(in calls: [Call]) -> [Stay] {
         var (stays, unclaimed) = ([Stay](), 0)
         for call in calls.filter({ $0.kind == .enqueue && !$0.isPending }).sorted(by: { $0.completed < $1.completed }) {

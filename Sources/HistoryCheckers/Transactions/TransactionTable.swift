@@ -194,7 +194,8 @@ struct TransactionTable {
         func line(_ step: Step) -> String { history.line(of: history.records[Int(step.transaction)].invocation) }
         let other = earlier.map { "as does line \(line(self[$0]))" }
         ambiguity =
-            "line \(line(step)) writes \(text(step.value)) to \(name(ofKey: step.key)), \(other ?? "its initial value"); "
+            "line \(line(step)) writes \(text(step.value)) to \(name(ofKey: step.key)), "
+            + "\(other ?? "its initial value"); "
             + "the values written to a key must be unique, or a read does not identify its writer"
     }
 }
