@@ -2,8 +2,8 @@ import MeshCore
 
 /// A canonical Huffman code for bytes.
 ///
-/// The coded form is the number of bytes, 256 code lengths of four bits each, and the codes from their lowest bit. Bytes
-/// that would not get shorter are stored as they are.
+/// The coded form is the number of bytes, 256 code lengths of four bits each, and the codes from their lowest bit.
+/// Bytes that would not get shorter are stored as they are.
 ///
 /// Source: RFC 1951, section 3.2.2.
 enum Huffman {

@@ -12,8 +12,8 @@ struct TableLink {
 
 /// Parking the rows that refer to a parked row, so that parking leaves no orphans in shared tables.
 ///
-/// Constraints are resolved first, among all live rows, and the children of the losers are taken out afterwards. Neither
-/// step depends on the other's earlier results, so cycles of references need no special treatment.
+/// Constraints are resolved first, among all live rows, and the children of the losers are taken out afterwards.
+/// Neither step depends on the other's earlier results, so cycles of references need no special treatment.
 extension SharedDatabase {
     @_optimize(none)
     func findLinks() -> [TableLink] {

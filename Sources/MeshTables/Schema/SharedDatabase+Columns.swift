@@ -57,7 +57,7 @@ extension SharedDatabase {
         if let id = vanished.first(where: { !ids.contains($0) }), let index = ids.firstIndex(of: nil) {
             let (name, new) = (table.columns[id].names.current, definition.columns[index].name)
             notify(
-                "\(table.name).\(new) counts as a new column and not as \(name) renamed, because its values do not show that"
+                "\(table.name).\(new) counts as a new column and not as \(name) renamed, judging by its values"
             )
         }
         return ids

@@ -97,7 +97,8 @@ import Testing
             let writes = [
                 "UPDATE t SET w = \(step), n = n + 1 WHERE id = '\(id)'", "DELETE FROM t WHERE id = '\(id)'",
                 "UPDATE t SET v = \(100 + step) WHERE id = '\(id)'",
-                "INSERT INTO t (id, v, w, n) SELECT '\(id)', \(100 + step), 0, 1 WHERE '\(id)' NOT IN (SELECT id FROM t)",
+                "INSERT INTO t (id, v, w, n) SELECT '\(id)', \(100 + step), 0, 1 "
+                    + "WHERE '\(id)' NOT IN (SELECT id FROM t)",
             ]
             switch Int(random.bits(3, step) % 8) {
             case let choice where choice < writes.count:
