@@ -165,8 +165,8 @@ struct MaelstromProgramTests {
                 if kind == "hello": continue
                 for peer in peers: send(peer, type="hello")
                 """)
-        let result = try folder.test("-w echo --node-count 2 --nemesis crash --time-limit 2 --log-stderr --out out")
-        result.expect(0, "is killed", "n0: started")
+        let result = try folder.test("-w echo --node-count 2 --nemesis crash --time-limit 2 --out out")
+        result.expect(0, "is killed")
         let starts = 2 + result.output.ranges(of: "restarted").count
         let logs = try folder.text("out/n0.log") + folder.text("out/node-logs/n1.log")
         // A node can be killed again before it has logged its start.
