@@ -37,7 +37,7 @@ def run(node_class: type[Node], shared: bool = False) -> None:
     With shared=True, one process serves all nodes, which is faster. They must then not change any global variable.
     """
     done = '{"done":true,"shared":true}\n' if shared else '{"done":true,"reusable":true}\n'
-    output = open(sys.stdout.fileno(), "wb", closefd=False)
+    output = open(sys.stdout.fileno(), "wb", buffering=0, closefd=False)
     sys.stdout = sys.stderr
     decode = json.JSONDecoder().raw_decode
     nodes: dict[int, Node] = {}
@@ -52,5 +52,4 @@ def run(node_class: type[Node], shared: bool = False) -> None:
         # Each write can cost two context switches, so a step makes only one.
         _effects.append(done)
         output.write("\n".join(_effects).encode())
-        output.flush()
         _effects.clear()

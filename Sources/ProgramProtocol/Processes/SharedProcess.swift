@@ -24,7 +24,7 @@ final class SharedProcess: Sendable {
         func exchange(_ line: [UInt8], timeout: Duration) throws(ContractViolation) -> [ArraySlice<UInt8>]? {
             try owner.state.withLock { state throws(ContractViolation) in
                 state.line.removeAll(keepingCapacity: true)
-                state.line += line.dropLast(2)
+                state.line += line[..<(line.count - 2)]
                 state.line += suffix
                 do throws(ContractViolation) {
                     return try state.process?.exchange(state.line, timeout: timeout)

@@ -37,6 +37,10 @@ struct RegistersTest: TestWorkload {
         if choice == 2 || (!hasSwapped && register.value == nil) {
             return ["type": "write", "key": .int(register.key), "value": .int(number)]
         }
+        // Keys are absent only for a moment, so some swaps use a key whose turn has not come yet.
+        if hasSwapped, random.number(8) == 0 {
+            return ["type": "cas", "key": .int(register.key + registers.count), "from": .int(0), "to": .int(number)]
+        }
         // A single client always knows the value, so some swaps must expect another one on purpose.
         let expected = (register.value ?? 0) - (hasSwapped && random.number(3) == 0 ? 1 : 0)
         return ["type": "cas", "key": .int(register.key), "from": .int(expected), "to": .int(number)]

@@ -146,7 +146,8 @@ struct ProgramDeclarationTests {
 
     @Test("The shrinker removes single operations")
     func shrinking() throws {
-        let result = try MeshCommand.run("shrink", "Examples/programs/tags.mesh", "--seed", "1")
+        let result = try MeshCommand.run(
+            ["shrink", "Examples/programs/tags.mesh", "--seed", "1"], environment: SystemPython.environment)
         #expect(result.output.contains("\n  only ") && result.error.contains("2 operations left"), "\(result.output)")
     }
 
@@ -192,6 +193,14 @@ struct ProgramDeclarationTests {
             let result = try MeshCommand.run(
                 ["fuzz", "--program", "\(SystemPython.command) \(path)"] + options.map(String.init))
             #expect(result.status == 1 && result.output.contains("state.values is"), "\(result.output)")
+        }
+    }
+
+    @Test("Even a short campaign does not pass with a declared property that it never tested")
+    func untested() throws {
+        try withProgram(#"{"workloads": [], "converges": ["vales"]}"#) { command in
+            let result = try MeshCommand.run("fuzz", "--program", command, "--seeds", "1+1", "--explore", "once")
+            #expect(result.status == 3 && result.output.contains("no node has state.vales"), "\(result.output)")
         }
     }
 

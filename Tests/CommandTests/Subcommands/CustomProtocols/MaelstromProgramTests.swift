@@ -116,6 +116,8 @@ struct MaelstromProgramTests {
             ),
             ("-w lin-kv", "if kind == 'write' and b['value'] % 3 == 0: r.update(type='error', code=500)", 0, "held"),
             ("-w lin-kv", "if kind == 'write' and b['value'] % 3 == 0: r.update(type='error', code=14)", 1, "read"),
+            ("-w lin-kv", "if kind == 'cas' and r.get('code') == 20: r['type'] = 'cas_ok'; del r['code']", 1, "cas"),
+            ("-w kafka", "committed.clear()", 0, "nothing shows that commits are kept"),
             ("-w lin-kv", "if kind == 'cas': r.update(type='error', code=13)", 3, "cas"),
             ("-w g-set", "if kind == 'read': r.update(type='error', code=11)", 3, "the final read failed at n0"),
             ("-w kafka", "if kind == 'poll': r.update(type='error', code=11)", 3, "the final read failed at n0"),

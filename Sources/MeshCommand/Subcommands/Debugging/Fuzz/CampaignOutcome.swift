@@ -67,8 +67,11 @@ struct CampaignOutcome {
 
     /// The lines that no run exercised, for each file or for the profile.
     var untested: [UntestedFile] {
-        guard record.plan.profile != nil else { return record.untested ?? [] }
-        return (record.untested ?? []) + record.plan.sources.map { UntestedFile($0, record.properties) }
+        guard let profile = record.plan.profile else { return record.untested ?? [] }
+        // A program has asked for its properties, and is often too slow for a full sample.
+        let sampleSize = ScenarioProfile.isProgram(profile) ? 1 : PropertyTests.sampleSize
+        let sampled = record.properties.filter { $0.runs >= sampleSize }
+        return (record.untested ?? []) + record.plan.sources.map { UntestedFile($0, sampled) }
     }
 
     /// Whether planned runs are missing; an interruption ends a campaign as a time limit does, so it leaves none.

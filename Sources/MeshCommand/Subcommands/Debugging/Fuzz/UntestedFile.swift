@@ -58,9 +58,9 @@ extension UntestedFile {
         self.init(file: file, lines: lines, runs: runs, plannedRuns: sweep.plannedRuns)
     }
 
-    /// Creates the entry of a profile, with the lines that enough of its scenarios had and none of them tested.
+    /// Creates the entry of a profile, with those of the lines that none of its scenarios tested.
     init(_ profile: String, _ properties: [PropertyTests]) {
-        let lines = properties.filter { $0.runs >= PropertyTests.sampleSize }.compactMap { property in
+        let lines = properties.compactMap { property in
             property.untested.map { reason in
                 Line(
                     line: 0, text: property.text, reason: reason,

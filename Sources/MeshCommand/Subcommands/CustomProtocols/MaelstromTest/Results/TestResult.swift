@@ -125,6 +125,14 @@ struct TestResult {
                 + "that the workload does not define, such as \"\(member)\" in \(first.text)")
     }
 
+    private static func listsOffset(_ operation: TestOperation) -> Bool {
+        guard operation.kind == "list_committed_offsets", case .object(let offsets)? = operation.reply?["offsets"]
+        else {
+            return false
+        }
+        return !offsets.isEmpty
+    }
+
     private mutating func addNotes() {
         guard test.violation == nil, !isInterrupted else { return }
         let options = test.options
@@ -142,6 +150,9 @@ struct TestResult {
             notes.append(
                 "clients ignored \(Units.counted(test.strayReplies.count, "message", "messages")); "
                     + test.strayReplies.first)
+        }
+        if test.model == .kafka, !test.history.operations.contains(where: Self.listsOffset) {
+            notes.append("no list_committed_offsets returned an offset, so nothing shows that commits are kept")
         }
         if options.nodes.count == 1, options.faults.contains(where: \.affectsNetwork) {
             notes.append("a single node cannot be partitioned")
