@@ -19,6 +19,9 @@ public struct Trust: Hashable, Sendable {
     /// The keys that were admitted earlier and are not trusted while introductions are off; they stay in the file.
     private var suspended: [NodeID: Entry] = [:]
 
+    /// An admin's admission of this node, for the members that were down at the time.
+    private(set) var ownCertificate: TrustCertificate?
+
     private struct Entry: Hashable {
         var contact: Contact
         var isRevoked = false
@@ -139,7 +142,10 @@ extension Trust {
     /// A member may revoke its own key. An unknown key may not, because anyone could fill the table that way.
     func needs(_ certificate: TrustCertificate) -> Bool {
         let isByAdmin = isAdmin(certificate.issuer)
-        guard let entry = entry(of: certificate.subject) else { return isByAdmin && certificate.subject != own }
+        guard certificate.subject != own else {
+            return isByAdmin && !certificate.isRevocation && !(ownCertificate.map { isAdmin($0.issuer) } ?? false)
+        }
+        guard let entry = entry(of: certificate.subject) else { return isByAdmin }
         guard entry.isRevoked == certificate.isRevocation else {
             return certificate.isRevocation && (isByAdmin || certificate.issuer == certificate.subject)
         }
@@ -148,6 +154,7 @@ extension Trust {
 
     /// Keeps a certificate for other members, if it matches what this node knows about its subject.
     mutating func store(_ certificate: TrustCertificate) {
+        if certificate.subject == own, !certificate.isRevocation { ownCertificate = certificate }
         guard entry(of: certificate.subject)?.isRevoked == certificate.isRevocation else { return }
         entries[certificate.subject.id]?.certificate = certificate
     }
@@ -166,7 +173,9 @@ extension Trust: CustomStringConvertible {
         let tokens = usedTokens.sorted { $0.key < $1.key }.map { "spent \($0.key) \($0.value.expiry) \($0.value.key)" }
         let all = entries.merging(suspended) { entry, _ in entry }.sorted { $0.key < $1.key }.map(\.value)
         let keys = all.filter { !$0.isRevoked }.map(\.contact.description) + revoked.map { "revoked \($0)" }
-        let certificates = all.compactMap(\.certificate).map { Self.certificatePrefix + Base32.text($0.bytes) }
+        let certificates = (all.map(\.certificate) + [ownCertificate]).compactMap { certificate in
+            certificate.map { Self.certificatePrefix + Base32.text($0.bytes) }
+        }
         return (keys + tokens + certificates).map { $0 + "\n" }.joined()
     }
 

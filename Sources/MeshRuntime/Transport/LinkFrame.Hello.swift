@@ -29,6 +29,8 @@ extension LinkFrame {
         var record: PeerRecord?
         /// The history of the node's log; `nil` without an ``AmnesiaGuard``.
         var summary: LogSummary?
+        /// An admin's admission of the node, in case the peer has missed it.
+        var certificate: TrustCertificate?
 
         package init(instance: UInt64) { self.instance = instance }
     }
@@ -65,6 +67,7 @@ extension LinkFrame.Hello: WireCodable {
         record?.encode(into: &writer)
         writer.flag(summary != nil)
         summary?.encode(into: &writer)
+        if let certificate { writer.bytes(Bytes(certificate.bytes)) }
     }
 
     /// Reads the fields of this version, and ignores additional ones of later versions.
@@ -93,6 +96,9 @@ extension LinkFrame.Hello: WireCodable {
             if try reader.flag() { record = try PeerRecord(from: &reader) }
         }
         if reader.remaining > 0, try reader.flag() { summary = try LogSummary(from: &reader) }
+        if let bytes = try? reader.bytes(limit: TrustCertificate.byteLimit) {
+            certificate = TrustCertificate(bytes: bytes.storage)
+        }
         _ = reader.rest()
     }
 }

@@ -136,7 +136,15 @@ extension TCPTransport {
         return true
     }
 
-    private mutating func apply(_ certificate: TrustCertificate, from link: Link) {
+    /// Trusts a connecting node that proves an admission which this node has missed.
+    mutating func admit(_ key: PublicKey, by certificate: TrustCertificate) {
+        guard isOpen, trust[key.id] == nil, certificate.subject == key, !certificate.isRevocation,
+            trust.needs(certificate), certificate.isGenuine
+        else { return }
+        apply(certificate, from: nil)
+    }
+
+    private mutating func apply(_ certificate: TrustCertificate, from link: Link?) {
         let key = certificate.subject
         hasNewTrust = true
         if certificate.isRevocation {

@@ -168,13 +168,15 @@ extension TCPTransport {
             if link.remote.isLoopback || !advertised.isLoopback { hello.port = advertised.port }
         }
         hello.datagramPort = datagramPort
+        hello.certificate = trust.ownCertificate
         if let token, link.key == token.issuer { hello.token = token.bytes }
         LinkFrame.append(.hello, to: &link.outgoing) { hello.encode(into: &$0) }
         markDirty(link)
     }
 
-    /// Checks whether a key is trusted, perhaps because of a valid token.
+    /// Checks whether a key is trusted, perhaps because of a certificate or a valid token.
     private mutating func verify(_ key: PublicKey, _ hello: LinkFrame.Hello) -> Refusal? {
+        if let certificate = hello.certificate { admit(key, by: certificate) }
         guard trust[key.id] == nil, !hello.token.isEmpty else {
             return trust.verify(key, token: nil, at: SystemClock.now.wall)
         }

@@ -110,6 +110,32 @@ struct AdminTests {
         #expect(cluster.trusts(2, newcomer))
     }
 
+    @Test("A node that has missed an admission accepts the newcomer by its certificate", arguments: [true, false])
+    func missedAdmission(isByAdmin: Bool) throws {
+        let identities = [Identity(), Identity(), Identity()]
+        let keys = identities.map(\.publicKey)
+        var addresses: [Address?] = [nil, nil, nil]
+        let network = try LocalNetwork(keys.map(\.id)) { index in
+            let peers = [[1], [0], [0, 1]][index].map { Contact(key: keys[$0], address: addresses[$0]) }
+            var configuration = TCPTransport.Configuration(
+                identity: identities[index], listen: Address(host: "127.0.0.1", port: 0), peers: peers)
+            configuration.admins = [index == 1 && !isByAdmin ? keys[1] : keys[0]]
+            configuration.limits.dialDelay = .milliseconds(20)
+            let transport = try TCPTransport(configuration)
+            addresses[index] = transport.address
+            return transport
+        }
+        network.stop(1)
+        // The admin sends its certificates only to a node that lacks some key.
+        for key in [keys[2], Identity().publicKey] { _ = network.with(0) { $0.learn(Contact(key: key, address: nil)) } }
+        #expect(network.move { network.with(2) { $0.contacts.count } == 3 })
+        network.stop(0)
+        try network.restart(1)
+        _ = network.with(2) { $0.learn(Contact(key: keys[1], address: addresses[1])) }
+        #expect(network.move { network.isLinked(1, with: 2) || network.with(1) { $0.counters[.unknownKey] } != 0 })
+        #expect(network.isLinked(1, with: 2) == isByAdmin)
+    }
+
     @Test("An admin that was revoked has lost its right")
     func revokedAdmin() throws {
         let cluster = try Cluster { configuration, _, keys in configuration.admins = [keys[0], keys[1]] }
