@@ -27,6 +27,8 @@ final class ChannelHost: Sendable {
         var isPaused: Bool?
         /// All nodes whose keys were revoked, if the list has grown.
         var revoked: [NodeID]?
+        /// Whether the node has just found that its log folder was emptied or rolled back.
+        var hasFoundLoss: Bool = false
     }
 
     /// The total resource usage of the node's channels.
@@ -165,6 +167,12 @@ final class ChannelHost: Sendable {
             state.revoked += revoked
             state.input.revoked = state.revoked
         }
+        wakeup.signal()
+    }
+
+    /// Records that the node's log folder was emptied or rolled back.
+    func noteLostLog() {
+        state.withLock { $0.input.hasFoundLoss = true }
         wakeup.signal()
     }
 

@@ -47,6 +47,7 @@ struct ChannelLoop: ~Copyable {
             let start = now.elapsed
             if let listingFailure, listingFailure.retryTime <= now.elapsed { openStoredChannels() }
             updatePeers(input, at: now)
+            if input.hasFoundLoss { doubtRosters() }
             followReminders(at: now)
             for (index, envelope) in input.envelopes.enumerated() {
                 // Settling verifies the pending signatures; otherwise a channel would drop further new items.
@@ -103,6 +104,13 @@ struct ChannelLoop: ~Copyable {
         peers.isPaused = input.isPaused ?? peers.isPaused
         for channel in channels.values {
             channel.updatePeers(at: now)
+            markDue(channel)
+        }
+    }
+
+    private mutating func doubtRosters() {
+        for channel in channels.values {
+            channel.doubtRoster()
             markDue(channel)
         }
     }

@@ -30,7 +30,11 @@ extension HostedChannel {
 
     /// Starts a recovery if a replica has less than this node has once recorded.
     func checkProgress(of machine: Channel.Node) throws(FileError) {
-        guard phase != .recovering, !hasReachedMark(machine) else { return }
+        if phase != .recovering, !hasReachedMark(machine) { try beginRecovery() }
+    }
+
+    /// Treats the channel as damaged until it has compared its replica and its roster with those of the peers.
+    func beginRecovery() throws(FileError) {
         try storage.save(ChannelMembership(phase: .recovering, latestOwn: nil))
         damageReason = Self.lossReason
         recovery.wasBehind = true

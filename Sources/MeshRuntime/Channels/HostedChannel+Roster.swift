@@ -80,6 +80,17 @@ extension HostedChannel {
 
     // MARK: - After a loss
 
+    /// Starts a recovery after a rollback of the node's folder, even if no peer remembers more of this channel.
+    ///
+    /// The only peer that can be reached may be a member whose removal was rolled back.
+    func doubtRoster() {
+        guard closed != nil, failure == nil, phase == .stored, standing == .member,
+            machine.roster?.entries.contains(where: { $0.role != .outsider }) == true
+        else { return }
+        do { try beginRecovery() } catch { fail(error, since: SystemClock.now.elapsed) }
+        publishCondition()
+    }
+
     /// Returns whether a recovery that has all batches may end, which for a closed channel depends on its roster.
     func confirmRoster(at now: Instant) -> Bool {
         guard let kept = storage.roster else { return true }

@@ -15,6 +15,8 @@ where Log.Stable == MeshNode.Stable {
     private var peers: PeerTable = PeerTable()
     /// Whether the links or the members have changed since the links of broadcasts were last updated.
     private var hasNewTopology: Bool = false
+    /// Whether the node was waiting for the repair of its log in the last iteration.
+    private var wasAmnesiac: Bool = false
     /// The reason why this node must stop: its peers have excluded it, or use a newer format; otherwise `nil`.
     private var fatalFailure: MeshError?
     private var counters = LoopCounters()
@@ -74,6 +76,8 @@ where Log.Stable == MeshNode.Stable {
         var now = SystemClock.now
         if handler.pause.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
         takeArrived(at: now)
+        let isAmnesiac = driver.machine.raft?.isAmnesiac == true
+        if !exchange(&wasAmnesiac, with: isAmnesiac), isAmnesiac { channels.noteLostLog() }
         for peer in transport.takeRelinked() where peers.linked.contains(peer) { channels.greet(peer) }
         var envelopes = transport.takeOwnMessages()
         envelopes.removeAll { peers.suspension.contains($0.from) }

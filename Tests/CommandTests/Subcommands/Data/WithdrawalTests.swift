@@ -102,6 +102,26 @@ struct WithdrawalTests {
         #expect(try run("remove a \(id)").contains("in these channels"))
     }
 
+    @Test("A node that is set back before a removal accepts no edit while it reaches only the removed member")
+    func rolledBackRemoval() throws {
+        try run("channel create a q")
+        try run("channel add a q writer c")
+        try run("channel append a q s first --creator a --held 1")
+        #expect(nodes.stop("a") == 0)
+        try FileManager.default.copyItem(atPath: nodes.path("a/log"), toPath: nodes.path("copy"))
+        try nodes.start("a")
+        try wait("channel members c q --creator a", for: "creator\tonline")
+        try run("propose a put colour blue")
+        #expect(nodes.stop("c") == 0)
+        try run("channel remove a q c")
+        try wait("sync a --peer \(try #require(nodes.json("/status", of: "b")?["id"]?.string))", for: "same gossip")
+        for name in ["a", "b"] { #expect(nodes.stop(name) == 0) }
+        try FileManager.default.removeItem(atPath: nodes.path("a/log"))
+        try FileManager.default.moveItem(atPath: nodes.path("copy"), toPath: nodes.path("a/log"))
+        for name in ["c", "a"] { try nodes.start(name) }
+        try wait("status a", for: "may have lost removals")
+    }
+
     @Test("A creator that is set back does not wait for an empty batch that only it had")
     func lostSeal() throws {
         try run("channel create a q")
