@@ -34,9 +34,10 @@ extension History {
                 report.add("unexpected", "\(values.text(value)) was dequeued, but never enqueued", [index], in: self)
             }
         }
+        let isRefused = verbs.lastIndex(of: .drain).map { records[$0].outcome == .fail } ?? false
         let lost = elements.flatMap { $0.acknowledged.dropFirst($0.dequeues) }
         let hint = verbs.contains(.drain) ? "" : "; this model expects the history to end with an empty queue"
-        for index in lost.prefix(3) where lost.count > uncertain {
+        for index in lost.prefix(3) where lost.count > uncertain && !isRefused {
             report.add(
                 "lost", "\(values.text(records[index].input)) was enqueued, but never dequeued" + hint, [index],
                 in: self)
@@ -46,7 +47,9 @@ extension History {
         report.count("unexpected", unexpected)
         report.count("duplicated", elements.reduce(0) { $0 + Swift.max($1.dequeues - $1.attempts, 0) })
         if !lost.isEmpty {
-            report.unknownReason = "elements are missing, but operations with unknown outcomes may have taken them"
+            report.unknownReason =
+                "elements are missing, but "
+                + (isRefused ? "the last drain failed" : "operations with unknown outcomes may have taken them")
         } else if elements.allSatisfy({ $0.dequeues == 0 }) {
             report.unknownReason = "no element passed through the queue"
         }

@@ -18,6 +18,8 @@ struct KafkaChecker {
     private var sends: [Message] = []
     /// The messages of successful polls, in the order of the operations.
     private var polled: [Message] = []
+    /// The pairs of key and message that polls with unknown outcomes returned.
+    private var perhapsPolled: Numbering = Numbering()
     /// Numbers the pairs of key and offset; `slots` has the first report of each.
     private var offsets: Numbering = Numbering()
     private var slots: [Message] = []
@@ -30,6 +32,7 @@ struct KafkaChecker {
             "send, poll, txn, assign, subscribe, commit and list-committed")
         for (index, record) in history.records.enumerated() where [.send, .poll, .transaction].contains(verbs[index]) {
             try decode(index, record)
+            if record.outcome == .info { noteUncertainPolls(in: record.output) }
         }
     }
 
@@ -78,6 +81,21 @@ struct KafkaChecker {
                 for pair in pairs {
                     guard let (offset, value) = values.pair(pair), offset.integer != nil else { throw malformed }
                     polled.append(Message(operation: index, key: key, offset: offset.integer, value: value))
+                }
+            }
+        }
+    }
+
+    /// Jepsen records what a transaction polled even if its commit timed out.
+    private mutating func noteUncertainPolls(in result: Value) {
+        let values = history.values
+        guard let steps = values.elements(result) else { return }
+        for step in steps {
+            guard let logs = values.pair(step).flatMap({ values.entries($0.second) }) else { continue }
+            for entry in 0..<logs.count / 2 {
+                guard let pairs = values.elements(logs[2 * entry + 1]) else { continue }
+                for pair in pairs {
+                    perhapsPolled.add(values.keyIdentity(logs[2 * entry]), values.pair(pair)?.second ?? .absent)
                 }
             }
         }
@@ -198,7 +216,8 @@ struct KafkaChecker {
         let hasMarks = history.indices.contains {
             isFinal[$0] && verbs[$0] == .poll && history.records[$0].outcome == .ok
         }
-        var (seen, kept, keys, highest) = (Numbering(), Numbering(), Numbering(), [Message]())
+        var (seen, kept) = (perhapsPolled, hasMarks ? Numbering() : perhapsPolled)
+        var (keys, highest) = (Numbering(), [Message]())
         for message in polled {
             seen.add(message.key, message.value)
             if isFinal[message.operation] || !hasMarks { kept.add(message.key, message.value) }

@@ -54,7 +54,12 @@ extension History {
         report.count("reads", reads.count)
         report.count("wrong reads", wrong)
         if reference.isEmpty { report.unknownReason = "no read returned an account" }
-        if transfersHadNoEffect(verbs, reads) {
+        if let transfer = indices.first(where: { verbs[$0] == .transfer && records[$0].outcome == .ok }),
+            !reads.contains(where: { records[$0].completed > records[transfer].invoked })
+                || reads.count == 1 && options.initial == nil
+        {
+            report.unknownReason = "no read after a transfer could be compared with a total"
+        } else if transfersHadNoEffect(verbs, reads) {
             report.unknownReason = "transfers succeeded, but no balance ever changed"
         }
         if options.initial == nil { report.notChecked.append("the total itself, which is taken from the first read") }
@@ -88,6 +93,7 @@ extension History {
         var (written, observed, distinct) = (Numbering(), Numbering(), Numbering())
         var (versions, orders, witnesses) = (Numbering(), Numbering(), [Int]())
         var (reads, steps, isTested) = (0, UInt64(0), false)
+        var (readKeys, readsOverlap) = (Numbering(), false)
         for (index, record) in records.enumerated() where record.outcome != .fail {
             let transaction = try microOperations(of: stepsEvent(of: record))
             for step in transaction where step.isWrite || record.outcome == .ok && step.value != .null {
@@ -101,6 +107,8 @@ extension History {
             }
             guard record.outcome == .ok, !transaction.contains(where: { $0.isWrite }) else { continue }
             reads += 1
+            if transaction.count(where: { readKeys.find($0.key) != nil }) > 1 { readsOverlap = true }
+            for step in transaction { readKeys.add(step.key) }
             guard distinct.find(record.output) == nil else { continue }
             distinct.add(record.output)
             let absent = transaction.filter { $0.value == .null }
@@ -118,6 +126,7 @@ extension History {
             }
         }
         report.count("reads", reads)
+        if !readsOverlap { report.unknownReason = "no two reads have two keys in common" }
         if !isTested { report.unknownReason = "no read of several keys saw a write" }
         if steps > budget.steps { report.unknownReason = "the budget of \(budget.steps) steps ran out" }
         report.notChecked = ["anomalies other than two reads that disagree; rw-register checks them"]

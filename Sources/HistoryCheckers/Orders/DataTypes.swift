@@ -106,6 +106,9 @@ extension History {
             calls.append(Call(index, record, key: .null, kind, event.value))
         }
         var (checker, store) = (OrderChecker(self, calls, budget: budget), values)
+        var isWritten = [Bool](repeating: false, count: registers.count)
+        for step in steps.joined() where step.isWrite { isWritten[step.register] = true }
+        checker.readsAWrittenRegister = steps.joined().contains { !$0.isWrite && isWritten[$0.register] }
         let (start, depth) = (store.add(initial ?? .null), TreeStore.depth(for: registers.count))
         for (number, entry) in registers.entries.enumerated() {
             let value = start.kind == .map ? store.entry(entry.first, in: start) ?? .null : start

@@ -17,6 +17,8 @@ struct OrderChecker {
     var trees: TreeStore = TreeStore()
     /// Whether the state of a key is the last value written.
     var hasRegisters: Bool = false
+    /// False if the state consists of several registers, and none is both read and written.
+    var readsAWrittenRegister: Bool = true
     var step: OrderSearch.Step = { _, _, _ in nil }
     /// A step that also rejects calls which real time shows to be too early.
     var realTimeStep: OrderSearch.Step?
@@ -174,7 +176,10 @@ struct OrderChecker {
         if keyCount > 1 { report.count("keys", keyCount) }
         report.count("search steps", Int(clamping: steps))
         switch decision {
-        case .found: if !observesAnUpdate() { report.unknownReason = "no operation read the state after an update" }
+        case .found:
+            if !readsAWrittenRegister || !observesAnUpdate() {
+                report.unknownReason = "no operation read the state after an update"
+            }
         case .refuted(let anomaly): report.anomalies = [anomaly]
         case .undecided:
             report.unknownReason = isStopped ? "the check was stopped" : "the budget of \(budget.steps) steps ran out"
