@@ -37,6 +37,19 @@ extension ChangeCollector {
         return shared
     }
 
+    /// Gives new origins to the rows that updates have moved to the id of another.
+    ///
+    /// They would otherwise receive its concurrent writes. The same move has the same origin on all computers.
+    func identifyMovedRows(of table: Table) throws(TablesError) {
+        guard let rows = touched[table.id] else { return }
+        for (index, touch) in rows.touches.enumerated() where touch.wasDeleted && touch.origin == nil {
+            guard let key = touch.formerKey, key != touch.key, let source = try database.shownRow(key, of: table),
+                try database.shownRow(touch.key, of: table) != nil
+            else { continue }
+            rows.setOrigin(([SQLValue(table.name.folded), source.id.value] + touch.key).digest | 1, at: index)
+        }
+    }
+
     /// Adds origins to this database's references to the tables that are shared later than their children.
     @_optimize(none)
     func identifyParents(of table: Table, _ layout: TableLayout) throws(TablesError) {

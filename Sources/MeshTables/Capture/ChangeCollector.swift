@@ -46,6 +46,7 @@ final class ChangeCollector {
 
     /// Collects the touched rows of all tables.
     func collect() throws(TablesError) {
+        for table in database.tables where table.layout?.hasAutomaticIDs == true { try identifyMovedRows(of: table) }
         for table in database.tables {
             guard let layout = table.layout, let touches = touched[table.id]?.touches else { continue }
             if touched[table.id]?.includesAll == true { try collectAllRows(of: table, layout) }

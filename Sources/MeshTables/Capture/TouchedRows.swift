@@ -51,6 +51,8 @@ final class TouchedRows {
         if index(of: key) == count { touches[count].isInherited = false }
     }
 
+    func setOrigin(_ origin: UInt64, at index: Int) { touches[index].origin = origin }
+
     /// Records the value of a counter before an update that was made after the file was copied or restored.
     func addCounter(_ column: Int, _ value: SQLValue, of key: [SQLValue]) {
         guard let index = indices[EncodedKey(key)], touches[index].inheritedCounters?[column] == nil else { return }

@@ -56,7 +56,7 @@ extension SharedDatabase {
 
     /// Runs a statement with the triggers, and returns whether it found its row.
     ///
-    /// If a trigger refuses what the author's database accepted, the statement runs without triggers. It throws if the
+    /// If a trigger refuses what the author's database accepted, the statement runs without that one. It throws if the
     /// table's own constraints refuse it.
     @discardableResult
     func runWithTriggers(
@@ -88,9 +88,56 @@ extension SharedDatabase {
         defer { if !connection.isIdle { try? connection.run("RELEASE mesh_row") } }
         if try attempt(table.hasConflictClause ? statement.strict : statement.plain) { return true }
         guard try runSilently(statement, values) else { return false }
-        guard table.hasConflictClause else { return true }
         // The row meets the table's constraints, so their clauses do not matter and the triggers can keep theirs.
         try connection.run("ROLLBACK TO mesh_row")
-        return try attempt(statement.plain) ? true : try runSilently(statement, values)
+        if table.hasConflictClause, try attempt(statement.plain) { return true }
+        if try runWithAcceptingTriggers(statement, values, on: table, isTarget: isTarget) { return true }
+        return try runSilently(statement, values)
+    }
+
+    /// Runs a statement with those of its table's triggers that accept it, or returns false.
+    ///
+    /// SQLite can only turn off all triggers of the file, but then still runs temporary copies of them.
+    @_optimize(none)
+    private func runWithAcceptingTriggers(
+        _ statement: RowStatement, _ values: [SQLValue], on table: TableDefinition, isTarget: Bool
+    ) throws(TablesError) -> Bool {
+        guard !transaction.rollbacks.contains(where: { $0.table == table.name && $0.values.isEmpty }) else {
+            return false
+        }
+        let triggers = try connection.triggers().filter { $0.owner == nil && $0.table.folded == table.name.folded }
+        func attempt(_ copies: [Connection.Trigger]) throws(TablesError) -> Bool {
+            connection.enableTriggers(false)
+            hooks.filter = isTarget ? .next : .none
+            defer { hooks.filter = .all }
+            do throws(TablesError) {
+                for copy in copies { try connection.run("CREATE TEMP" + copy.sql.dropFirst("CREATE".count)) }
+                try connection.run(statement.plain, values)
+                return connection.changeCount > 0
+            } catch {
+                guard error.rejection != nil else { throw error }
+                guard connection.isIdle else { return false }
+                transaction.rollbacks.append((table.name, []))
+                throw .ownTransaction
+            }
+        }
+        var accepting: [Connection.Trigger] = []
+        for trigger in triggers {
+            let mayEndTransaction = trigger.sql.folded.includes("rollback")
+            if !mayEndTransaction, try attempt([trigger]) {
+                accepting.append(trigger)
+            } else {
+                let notice =
+                    "the trigger \(trigger.name) was skipped for a remote change of \(table.name) that it may refuse"
+                if !transaction.notices.contains(notice) { notify(notice) }
+            }
+            try connection.run("ROLLBACK TO mesh_row")
+        }
+        guard try attempt(accepting) else {
+            try connection.run("ROLLBACK TO mesh_row")
+            return false
+        }
+        for trigger in accepting { try connection.run("DROP TRIGGER temp.\(quoted(trigger.name))") }
+        return true
     }
 }

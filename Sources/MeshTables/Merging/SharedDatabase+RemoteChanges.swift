@@ -200,7 +200,10 @@ extension SharedDatabase {
         try join(entries, into: row)
         if row.remoteContext == nil || entries.first?.kind == .deletion { row.remoteContext = context }
         transaction.markChanged(row)
-        if entries.first?.rank == .preexisting { try deleteIfDeletedBefore(row) }
+        guard entries.first?.rank == .preexisting else { return }
+        // The sender, or the database that gave it a snapshot, may have freed the deletion.
+        if entries[0].kind == .insertion, !row.state.isAlive { try write(row.state.entries, to: row) }
+        try deleteIfDeletedBefore(row)
     }
 
     /// Joins entries into a row, and records what loses.

@@ -79,6 +79,10 @@ extension SharedDatabase {
             guard let id, visited.insert(id).inserted, let table = table(id) else { return }
             for field in table.layout?.fields ?? [] { visit(field.idSource) }
             for link in links where link.child === table { visit(link.parent.id) }
+            // A foreign key decides where a trigger suggests the opposite order.
+            for id in table.layout?.checkedTables ?? [] where !links.contains(where: { $0.child.id == id }) {
+                visit(id)
+            }
             ordered.append(table)
         }
         for table in tables { visit(table.id) }

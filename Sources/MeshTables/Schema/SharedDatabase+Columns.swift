@@ -41,7 +41,8 @@ extension SharedDatabase {
             sample.append(SampledRow(before: row, after: values, isEdited: noted.contains(EncodedKey(key))))
         }
         if isKeyRenamed, sample.isEmpty, rows.contains(where: { !noted.contains(EncodedKey($0.shownKey ?? [])) }) {
-            return nil
+            // The rows have other keys, unless they were all deleted.
+            if try connection.hasRows("\(layout.selectAll) LIMIT 1") { return nil }
         }
         for id in vanished {
             var matches: [Int] = []

@@ -86,6 +86,11 @@ extension SharedDatabase {
             layout.isUTF8 = isUTF8
             layout.hasAutomaticIDs = foreignKeys.hasAutomaticIDs(definition)
             layout.hasTriggers = triggers.contains { $0.table.folded == name }
+            let checks = triggers.filter { $0.table.folded == name }.map { $0.sql.folded }
+                .filter { $0.includes("raise") && $0.includes("insert") }
+            layout.checkedTables = tables.filter { other in checks.contains { $0.includes(other.name.folded) } }.map {
+                $0.id
+            }
             // A name with a quotation mark is spelled differently in SQL.
             let word = name.prefix { !"\"'`".contains($0) }
             layout.isTriggerTarget = triggers.contains { word.isEmpty || $0.sql.folded.includes(String(word)) }

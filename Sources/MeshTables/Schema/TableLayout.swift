@@ -25,6 +25,8 @@ final class TableLayout {
     var hasAutomaticIDs: Bool = false
     /// Whether the application has triggers on the table.
     var hasTriggers: Bool = false
+    /// The IDs of the other shared tables that its triggers may read to refuse a row.
+    var checkedTables: [Int64] = []
     /// Whether a trigger of the application may write to the table.
     var isTriggerTarget: Bool = false
     /// Whether the database stores text as UTF-8, and so byte for byte.

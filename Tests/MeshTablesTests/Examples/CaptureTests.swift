@@ -228,4 +228,17 @@ import Testing
         try computers.expect("SELECT n FROM t", "5")
         #expect(try !computers["a"].hasDeferredBookkeeping)
     }
+
+    @Test(arguments: ["ABORT", "ROLLBACK"])
+    func `A trigger that refuses a remote change does not keep the others from running`(action: String) throws {
+        let computers = try Computers(
+            """
+            CREATE TABLE t (id INT PRIMARY KEY, n); INSERT INTO t VALUES (1, 0); CREATE TABLE latest AS SELECT 0 AS n;
+            CREATE TRIGGER step BEFORE UPDATE ON t WHEN NEW.n <> OLD.n + 1 BEGIN SELECT RAISE(\(action), 'no'); END;
+            CREATE TRIGGER follow AFTER UPDATE ON t BEGIN UPDATE latest SET n = NEW.n; END
+            """, ["t"])
+        try computers.run("a", "UPDATE t SET n = 1; UPDATE t SET n = 2")
+        try computers.expect("SELECT t.n, latest.n FROM t, latest", "2|2")
+        #expect(try computers["b"].takeNotices().contains { $0.hasPrefix("the trigger step was skipped") })
+    }
 }

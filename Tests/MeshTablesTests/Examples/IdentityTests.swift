@@ -267,4 +267,15 @@ import Testing
         try computers.expect("SELECT v FROM t", "old")
         #expect(try computers["a"].conflicts.map { $0.lost } == [[1, "new"]])
     }
+
+    @Test(arguments: ["UPDATE t SET id = 1 WHERE id = 3", "UPDATE t SET id = id - 1"])
+    func `A row that moves to a free id does not get the writes to the row that had it`(move: String) throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id INTEGER PRIMARY KEY, url UNIQUE, tag); INSERT INTO t (url) VALUES ('x'), ('y'), ('z')",
+            ["t"])
+        try computers.commit("a", "DELETE FROM t WHERE id = 1; " + move)
+        try computers.commit("b", "UPDATE t SET tag = 'about x' WHERE url = 'x'")
+        try computers.expect("SELECT url, tag, id < 3 FROM t ORDER BY url", "y||1 z||1")
+        #expect(try computers["a"].conflicts.map { $0.lost } == [[1, "x", "about x"]])
+    }
 }

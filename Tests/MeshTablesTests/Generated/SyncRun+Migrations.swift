@@ -14,6 +14,12 @@ extension SyncRun {
                 replica.whileUnshared.hasRenamed = true
                 if replica.whileUnshared.hasRemovedRows { try shareAgain(at: replica) }
             }
+            // A table that is renamed and rebuilt is only recognized by rows that it has kept.
+            if migration.renamesTable, replica.unseenRenameCount > 0,
+                try replica.hasUnseenWrites || replica.contents().values.contains(where: { $0.rows.isEmpty })
+            {
+                _ = try replica.database().progress
+            }
             let isWriter = reference.map { replica.index == writer && $0.version < version } ?? true
             var statements = migration.statements + (isWriter ? migration.backfill : [])
             var plain = try application.plainCopy()

@@ -259,12 +259,13 @@ final class SyncRun {
     private func unshare(_ table: String, at replica: Replica) throws {
         guard let id = scenario.ids[table], !replica.unshared.contains(id), let name = try replica.contents()[id]?.name
         else { return }
-        // Triggers also write to an unshared table for remote changes, which would make this replica a second writer.
+        // For remote changes, triggers and foreign key actions write to an unshared table, which no check expects.
         let writers = """
             SELECT 1 FROM sqlite_schema
-            WHERE type = 'trigger' AND name NOT GLOB 'mesh_*' AND instr(substr(sql, instr(sql, 'BEGIN')), ?)
+            WHERE type = 'trigger' AND name NOT GLOB 'mesh_*' AND instr(substr(sql, instr(sql, 'BEGIN')), ?1)
+            UNION ALL SELECT 1 FROM pragma_foreign_key_list(?1) WHERE on_delete NOT IN ('NO ACTION', 'RESTRICT')
             """
-        if reference != nil, try replica.application().query(writers, [SQLValue(name)])?.rows.isEmpty == false {
+        if try replica.application().query(writers, [SQLValue(name)])?.rows.isEmpty == false {
             return
         }
         log(replica, "-- unshare \(name)")
