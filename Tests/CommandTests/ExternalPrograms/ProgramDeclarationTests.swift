@@ -189,7 +189,7 @@ struct ProgramDeclarationTests {
                 print('{"done":true,"reusable":true}', flush=True)
             """
         try MeshCommand.withFile(program) { path in
-            let options = "--seeds 1+8 --until-failure --explore once --shrink-budget 0 --jobs 1".split(separator: " ")
+            let options = "--seeds 5+8 --until-failure --explore once --shrink-budget 0 --jobs 1".split(separator: " ")
             let result = try MeshCommand.run(
                 ["fuzz", "--program", "\(SystemPython.command) \(path)"] + options.map(String.init))
             #expect(result.status == 1 && result.output.contains("state.values is"), "\(result.output)")
