@@ -1,7 +1,7 @@
 import CPages
 import Dispatch
 import Foundation
-import ProgramProtocol
+import ExternalPrograms
 #if !WITHOUT_NODES
 import MeshRuntime
 #endif

@@ -1,6 +1,6 @@
 import Foundation
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 import Scenarios
 import Synchronization
 

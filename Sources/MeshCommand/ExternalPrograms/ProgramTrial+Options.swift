@@ -1,5 +1,5 @@
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 
 extension ProgramTrial {
     /// The options that choose a workload, for `mesh fuzz` and `mesh check`.

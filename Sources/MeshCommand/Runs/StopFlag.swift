@@ -1,5 +1,5 @@
 import Foundation
-import ProgramProtocol
+import ExternalPrograms
 import Synchronization
 
 /// The number of SIGINT and SIGTERM signals received.

@@ -1,5 +1,5 @@
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 import Scenarios
 import Simulator
 

@@ -15,7 +15,7 @@ enum ModuleGraph {
         "COpenSSL": [],
         "MeshDriver": ["MeshCore"],
         "MeshHTTP": [],
-        "ProgramProtocol": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
+        "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": ["MeshCore", "MeshDriver", "MeshHTTP", "CLinux", "COpenSSL"],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
@@ -23,7 +23,7 @@ enum ModuleGraph {
         "MeshCommand": [
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshRuntime", "MeshPages", "CPages",
             "CPresentRun",
-            "ProgramProtocol",
+            "ExternalPrograms",
         ],
         "mesh": ["MeshCommand"],
         // Tests that use this module already depend on Swift Testing.
@@ -69,7 +69,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "MeshCommand", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime", "MeshTables",
-        "mesh-attach", "ProgramProtocol",
+        "mesh-attach", "ExternalPrograms",
     ]
 
     /// The modules that a file imports, with their line numbers.

@@ -1,5 +1,5 @@
 import Foundation
-import ProgramProtocol
+import ExternalPrograms
 import Scenarios
 
 /// `mesh check`: reports errors in scenario files without running them.

@@ -1,7 +1,7 @@
 import Foundation
 import MeshCore
 import MeshRuntime
-import ProgramProtocol
+import ExternalPrograms
 
 /// Runs a node under Maelstrom: reads lines, passes them to the node, and writes its messages and replies.
 struct MaelstromLoop: ~Copyable {

@@ -1,7 +1,7 @@
 import Foundation
 import MeshCore
 import MeshRuntime
-import ProgramProtocol
+import ExternalPrograms
 
 /// Translates the requests of Maelstrom's clients into commands, and the node's outputs into replies.
 protocol MaelstromWorkload {

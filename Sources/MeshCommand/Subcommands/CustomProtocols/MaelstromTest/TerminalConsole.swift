@@ -1,4 +1,4 @@
-import ProgramProtocol
+import ExternalPrograms
 
 /// Connects a running test with the terminal and its result folder.
 final class TerminalConsole: TestConsole {

@@ -1,7 +1,7 @@
 import Foundation
 import HistoryCheckers
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 
 extension TestOptions {
     convenience init(_ arguments: Arguments) throws {

@@ -1,5 +1,5 @@
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 
 /// `mesh test`: tests programs that were written for Maelstrom, without needing Maelstrom.
 enum TestSubcommand {

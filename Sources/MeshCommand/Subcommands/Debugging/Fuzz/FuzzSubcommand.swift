@@ -1,5 +1,5 @@
 import Foundation
-import ProgramProtocol
+import ExternalPrograms
 import Scenarios
 
 /// `mesh fuzz`: searches many seeds for failures and shrinks each failing scenario.

@@ -1,7 +1,7 @@
 import Foundation
 import MeshCore
 import MeshRuntime
-import ProgramProtocol
+import ExternalPrograms
 
 /// Linearizable registers: writes go through the replicated log, and a quorum confirms reads.
 struct RegistersWorkload: MaelstromWorkload {

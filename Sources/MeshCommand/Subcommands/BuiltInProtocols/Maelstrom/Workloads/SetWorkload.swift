@@ -1,6 +1,6 @@
 import Foundation
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 
 /// A grow-only set in which each element is a key of the gossip state.
 struct SetWorkload: MaelstromWorkload {

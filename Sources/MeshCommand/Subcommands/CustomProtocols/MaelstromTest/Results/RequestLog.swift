@@ -1,6 +1,6 @@
 import HistoryCheckers
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 
 /// The file `history.jsonl` of `mesh test --out`, which has a line for each request together with its reply.
 enum RequestLog {

@@ -1,5 +1,5 @@
 import Foundation
-import ProgramProtocol
+import ExternalPrograms
 
 /// The folder with the results of one test.
 final class ResultFolder {

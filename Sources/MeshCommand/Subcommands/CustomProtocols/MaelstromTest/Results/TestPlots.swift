@@ -1,6 +1,6 @@
 import Foundation
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 
 /// The latencies and the rate of a test over time, with its faults shaded.
 struct TestPlots {

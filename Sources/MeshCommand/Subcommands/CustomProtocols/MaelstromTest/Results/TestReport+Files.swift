@@ -1,7 +1,7 @@
 import HistoryCheckers
 import MeshCore
 import MeshPages
-import ProgramProtocol
+import ExternalPrograms
 import Scenarios
 
 extension TestReport {

@@ -1,6 +1,6 @@
 import HistoryCheckers
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 import Scenarios
 
 /// The result of a test as text, as JSON, and in the shape of Maelstrom's `results.edn`.

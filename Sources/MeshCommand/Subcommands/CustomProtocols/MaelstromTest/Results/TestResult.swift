@@ -1,7 +1,7 @@
 import Foundation
 import HistoryCheckers
 import MeshCore
-import ProgramProtocol
+import ExternalPrograms
 
 /// The verdict and the statistics of a finished test.
 struct TestResult {
