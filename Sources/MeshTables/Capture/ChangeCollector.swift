@@ -121,9 +121,12 @@ final class ChangeCollector {
         }
         currentRow = (table, values)
         let (id, isNew) = try identity(of: touch, shown, table, layout)
+        var predecessor = predecessor
         if let shown {
             guard isNew, shown.id != id else { return try update(shown, to: values, layout, predecessor: predecessor) }
             try delete(shown)
+            // Only the parent in its key has changed, so the row stays in the tables of other computers.
+            if touch.insertion == nil, !touch.wasDeleted { predecessor = shown.id }
         }
         let row =
             id == EncodedKey(touch.key) && shown == nil ? unshown ?? Row(table, id) : try database.row(id, of: table)

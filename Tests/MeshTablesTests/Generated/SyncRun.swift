@@ -195,7 +195,10 @@ final class SyncRun {
         if transaction.route == .withoutTriggers { hasBypassedCapture = true }
         if transaction.changesKeys { marks.insert(.keyChanged) }
         noteChange(at: replica)
-        if transaction.route == .library { _ = try replica.database().progress }
+        if transaction.route == .library {
+            _ = try replica.database().progress
+            try recordConflicts(at: replica)
+        }
         // The library may also return parked rows, so only a copy shows the effect of its transaction alone.
         let application = try replica.application()
         if replica.hasInheritedChanges { tracker.recordRepeatedChanges() }
