@@ -32,7 +32,7 @@ struct OnlineBackup: Sendable {
         let time = SystemClock.now.wall
         try BackupItem.checkIsNoWitness(try await mesh.inspect { $0.node })
         // The log comes first, because it lists the members.
-        let gaps = try await confirmLog()
+        let gaps = try await confirmLog() + divergedLogs
         let surveys = try await survey()
         let silent = surveys.filter { $0.holdings == nil }.map { survey in
             BackupItem.gap(
@@ -53,6 +53,11 @@ struct OnlineBackup: Sendable {
     }
 
     private var deadline: Instant { SystemClock.now.elapsed + timeout }
+
+    /// The gaps of the members whose logs have another history, and may have other acknowledged writes.
+    private var divergedLogs: [BackupItem] {
+        mesh.problems.current.filter { $0.kind == .peerLogDiverged }.map { .gap($0.text) }
+    }
 
     /// Waits until this node has applied every committed entry, and returns a gap if no majority confirms that.
     private func confirmLog() async throws -> [BackupItem] {

@@ -81,7 +81,8 @@ enum InitSubcommand {
         // Nodes that discover each other need no addresses.
         let voters = contacts.map { discovery == nil ? "\($0)" : "\($0.key)" }.joined(separator: ",")
         for (index, folder) in folders.enumerated() {
-            try folder.markAsNew()
+            // A restored node has a log, whose loss must not look like a first start.
+            if !WalSubcommand.hasLog(folder.logPath) { try folder.markAsNew() }
             try folder.write(
                 [
                     ("listen", "\(Address(host: host, port: ports[index]))"),

@@ -37,6 +37,7 @@ struct BackupCommandTests {
         try mesh("propose a put colour red")
         try #require(try nodes.eventually { try nodes.mesh("get", "b", "brief").status == 1 })
         try mesh("restore saved x y")
+        #expect(!FileManager.default.fileExists(atPath: nodes.path("x/new")))
         #expect(try mesh("backup x restored --offline --json", status: 1).contains(#""gossip_keys":1,"#))
         for name in ["x", "y"] { try nodes.start(name) }
         #expect(try mesh("propose y get colour") == "blue")

@@ -165,6 +165,10 @@ struct LostLogTests {
         #expect(nodes.logs("are not in the cluster, but only in a/log", at: "a"))
         #expect(nodes.logs("has another history", at: "d"))
         #expect(nodes.value(at: "d") == "acknowledged")
+        try require {
+            let backup = try nodes.mesh("backup d saved --timeout 1s")
+            return backup.status == 1 && (backup.output + backup.error).contains("has another history")
+        }
         nodes.kill("a")
         try nodes.start("a")
         try require {
