@@ -4,6 +4,7 @@ enum ModuleGraph {
     static let pure: [String] = [
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
+        "MeshSignalling",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
@@ -29,6 +30,8 @@ enum ModuleGraph {
         "COpenSSL": [],
         "MeshDriver": ["MeshCore"],
         "MeshHTTP": [],
+        "MeshSignalling": ["MeshCore", "MeshCryptography"],
+        "MeshWebSocket": ["MeshCore", "MeshSignalling", "MeshHTTP", "CLinux", "COpenSSL"],
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": [
             "MeshCore", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault", "MeshDriver", "MeshHTTP", "CLinux",
@@ -90,7 +93,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "MeshCommand", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime", "MeshTables",
-        "mesh-attach", "ExternalPrograms",
+        "mesh-attach", "ExternalPrograms", "MeshWebSocket",
     ]
 
     /// The modules that a file imports, with their line numbers.
