@@ -17,7 +17,7 @@ extension DHT.Node {
             operation.versions = [DHT.Version(record: record, validity: .valid)]
             operation.known = record.fingerprint
         }
-        operation.add(own, paths: 1, isSuspect: false)
+        if !isClient { operation.add(own, paths: 1, isSuspect: false) }
         addKnownContacts(to: &operation)
     }
 

@@ -29,7 +29,7 @@ extension DHT.Node {
         #if MUTANTS
         if Mutant.dhtOneAnswerSuffices.isEnabled { return 1 }
         #endif
-        return min(count, population?.count ?? members.count + 1) / 2 + 1
+        return min(count, population?.count ?? members.count + (isClient ? 0 : 1)) / 2 + 1
     }
 
     mutating func start(_ operation: DHT.Operation, _ outbox: inout Effects) {
@@ -83,7 +83,8 @@ extension DHT.Node {
         }
         guard operation.phase != .signing else { return }
         let limit = Self.ticks(in: settings.requestTimeout)
-        var needsCandidates = false
+        // A client may have started the operation before it knew any member.
+        var needsCandidates = operation.peers.isEmpty
         for index in operation.peers.indices where operation.peers[index].state == .asked {
             operation.peers[index].age += 1
             let age = operation.peers[index].age

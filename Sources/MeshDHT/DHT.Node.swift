@@ -26,6 +26,8 @@ extension DHT {
 
         /// The other nodes whose keys this node was given, sorted by node.
         var members: [KeyedNode] = []
+        /// Whether the node only uses the table of its members, who do not list it; it is then never a replica.
+        package var isClient: Bool = false
         /// All nodes, if ``members`` has only some of them.
         let population: [NodeID]?
         package internal(set) var table: RoutingTable

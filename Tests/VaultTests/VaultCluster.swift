@@ -47,6 +47,13 @@ struct VaultCluster {
         inputs += [(node, .restarted), (node, .command(.members(members.map(Self.keyed))))]
     }
 
+    /// Starts a client, which no member lists.
+    mutating func startClient(_ node: Int, knowingMembers: Bool = true) {
+        start(node)
+        nodes[node]?.isClient = true
+        if !knowingMembers { inputs.removeLast() }
+    }
+
     mutating func setMembers(_ members: [Int]) {
         self.members = members
         for node in members where nodes[node] == nil { start(node) }

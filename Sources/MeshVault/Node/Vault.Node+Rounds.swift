@@ -50,6 +50,8 @@ extension Vault.Node {
     /// Merges this node's copy and the authentic replies into the job's record, and counts the replies.
     func tally(_ job: inout Job, _ outbox: inout Effects) throws(Interruption) -> Tally {
         let placement = placement(of: job.object)
+        // A client may not know the members yet, and a quorum of none proves nothing.
+        guard !placement.nodes.isEmpty else { throw .waiting }
         try accept(record(of: job.object), standing(of: job.object), from: identity.node, &job)
         for (peer, reply) in job.round.unverified {
             var isAuthentic = reply.record == nil || reply.record?.id == job.object

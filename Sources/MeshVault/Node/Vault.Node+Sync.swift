@@ -36,7 +36,8 @@ extension Vault.Node {
     }
 
     mutating func changeMembers(to others: [KeyedNode], at now: Instant, _ outbox: inout Effects) {
-        let all = (others.filter { $0.node != identity.node } + [identity]).sorted { $0.node < $1.node }
+        let all = (others.filter { $0.node != identity.node } + (isClient ? [] : [identity]))
+            .sorted { $0.node < $1.node }
         guard all != members else { return }
         members = all
         for id in entries.keys {
@@ -48,7 +49,7 @@ extension Vault.Node {
         for key in jobs.keys {
             guard var job = jobs[key] else { continue }
             if case .changes = job.origin { jobs[key] = nil }
-            guard !job.round.targets.isEmpty else { continue }
+            guard !job.round.targets.isEmpty || isClient && job.phase == .query else { continue }
             let added = placement(of: job.object).nodes.filter { !job.round.targets.contains($0) }
             job.round.targets += added
             jobs[key] = job
@@ -59,6 +60,7 @@ extension Vault.Node {
     mutating func sync(at now: Instant, _ outbox: inout Effects) {
         outbox.setTimer(.sync, at: now + settings.syncInterval)
         syncCount = (syncCount + 1) & 0xfff_ffff
+        guard !isClient else { return }
         var peers = Vault.Placement(of: identity.id, among: members, count: Self.neighbourCount + 1).nodes
         let next = members[syncCount % members.count].node
         if !peers.contains(next) { peers.append(next) }

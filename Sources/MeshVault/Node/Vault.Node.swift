@@ -17,8 +17,12 @@ extension Vault {
         /// This node.
         package let identity: KeyedNode
         let settings: Settings
-        /// All members, including this node, in the order of their ids on links.
+        /// All members, including this node unless it is a client, in the order of their ids on links.
         var members: [KeyedNode]
+        /// Whether the node only uses the vault of its members, who do not list it; it is then never a replica.
+        package var isClient: Bool = false {
+            didSet { if isClient { members.removeAll { [identity] in $0 == identity } } }
+        }
         var entries: SortedMap<Hash256, Entry> = SortedMap()
         var jobs: SortedMap<UInt64, Job> = SortedMap()
         var listings: SortedMap<UInt64, Listing> = SortedMap()
@@ -83,7 +87,8 @@ extension Vault {
         }
 
         private mutating func handle(_ message: Message, from peer: NodeID, at now: Instant, _ outbox: inout Effects) {
-            guard peer != identity.node, let member = members.first(where: { $0.node == peer }) else { return }
+            let member = members.first { $0.node == peer }
+            guard peer != identity.node, member != nil || message.isOpenToClients else { return }
             switch message {
             case .query(let number, let id): outbox.send(state(of: id, number: number, omitting: nil), to: peer)
             case .store(let number, let record): handleStore(record, number: number, from: peer, at: now, &outbox)
@@ -91,9 +96,11 @@ extension Vault {
                 handleState(standing, record, number: number, from: peer, at: now, &outbox)
             case .fetch(let id, let hash): handleFetch(hash, of: id, from: peer, &outbox)
             case .chunk(let id, let hash, let bytes): handleChunk(bytes, hash, of: id, from: peer, at: now, &outbox)
-            case .pull(let number, let cursor): handlePull(after: cursor, number: number, from: member, &outbox)
+            case .pull(let number, let cursor):
+                if let member { handlePull(after: cursor, number: number, from: member, &outbox) }
             case .changes(let number, let page): handleChanges(page, number: number, from: peer, at: now, &outbox)
             case .list(let number, let owner, let after):
+                guard let member else { return }
                 outbox.send(.listing(number, ids(readableBy: member.key, owner: owner, after: after)), to: peer)
             case .listing(let number, let ids): handleListing(ids, number: number, from: peer, &outbox)
             }
@@ -197,4 +204,14 @@ extension Vault.Node {
     typealias Job = Vault.Job
     package typealias Record = Vault.Record
     typealias Interruption = Vault.Interruption
+}
+
+extension Vault.Message {
+    /// Whether a node that is no member may send the message: it reads or writes one object.
+    fileprivate var isOpenToClients: Bool {
+        switch self {
+        case .query, .store, .fetch, .chunk: true
+        case .state, .pull, .changes, .list, .listing: false
+        }
+    }
 }
