@@ -30,6 +30,9 @@ enum ModuleGraph {
         "COpenSSL": [],
         "MeshDriver": ["MeshCore"],
         "MeshHTTP": [],
+        "CWebRTC": ["COpenSSL"],
+        "MeshWebRTC": ["CWebRTC"],
+        "webrtc-echo": ["MeshWebRTC"],
         "MeshSignalling": ["MeshCore", "MeshCryptography"],
         "MeshWebSocket": ["MeshCore", "MeshSignalling", "MeshHTTP", "CLinux", "COpenSSL"],
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
@@ -93,7 +96,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "MeshCommand", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime", "MeshTables",
-        "mesh-attach", "ExternalPrograms", "MeshWebSocket",
+        "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC",
     ]
 
     /// The modules that a file imports, with their line numbers.
