@@ -1,0 +1,70 @@
+import { checkArgument } from "./errors.js";
+import { checkName, toUTF8 } from "./values.js";
+
+const NAME_LIMIT = 64;
+
+/** Where a CRDT is: in a channel, in one of its streams, and under a path of map keys. */
+export class Address {
+    #crdts;
+
+    /**
+     * @param {import("./host-client.js").HostClient} host
+     * @param {string} channel
+     * @param {string[]} names The stream and the keys; empty for the channel itself.
+     * @param {Map<string, any>} crdts The channel's CRDTs, so that each is mirrored only once.
+     */
+    constructor(host, channel, names = [], crdts = new Map()) {
+        checkName(channel, "the name of a channel");
+        checkArgument(channel && toUTF8(channel).length <= NAME_LIMIT, `the name of a channel must have 1 to ${NAME_LIMIT} bytes`);
+        this.host = host;
+        this.channel = channel;
+        this.names = names;
+        this.#crdts = crdts;
+    }
+
+    /**
+     * Returns the CRDT of a type under one more name.
+     * @template CRDT
+     * @param {new (address: Address) => CRDT} Type
+     * @param {string} kind
+     * @param {string} name
+     * @returns {CRDT}
+     */
+    child(Type, kind, name) {
+        checkName(name, this.names.length > 0 ? "a key" : `the name of a ${kind}`);
+        const names = [...this.names, name];
+        const key = JSON.stringify([kind, names]);
+        if (!this.#crdts.has(key)) this.#crdts.set(key, new Type(new Address(this.host, this.channel, names, this.#crdts)));
+        return this.#crdts.get(key);
+    }
+
+    /**
+     * The arguments of the call `channel.watch`.
+     * @param {string} type
+     */
+    describe(type) {
+        return { channel: this.channel, stream: this.names[0], path: this.names.slice(1), type };
+    }
+
+    /**
+     * @param {string} type
+     * @param {(value: any) => void} receive
+     * @param {(error: Error) => void} fail
+     */
+    watch(type, receive, fail) {
+        this.host.watch((call) => ["call", call, "channel.watch", this.describe(type)], receive).catch((error) => {
+            fail(error);
+            this.host.report(error);
+        });
+    }
+
+    /**
+     * Applies edits atomically, and resolves once they are durable.
+     * @param {[string[], string, ...unknown[]][]} edits Each has further map keys, a kind and its arguments.
+     */
+    edit(edits) {
+        const [stream, ...path] = this.names;
+        const located = edits.map(([keys, ...edit]) => [stream, [...path, ...keys], ...edit]);
+        return this.host.track(this.host.call("channel.edit", { channel: this.channel, edits: located, others: 0 }));
+    }
+}

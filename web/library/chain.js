@@ -1,0 +1,149 @@
+import { checkArgument } from "./errors.js";
+import { randomBytes } from "./keys.js";
+import { assignments, read } from "./tree.js";
+import { checkName, isPlainObject, toHex } from "./values.js";
+
+/** @typedef {import("./key-value.js").KeyValue} KeyValue */
+/** @typedef {import("./values.js").Value} Value */
+
+/**
+ * Returns the root of a tree that is navigated as in GUN: `chain(map).get("users").get("ada").put({ age: 36 })`.
+ * It has the same layout as `observe`.
+ * @param {KeyValue} map A channel's map, or `room.state`.
+ */
+export function chain(map) {
+    checkArgument(typeof map?.assign === "function", "chain() takes a channel's map, or room.state");
+    return new Chain(map, []);
+}
+
+/** A path in a tree of shared values. */
+export class Chain {
+    #map;
+
+    /**
+     * @param {KeyValue} map
+     * @param {string[]} path
+     */
+    constructor(map, path) {
+        this.#map = map;
+        /** @readonly */
+        this.path = path;
+    }
+
+    /** @param {string} key */
+    get(key) {
+        checkName(key, "a key");
+        return new Chain(this.#map, [...this.path, key]);
+    }
+
+    /**
+     * Replaces the value.
+     * @param {Value} value
+     */
+    async put(value) {
+        checkArgument(value !== undefined, "undefined is not a value; use null or delete()");
+        return this.#write(value, false);
+    }
+
+    /**
+     * Writes these fields, at any depth, and keeps the others.
+     * @param {Record<string, Value>} fields
+     */
+    update(fields) {
+        return this.#write(fields, true);
+    }
+
+    /**
+     * Adds a value under a new key that sorts by time, and returns its chain.
+     * @param {Value} value
+     */
+    set(value) {
+        return this.get(`${Date.now().toString(36)}-${toHex(randomBytes(8))}`).put(value);
+    }
+
+    delete() {
+        return this.#write(undefined, false);
+    }
+
+    /** @returns {Promise<Value>} What this device has; `undefined` if nothing. */
+    async val() {
+        await this.#map.ready;
+        return read(this.#map, this.path);
+    }
+
+    async exists() {
+        return (await this.val()) !== undefined;
+    }
+
+    async keys() {
+        const value = await this.val();
+        return isPlainObject(value) ? Object.keys(value) : [];
+    }
+
+    /**
+     * Calls `listener` with the current value and after every change.
+     * @param {(value: Value, key: string | undefined) => void} listener
+     * @returns {() => void} A function that stops it.
+     */
+    on(listener) {
+        /** @type {string | undefined | null} */
+        let last = null;
+        return this.#map.watch(() => {
+            const value = read(this.#map, this.path);
+            if (last !== (last = JSON.stringify(value))) listener(value, this.path.at(-1));
+        });
+    }
+
+    /**
+     * Like `val`, with an optional listener.
+     * @param {(value: Value, key: string | undefined) => void} [listener]
+     */
+    async once(listener) {
+        const value = await this.val();
+        listener?.(value, this.path.at(-1));
+        return value;
+    }
+
+    /** Iterates: `map().on(listener)` reports each field now and when it changes, and a deleted one as `undefined`. */
+    map() {
+        return {
+            /** @param {(value: Value, key: string) => void} listener */
+            on: (listener) => {
+                /** @type {Map<string, Value>} */
+                let before = new Map();
+                return this.on((value) => {
+                    const [old, fields] = [before, new Map(Object.entries(isPlainObject(value) ? value : {}))];
+                    before = fields;
+                    for (const key of new Set([...old.keys(), ...fields.keys()])) {
+                        if (JSON.stringify(old.get(key)) !== JSON.stringify(fields.get(key))) listener(fields.get(key), key);
+                    }
+                });
+            },
+        };
+    }
+
+    /**
+     * Returns this chain with properties in place of `get`: `root.proxy().users.ada.put(…)`. Methods keep their names.
+     * @returns {any}
+     */
+    proxy() {
+        return new Proxy(this, {
+            get: (_, name) => {
+                if (typeof name === "string" && name !== "then" && !(name in this)) return this.get(name).proxy();
+                const member = Reflect.get(this, name);
+                return typeof member === "function" ? member.bind(this) : member;
+            },
+        });
+    }
+
+    /**
+     * @param {Value} value
+     * @param {boolean} merges
+     */
+    async #write(value, merges) {
+        checkArgument(this.path.length > 0 || value === undefined || isPlainObject(value), "the root of a chain must be an object");
+        await this.#map.ready;
+        await this.#map.assign(assignments(this.#map, this.path, value, merges));
+        return this;
+    }
+}

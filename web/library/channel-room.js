@@ -1,0 +1,184 @@
+import { Channel } from "./channel.js";
+import { Emitter } from "./emitter.js";
+import { checkArgument, MeshError, toError } from "./errors.js";
+import { importKeyPair, randomBytes } from "./keys.js";
+import { toMilliseconds, toPeer } from "./peer.js";
+import { fromUTF8, toHex } from "./values.js";
+
+/** @typedef {import("./peer.js").Peer} Peer */
+
+/**
+ * @typedef {object} Status
+ * @property {"connecting" | "connected" | "offline"} hub Links that exist do not need the hub.
+ * @property {number} links The number of peers with a link of their own.
+ * @property {string | undefined} leader The id of the Raft leader.
+ * @property {MeshError | undefined} problem Why the hub is offline, or why the room has closed.
+ * @property {boolean} closed Whether the room was left or has failed.
+ */
+
+/**
+ * The arguments of each event. `message`, `stream` and `streamend` need the whole library.
+ * @typedef {{
+ *     join: [peer: Peer], leave: [peer: Peer, cause: MeshError], peers: [peers: readonly Peer[]], status: [status: Status],
+ *     error: [error: MeshError, peer: string | undefined], message: [data: import("./values.js").Value, from: string],
+ *     stream: [stream: MediaStream, from: string], streamend: [stream: MediaStream, from: string],
+ * }} RoomEvents
+ */
+
+const DEFAULT_LIFETIME = 24 * 60 * 60 * 1000;
+
+/**
+ * A room with peers and channels, as the small build has it.
+ * @extends {Emitter<RoomEvents>}
+ */
+export class ChannelRoom extends Emitter {
+    #host;
+    /** @type {Map<string, Channel>} */
+    #channels = new Map();
+    /** @type {readonly Peer[]} */
+    #peers = [];
+    /**
+     * The peers whose `join` was reported, and whose `leave` was not.
+     * @type {Map<string, Peer>}
+     */
+    #joined = new Map();
+    /** @type {Status} */
+    #status = { hub: "connecting", links: 0, leader: undefined, problem: undefined, closed: false };
+
+    /** This node's id, which survives a reload. */
+    id = "";
+    /** This node's public key, in hexadecimal. */
+    key = "";
+    /** @type {"reader" | "writer"} */
+    role = "reader";
+    /**
+     * When this node's pass expires, in milliseconds since 1970.
+     * @type {number | undefined}
+     */
+    expiry;
+
+    /**
+     * @param {import("./session.js").Session} session
+     * @param {(keyof RoomEvents)[]} moreEvents
+     */
+    constructor({ host, link, name }, moreEvents = []) {
+        super(["join", "leave", "peers", "status", "error", ...moreEvents]);
+        this.#host = host;
+        /** The link that was joined. Whoever has it can join with the same role. */
+        this.link = link;
+        /** The name that peers see. */
+        this.name = name;
+        host.handle("identity", (key) => (this.key = toHex(key)));
+        host.handle("ready", ({ id, role, expiry }) => {
+            Object.assign(this, { id, role, expiry: toMilliseconds(expiry), name: name || id });
+        });
+        host.handle("peers", (/** @type {unknown[]} */ peers) => {
+            this.#setPeers(peers.map(toPeer));
+            for (const peer of this.#peers) if (this.#joined.has(peer.id)) this.#joined.set(peer.id, peer);
+        });
+        host.handle("join", (id) => {
+            const peer = this.peer(id);
+            if (!peer) return;
+            this.#joined.set(id, peer);
+            this.emit("join", peer);
+        });
+        host.handle("leave", (event) => {
+            const peer = this.#joined.get(event.peer);
+            this.#joined.delete(event.peer);
+            if (peer) this.emit("leave", peer, toError(event));
+        });
+        host.handle("hub", ({ online, message }) => this.#update({
+            hub: online ? "connected" : "offline", problem: online ? undefined : new MeshError("hub-unreachable", message),
+        }));
+        host.handle("leader", (leader) => this.#update({ leader: leader ?? undefined }));
+        host.handle("problem", (problem) => this.#report(toError(problem), problem.peer ?? undefined));
+        host.handle("stopped", (error) => {
+            this.#setPeers([]);
+            this.#joined.clear();
+            this.#update({ hub: "offline", leader: undefined, problem: error, closed: true });
+            if (error && this.id) this.#report(error, undefined);
+        });
+    }
+
+    /** The other nodes that can be reached. */
+    get peers() {
+        return this.#peers;
+    }
+
+    get status() {
+        return this.#status;
+    }
+
+    /** @param {string} id */
+    peer(id) {
+        return this.#peers.find((peer) => peer.id === id);
+    }
+
+    /**
+     * Opens a channel, which is then stored on this device and synced with the peers that have opened it too.
+     * @param {string} name
+     */
+    channel(name) {
+        const channel = this.#channels.get(name) ?? new Channel(this.#host, name, this.id);
+        this.#channels.set(name, channel);
+        return channel;
+    }
+
+    /**
+     * Returns a link that expires, and grants no more than this node's own.
+     * @param {{ role?: "reader" | "writer", lifetime?: number }} options `lifetime` is in milliseconds; the default is a day.
+     * @returns {Promise<string>}
+     */
+    async invite({ role = this.role, lifetime = DEFAULT_LIFETIME } = {}) {
+        checkArgument(role === "reader" || role === "writer", 'the role of an invitation is "reader" or "writer"');
+        checkArgument(lifetime > 0 && lifetime <= Number.MAX_SAFE_INTEGER, "a lifetime is a positive number of milliseconds");
+        const secret = randomBytes(32);
+        const { publicKey } = await importKeyPair("Ed25519", secret);
+        const link = await this.#host.call("invite", { secret, key: publicKey, role, lifetime: Math.ceil(lifetime / 1000) });
+        return typeof link === "string" ? link : fromUTF8(link);
+    }
+
+    /**
+     * Returns this node's inputs since it joined with `record: true`, for the simulator to replay.
+     * @returns {Promise<Uint8Array>}
+     */
+    recording() {
+        return this.#host.call("recording", {});
+    }
+
+    /** Waits until earlier writes are durable on this device, says goodbye and closes. The stored data is kept. */
+    leave() {
+        return this.#host.stop();
+    }
+
+    /**
+     * @protected
+     * @param {keyof RoomEvents} type
+     * @returns {unknown[][]}
+     */
+    listenerAdded(type) {
+        return type === "join" ? Array.from(this.#joined.values(), (peer) => [peer]) : [];
+    }
+
+    /** @param {Peer[]} peers */
+    #setPeers(peers) {
+        this.#peers = peers;
+        this.emit("peers", peers);
+        const links = peers.filter((peer) => peer.link !== "forwarded").length;
+        if (links !== this.#status.links) this.#update({ links });
+    }
+
+    /** @param {Partial<Status>} changes */
+    #update(changes) {
+        this.#status = { ...this.#status, ...changes };
+        this.emit("status", this.#status);
+    }
+
+    /**
+     * @param {MeshError} error
+     * @param {string | undefined} peer
+     */
+    #report(error, peer) {
+        if (!this.emit("error", error, peer)) console.warn(`Mesh: ${peer ? `${peer}: ` : ""}${error.message} (${error.code})`);
+    }
+}

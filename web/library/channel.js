@@ -1,0 +1,122 @@
+import { Address } from "./address.js";
+import { Counter, Log, Register, SharedSet } from "./crdts.js";
+import { Emitter } from "./emitter.js";
+import { List, SharedText } from "./sequences.js";
+import { SharedMap } from "./shared-map.js";
+import { decodeValue, encodeValue, fromUTF8 } from "./values.js";
+import { Watchable } from "./watchable.js";
+
+/** @typedef {import("./host-client.js").HostClient} HostClient */
+/** @typedef {import("./values.js").Value} Value */
+
+/**
+ * An edit that was applied.
+ * @typedef {object} ChannelOperation
+ * @property {string} author
+ * @property {number} sequence The number of its batch among the author's.
+ * @property {string} stream
+ * @property {string} kind
+ * @property {number} time Milliseconds since 1970, by the author's clock.
+ * @property {Record<string, number>} clock The vector clock: how much of each author its author had seen.
+ * @property {boolean} local Whether this node is the author.
+ */
+
+/**
+ * A set of named CRDTs, which every node that opens the channel stores and can edit, also offline.
+ * @extends {Emitter<{ operation: [ChannelOperation] }>}
+ */
+export class Channel extends Emitter {
+    #address;
+    #isTraced = false;
+
+    /**
+     * @param {HostClient} host
+     * @param {string} name
+     * @param {string} ownId
+     */
+    constructor(host, name, ownId) {
+        super(["operation"]);
+        this.#address = new Address(host, name);
+        /** @readonly */
+        this.name = name;
+        /** @readonly */
+        this.presence = new Presence(host, name, ownId);
+        host.call("channel.open", { channel: name }).catch((error) => host.report(error));
+        host.handle("operation", ({ channel, author, sequence, time, edits, clock }) => {
+            if (asText(channel) !== name) return;
+            for (const [stream, kind] of edits) {
+                const local = author === ownId;
+                this.emit("operation", { author, sequence, stream: asText(stream), kind, time, clock: Object.fromEntries(clock), local });
+            }
+        });
+    }
+
+    /** @param {string} name */
+    register(name) { return this.#address.child(Register, "register", name); }
+
+    /** @param {string} name */
+    counter(name) { return this.#address.child(Counter, "counter", name); }
+
+    /** @param {string} name */
+    set(name) { return this.#address.child(SharedSet, "set", name); }
+
+    /** @param {string} name */
+    log(name) { return this.#address.child(Log, "log", name); }
+
+    /** @param {string} name */
+    list(name) { return this.#address.child(List, "list", name); }
+
+    /** @param {string} name */
+    text(name) { return this.#address.child(SharedText, "text", name); }
+
+    /** @param {string} name */
+    map(name) { return this.#address.child(SharedMap, "map", name); }
+
+    /** @protected */
+    listenerAdded() {
+        const { host, channel } = this.#address;
+        if (!this.#isTraced) host.call("channel.trace", { channel, on: true }).catch((error) => host.report(error));
+        this.#isTraced = true;
+        return [];
+    }
+}
+
+/**
+ * What the other nodes in a channel say about themselves, such as their cursors, by id. It is not stored.
+ * @extends {Watchable<Readonly<Record<string, Value>>>}
+ */
+export class Presence extends Watchable {
+    #host;
+    #channel;
+
+    /**
+     * @param {HostClient} host
+     * @param {string} channel
+     * @param {string} ownId
+     */
+    constructor(host, channel, ownId) {
+        super({});
+        this.#host = host;
+        this.#channel = channel;
+        /** @type {(peer: string, status?: Uint8Array | null) => void} */
+        const update = (peer, status) => {
+            if (peer === ownId || (!status?.length && !(peer in this.value))) return;
+            const others = Object.entries(this.value).filter(([id]) => id !== peer);
+            this.publish(Object.fromEntries(status?.length ? [...others, [peer, decodeValue(status)]] : others));
+        };
+        host.handle("presence", (event) => asText(event.channel) === channel && update(event.peer, event.status));
+        host.handle("leave", ({ peer }) => update(peer));
+        this.markLoaded();
+    }
+
+    /** @param {Value} value At most 1 kB; `null` withdraws it. */
+    async set(value) {
+        const status = value === null ? new Uint8Array() : encodeValue(value);
+        await this.#host.call("channel.appear", { channel: this.#channel, status });
+    }
+}
+
+/** @param {string | Uint8Array} name */
+function asText(name) {
+    return typeof name === "string" ? name : fromUTF8(name);
+}

@@ -1,0 +1,158 @@
+import { messageOf } from "./errors.js";
+import { fromHex } from "./values.js";
+
+/** How many milliseconds a closing connection may take to send what is queued. */
+const DRAIN_TIMEOUT = 1000;
+
+/** One `RTCPeerConnection` with its two data channels. The core decides what to do with it; this only performs that. */
+export class Connection {
+    #report;
+    #channels;
+    #actions = Promise.resolve();
+    #isOpen = false;
+    #isClosed = false;
+    /** @type {Uint8Array[] | undefined} */
+    #unsent = [];
+
+    /**
+     * @param {RTCPeerConnection} rtc
+     * @param {(name: string, ...args: unknown[]) => void} report
+     */
+    constructor(rtc, report) {
+        this.rtc = rtc;
+        /** @type {typeof report} */
+        this.#report = (name, ...args) => void (this.#isClosed || report(name, ...args));
+        this.#channels = [
+            rtc.createDataChannel("reliable", { negotiated: true, id: 0 }),
+            rtc.createDataChannel("unreliable", { negotiated: true, id: 1, ordered: false, maxRetransmits: 0 }),
+        ];
+        for (const channel of this.#channels) {
+            channel.binaryType = "arraybuffer";
+            channel.onopen = () => this.#open().catch((error) => this.fail(messageOf(error)));
+            channel.onmessage = ({ data }) => typeof data === "string" || this.#report("rtc.received", new Uint8Array(data));
+            channel.onclose = () => this.fail("the peer closed the connection");
+        }
+        // In order, so that no candidate overtakes its description.
+        rtc.onicecandidate = ({ candidate }) => {
+            if (candidate?.candidate) this.#enqueue(async () => this.#report("rtc.candidate", candidate.candidate));
+        };
+        rtc.onconnectionstatechange = () => {
+            if (rtc.connectionState !== "failed") return;
+            this.fail(this.#isOpen ? "the network path was lost" : "ICE found no pair of addresses that reach each other");
+        };
+    }
+
+    /** Asks the core for a turn to offer whenever tracks change. */
+    allowRenegotiation() {
+        this.rtc.onnegotiationneeded = () => this.#report("rtc.negotiate");
+    }
+
+    offer() {
+        this.#enqueue(async () => this.#describe(await this.rtc.createOffer()));
+    }
+
+    /** @param {string} sdp */
+    answer(sdp) {
+        this.#enqueue(async () => {
+            await this.rtc.setRemoteDescription({ type: "offer", sdp });
+            await this.#describe(await this.rtc.createAnswer());
+        });
+    }
+
+    /** @param {string} sdp */
+    accept(sdp) {
+        this.#enqueue(() => this.rtc.setRemoteDescription({ type: "answer", sdp }));
+    }
+
+    /** @param {string} candidate */
+    addCandidate(candidate) {
+        // Other candidates may still work, and the connection reports its failure if none does.
+        this.#enqueue(() => this.rtc.addIceCandidate({ candidate, sdpMLineIndex: 0 }).catch(() => {}));
+    }
+
+    /**
+     * @param {Uint8Array} bytes
+     * @param {boolean} isReliable
+     */
+    send(bytes, isReliable) {
+        if (this.#unsent) return void (isReliable && this.#unsent.push(bytes));
+        try {
+            this.#channels[isReliable ? 0 : 1].send(bytes);
+        } catch (error) {
+            this.fail(this.#channels[0].readyState === "open" ? messageOf(error) : "the peer closed the connection");
+        }
+    }
+
+    /** Closes once the queued messages have left. */
+    close() {
+        if (this.#isClosed) return;
+        this.#isClosed = true;
+        const [reliable] = this.#channels;
+        if (reliable.readyState !== "open") return this.rtc.close();
+        const timer = setTimeout(() => this.rtc.close(), DRAIN_TIMEOUT);
+        reliable.onclose = () => {
+            clearTimeout(timer);
+            this.rtc.close();
+        };
+        reliable.close();
+    }
+
+    /** @param {string} detail */
+    fail(detail) {
+        this.#report("rtc.closed", detail);
+        this.#isClosed = true;
+        this.rtc.close();
+    }
+
+    /** @param {() => Promise<void>} action */
+    #enqueue(action) {
+        this.#actions = this.#actions.then(() => (this.#isClosed ? undefined : action())).catch((error) => this.fail(messageOf(error)));
+    }
+
+    /** @param {RTCSessionDescriptionInit} description */
+    async #describe(description) {
+        await this.rtc.setLocalDescription(description);
+        this.#report("rtc.described", this.rtc.localDescription?.sdp);
+    }
+
+    async #open() {
+        if (this.#isOpen || this.#channels.some((channel) => channel.readyState !== "open")) return;
+        this.#isOpen = true;
+        const unsent = this.#unsent ?? [];
+        this.#unsent = undefined;
+        for (const bytes of unsent) this.send(bytes, true);
+        const [certificate] = this.rtc.sctp?.transport?.getRemoteCertificates?.() ?? [];
+        const remote = certificate
+            ? new Uint8Array(await crypto.subtle.digest("SHA-256", certificate))
+            : soleFingerprint(this.rtc.remoteDescription);
+        this.#report("rtc.opened", soleFingerprint(this.rtc.localDescription, "sha-256"), remote);
+        this.#report("rtc.path", await isRelayed(this.rtc));
+    }
+}
+
+/**
+ * DTLS accepts a certificate that matches any fingerprint of a description, so only a sole one identifies the peer.
+ * @param {RTCSessionDescription | null} description
+ * @param {string} [algorithm] Ignores the fingerprints of other algorithms, which is safe for one's own description.
+ */
+export function soleFingerprint(description, algorithm = "") {
+    const lines = description?.sdp.toLowerCase().match(new RegExp(`fingerprint\\s*:\\s*${algorithm}.*`, "g"));
+    const distinct = [...new Set(lines?.map((line) => line.trim()))];
+    const digits = distinct[0]?.match(/^fingerprint:sha-256 ((?:[0-9a-f]{2}:){31}[0-9a-f]{2})$/)?.[1];
+    if (distinct.length !== 1 || !digits) throw new Error("a session description must have exactly one SHA-256 fingerprint");
+    return fromHex(digits.replaceAll(":", ""));
+}
+
+/**
+ * Whether the candidate pair in use goes through a TURN server.
+ * @param {RTCPeerConnection} rtc
+ */
+async function isRelayed(rtc) {
+    /** @type {Map<string, any>} */
+    const reports = new Map();
+    (await rtc.getStats?.())?.forEach((report) => reports.set(report.id, report));
+    const all = [...reports.values()];
+    const pair = reports.get(all.find((report) => report.selectedCandidatePairId)?.selectedCandidatePairId)
+        ?? all.find((report) => report.type === "candidate-pair" && report.selected);
+    return [pair?.localCandidateId, pair?.remoteCandidateId].some((id) => reports.get(id)?.candidateType === "relay");
+}

@@ -1,0 +1,138 @@
+// The CRDTs without indices. Each write resolves once it is durable on this device, and `value` shows it by then.
+import { checkArgument } from "./errors.js";
+import { areEqual, decodeValue, encodeValue } from "./values.js";
+import { Watchable } from "./watchable.js";
+
+/** @typedef {import("./address.js").Address} Address */
+/** @typedef {import("./values.js").Value} Value */
+
+/**
+ * One value, of which the latest write wins.
+ * @extends {Watchable<Value>}
+ */
+export class Register extends Watchable {
+    #address;
+    /** @type {readonly Value[]} */
+    #values = [];
+
+    /** @param {Address} address */
+    constructor(address) {
+        super(undefined);
+        this.#address = address;
+        address.watch("register", (values) => {
+            this.#values = values.map(decodeValue);
+            this.publish(this.#values.at(-1));
+            this.markLoaded();
+        }, (error) => this.markFailed(error));
+    }
+
+    /** All values that were written concurrently. The last one is `value`. */
+    get values() {
+        return this.#values;
+    }
+
+    /** @param {Value} value */
+    async set(value) {
+        await this.#address.edit([[[], "write", encodeValue(value)]]);
+    }
+
+    clear() {
+        return this.#address.edit([[[], "write", null]]);
+    }
+}
+
+/**
+ * An integer to which all additions count.
+ * @extends {Watchable<number>}
+ */
+export class Counter extends Watchable {
+    #address;
+
+    /** @param {Address} address */
+    constructor(address) {
+        super(0);
+        this.#address = address;
+        address.watch("counter", (value) => {
+            this.publish(value);
+            this.markLoaded();
+        }, (error) => this.markFailed(error));
+    }
+
+    async add(amount = 1) {
+        checkArgument(Number.isSafeInteger(amount), `a counter adds integers, not ${String(amount)}`);
+        await this.#address.edit([[[], "add", amount]]);
+    }
+
+    /** Cancels the additions that this node has seen. */
+    reset() {
+        return this.#address.edit([[[], "reset"]]);
+    }
+}
+
+/**
+ * A set whose elements compare by value. An addition wins over a concurrent deletion.
+ * @extends {Watchable<readonly Value[]>}
+ */
+export class SharedSet extends Watchable {
+    #address;
+    /** @type {Uint8Array[]} */
+    #elements = [];
+
+    /** @param {Address} address */
+    constructor(address) {
+        super([]);
+        this.#address = address;
+        address.watch("set", (elements) => {
+            this.#elements = elements;
+            this.publish(elements.map(decodeValue));
+            this.markLoaded();
+        }, (error) => this.markFailed(error));
+    }
+
+    /** @param {Value} value */
+    has(value) {
+        const bytes = encodeValue(value);
+        return this.#elements.some((element) => areEqual(element, bytes));
+    }
+
+    /** @param {Value} value */
+    async add(value) {
+        await this.#address.edit([[[], "insert", encodeValue(value)]]);
+    }
+
+    /** @param {Value} value */
+    async delete(value) {
+        await this.#address.edit([[[], "remove", encodeValue(value)]]);
+    }
+}
+
+/**
+ * @typedef {object} LogEntry
+ * @property {string} id The same on every node.
+ * @property {string} author The id of the node that signed it.
+ * @property {number} time Milliseconds since 1970, by the author's clock.
+ * @property {Value} value
+ */
+
+/**
+ * Entries in the same order on every node. A late entry may sort before existing ones.
+ * @extends {Watchable<readonly LogEntry[]>}
+ */
+export class Log extends Watchable {
+    #address;
+
+    /** @param {Address} address */
+    constructor(address) {
+        super([]);
+        this.#address = address;
+        address.watch("log", (/** @type {{ from: number, entries: LogEntry[] }} */ { from, entries }) => {
+            this.publish(this.value.slice(0, from).concat(entries.map((entry) => ({ ...entry, value: decodeValue(entry.value) }))));
+            this.markLoaded();
+        }, (error) => this.markFailed(error));
+    }
+
+    /** @param {Value} value */
+    async append(value) {
+        await this.#address.edit([[[], "append", encodeValue(value)]]);
+    }
+}

@@ -1,0 +1,186 @@
+import { Core } from "./core.js";
+import { Cryptography } from "./cryptography.js";
+import { MeshError, messageOf, toFailure } from "./errors.js";
+import { HubSockets } from "./hub-sockets.js";
+import { importKeyPair, randomBytes } from "./keys.js";
+import { SequenceBridge } from "./sequence-bridge.js";
+import { openMemoryStore, toStoreError } from "./store.js";
+import { toHex } from "./values.js";
+
+/** @typedef {import("./core.js").Item} Item */
+
+/**
+ * @typedef {object} StartOptions
+ * @property {WebAssembly.Module} module
+ * @property {string} link
+ * @property {Uint8Array} about
+ * @property {boolean} media
+ * @property {boolean} record
+ * @property {boolean} persist
+ * @property {string[]} formerSlots
+ */
+
+/**
+ * @typedef {object} HostPlatform
+ * @property {(items: Item[]) => void} post Sends to the page.
+ * @property {(room: string, formerSlots: string[]) => Promise<import("./store.js").Store>} openStore
+ * @property {typeof WebSocket} WebSocket
+ */
+
+/**
+ * Drives the core, in a worker or in Node.js: it performs the outputs that concern timers, storage, cryptography and
+ * hubs, and passes the others to the page. Its last item to the page is always `stopped`.
+ */
+export class Host {
+    #platform;
+    #sockets;
+    /** @type {{ core: Core, store: import("./store.js").Store, cryptography: Cryptography } | undefined} */
+    #node;
+    /** @type {Item[]} */
+    #inputs = [];
+    /** @type {Item[]} */
+    #toPage = [];
+    /** @type {Map<number, SequenceBridge>} */
+    #bridges = new Map();
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #timer;
+    #commit = Promise.resolve();
+    #isStopped = false;
+
+    /** @param {HostPlatform} platform */
+    constructor(platform) {
+        this.#platform = platform;
+        this.#sockets = new HubSockets(platform.WebSocket, (item) => this.#enqueue(item));
+    }
+
+    /** @param {Item[]} items From the page. */
+    receive(items) {
+        this.#run(() => {
+            for (const item of items) {
+                const [name, ...args] = item;
+                if (name === "start") this.#start(args[0]).catch((error) => this.#stop(error));
+                else if (name === "sequence.watch") this.#watchSequence(args[0], args[1]);
+                else if (name === "sequence.edit") this.#editSequence(args[0], args[1], args[2]);
+                else this.#inputs.push(item);
+            }
+            if (this.#inputs.length > 0) this.#step();
+            if (items.some(([name]) => name === "stop")) this.#stop();
+        });
+    }
+
+    /** @param {StartOptions} options */
+    async #start({ module, link, about, media, record, persist, formerSlots }) {
+        const core = new Core(await WebAssembly.instantiate(module, {}));
+        const [[name, first, second]] = core.step([["link", link]]).outputs;
+        if (name === "failed") throw new MeshError(first, second);
+        const secret = await importKeyPair("Ed25519", first);
+        const opening = persist ? this.#platform.openStore(toHex(second ?? secret.publicKey), formerSlots) : openMemoryStore();
+        const store = await opening.catch((error) => Promise.reject(toStoreError(error)));
+        if (this.#isStopped) return store.close();
+        this.#node = { core, store, cryptography: new Cryptography(store.identity, secret.privateKey) };
+        const [key, stored] = [store.identity.signing.publicKey, store.records.splice(0)];
+        this.#toPage.push(["identity", key, store.slot]);
+        this.#enqueue(["start", { link, secretKey: secret.publicKey, key, seed: randomBytes(8), stored, about, media, record }]);
+    }
+
+    /**
+     * @param {number} call
+     * @param {ConstructorParameters<typeof SequenceBridge>[0]} address
+     */
+    #watchSequence(call, address) {
+        this.#bridges.set(call, new SequenceBridge(address));
+        this.#inputs.push(["call", call, "channel.watch", address]);
+    }
+
+    /**
+     * The edit's indices refer to the core's last value, so it gets a step of its own.
+     * @param {number} watch
+     * @param {import("./operations.js").OperationMessage} message
+     * @param {number | undefined} call Absent if the message only acknowledges.
+     */
+    #editSequence(watch, message, call) {
+        if (this.#inputs.length > 0) this.#step();
+        const edit = this.#bridges.get(watch)?.receive(message);
+        if (call === undefined) return;
+        if (edit?.edits.length) this.#inputs.push(["call", call, "channel.edit", edit]);
+        else this.#toPage.push(["done", call, null]);
+        this.#step(new Set([watch]));
+    }
+
+    /** @param {Item} item */
+    #enqueue(item) {
+        if (this.#inputs.push(item) === 1) queueMicrotask(() => this.#run(() => this.#step()));
+    }
+
+    /**
+     * Runs one task, and then sends the page all that it has produced.
+     * @param {() => void} task
+     */
+    #run(task) {
+        if (this.#isStopped) return;
+        try {
+            task();
+        } catch (error) {
+            this.#stop(error);
+        }
+        if (this.#toPage.length > 0) this.#platform.post(this.#toPage.splice(0));
+    }
+
+    /** @param {Set<number>} changed The watches of texts and lists to compare with the page's mirror. */
+    #step(changed = new Set()) {
+        const node = this.#node;
+        if (!node) return void (this.#inputs = []);
+        const { outputs, delay } = node.core.step(this.#inputs.splice(0));
+        clearTimeout(this.#timer);
+        if (delay !== undefined) this.#timer = setTimeout(() => this.#run(() => this.#step()), Math.ceil(delay));
+        for (const [name, call, value] of outputs) {
+            if (name !== "value" || !this.#bridges.has(call)) continue;
+            this.#bridges.get(call)?.update(value.text ?? value);
+            changed.add(call);
+        }
+        for (const watch of changed) this.#toPage.push(["value", watch, this.#bridges.get(watch)?.synchronize()]);
+        for (const output of outputs) {
+            if (output[0] !== "value" || !changed.has(output[1])) this.#perform(output, node.store, node.cryptography);
+        }
+    }
+
+    /**
+     * @param {Item} output
+     * @param {import("./store.js").Store} store
+     * @param {Cryptography} cryptography
+     */
+    #perform(output, store, cryptography) {
+        const [name, first, second, third, fourth] = output;
+        switch (name) {
+            case "commit":
+                this.#commit = store.commit(first, second).then(
+                    () => this.#enqueue(["committed"]), (error) => void this.#stop(toStoreError(error)));
+                return;
+            case "sign": case "verify": case "encrypt": case "decrypt": case "seal": case "unseal": case "random":
+                cryptography[name](second, /** @type {never} */ (third), fourth).then(
+                    (answer) => this.#enqueue(["answer", first, answer]),
+                    (error) => {
+                        const problem = { peer: null, code: "cryptography-failed", message: `cannot ${name}: ${messageOf(error)}` };
+                        this.#toPage.push(["event", "problem", problem]);
+                        this.#enqueue(["answer", first, false]);
+                    });
+                return;
+            case "hub.open": return this.#sockets.open(first, second);
+            case "hub.write": return this.#sockets.write(first, second);
+            case "hub.close": return this.#sockets.close(first);
+            case "failed": throw new MeshError(first, second);
+            default: this.#toPage.push(output);
+        }
+    }
+
+    /** @param {unknown} [error] */
+    async #stop(error) {
+        if (this.#isStopped) return;
+        this.#isStopped = true;
+        clearTimeout(this.#timer);
+        this.#sockets.closeAll();
+        await this.#commit;
+        await this.#node?.store.close().catch((closing) => (error ??= toStoreError(closing)));
+        this.#platform.post([["stopped", error === undefined ? undefined : toFailure(error)]]);
+    }
+}

@@ -1,0 +1,107 @@
+// Each open tab holds one slot: a Web Lock and the database of the same name. Two tabs with one key would equivocate.
+import { deriveIdentity, randomBytes } from "./keys.js";
+
+/** How many milliseconds a reloaded tab waits for its former page to release the slot. */
+const HANDOVER_TIMEOUT = 10_000;
+
+/**
+ * @param {string} room
+ * @param {string[]} formerSlots The slots that this tab held before it was reloaded.
+ * @returns {Promise<import("./store.js").Store>}
+ */
+export async function openIndexedDBStore(room, formerSlots) {
+    const { slot, release } = await takeSlot(`mesh/${room}/`, formerSlots);
+    try {
+        const opening = indexedDB.open(slot, 1);
+        opening.onupgradeneeded = () => {
+            opening.result.createObjectStore("identity");
+            opening.result.createObjectStore("records", { autoIncrement: true });
+        };
+        const database = await resultOf(opening);
+        const reading = database.transaction(["identity", "records"]);
+        const [stored, records] = await Promise.all([
+            resultOf(reading.objectStore("identity").get("own")), resultOf(reading.objectStore("records").getAll()),
+        ]);
+        if (!stored && records.length > 0) throw new Error(`the database ${slot} has records, but its key is unreadable`);
+        const identity = stored ?? (await deriveIdentity(randomBytes(32)));
+        if (!stored) await write(database, "identity", (store) => store.add(identity, "own"));
+        return {
+            slot,
+            identity,
+            records,
+            commit: (record, replaces) => write(database, "records", (store) => {
+                if (replaces) store.clear();
+                store.add(record);
+            }),
+            close: async () => {
+                database.close();
+                await release();
+            },
+        };
+    } catch (error) {
+        await release();
+        throw error;
+    }
+}
+
+/**
+ * @param {string} prefix
+ * @param {string[]} formerSlots
+ */
+async function takeSlot(prefix, formerSlots) {
+    const former = formerSlots.find((slot) => slot.startsWith(prefix));
+    let taken = former && (await lock(former, { signal: /** @type {any} */ (AbortSignal).timeout(HANDOVER_TIMEOUT) }));
+    for (let number = 0; !taken; number++) taken = await lock(prefix + number, { ifAvailable: true });
+    return taken;
+}
+
+/**
+ * Resolves to `undefined` if another tab keeps the lock.
+ * @param {string} slot
+ * @param {LockOptions} options
+ * @returns {Promise<{ slot: string, release: () => Promise<void> } | undefined>}
+ */
+function lock(slot, options) {
+    return new Promise((resolve, reject) => {
+        /** @type {Promise<void>} */
+        const released = navigator.locks.request(slot, options, (granted) => {
+            if (!granted) return resolve(undefined);
+            return new Promise((end) => resolve({ slot, release: () => (end(undefined), released) }));
+        });
+        released.catch((error) => (options.signal?.aborted ? resolve(undefined) : reject(error)));
+    });
+}
+
+/**
+ * Without `strict`, browsers report a transaction as complete before they sync it.
+ * @param {IDBDatabase} database
+ * @param {string} name
+ * @param {(store: IDBObjectStore) => void} change
+ * @returns {Promise<void>}
+ */
+function write(database, name, change) {
+    return new Promise((resolve, reject) => {
+        const transaction = database.transaction(name, "readwrite", { durability: "strict" });
+        transaction.oncomplete = () => resolve();
+        transaction.onabort = () => reject(transaction.error ?? new Error("the browser aborted a transaction"));
+        try {
+            change(transaction.objectStore(name));
+        } catch (error) {
+            // Otherwise the part before the error would be committed, and that may be a `clear`.
+            transaction.abort();
+            throw error;
+        }
+    });
+}
+
+/**
+ * @template Result
+ * @param {IDBRequest<Result>} request
+ * @returns {Promise<Result>}
+ */
+function resultOf(request) {
+    return new Promise((resolve, reject) => {
+        request.onsuccess = () => resolve(request.result);
+        request.onerror = () => reject(request.error);
+    });
+}

@@ -1,0 +1,35 @@
+// The whole library, for Node.js. Its timers are never throttled, so the core runs on the calling thread.
+import { webcrypto } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { checkArgument, MeshError, messageOf } from "./errors.js";
+import { openFileStore } from "./file-store.js";
+import { Host } from "./host.js";
+import { Room } from "./room.js";
+import { checkOptions, startSession } from "./session.js";
+
+export { chain, environment, MeshError, observe, Room } from "./index.js";
+
+// Node.js 18 has WebCrypto, but not as a global.
+globalThis.crypto ??= /** @type {any} */ (webcrypto);
+
+/**
+ * Joins a room. It resolves once the stored data is loaded, and waits for neither the hub nor peers.
+ * @param {string | URL} link
+ * @param {import("./session.js").JoinOptions} [options]
+ * @returns {Promise<Room>}
+ */
+export async function join(link, options = {}) {
+    checkOptions(link, options);
+    const { folder = "", persist = true, WebSocket = globalThis.WebSocket, wasm = new URL("./room.wasm", import.meta.url) } = options;
+    checkArgument(!persist || (typeof folder === "string" && folder), "in Node.js, join() needs a folder for the data, or persist: false");
+    if (!WebSocket) throw new MeshError("no-websocket", "this Node.js has no WebSocket; pass that of the package ws as the option WebSocket");
+    /** @type {(items: import("./core.js").Item[]) => void} */
+    let toPage = () => {};
+    const host = new Host({ post: (items) => setImmediate(toPage, items), openStore: (room) => openFileStore(folder, room), WebSocket });
+    /** @type {import("./host-client.js").Port} */
+    const port = { start: (receive) => (toPage = receive), post: (items) => setImmediate(() => host.receive(items)), close: () => {} };
+    const module = readFile(wasm).then((bytes) => WebAssembly.compile(bytes)).catch((error) => {
+        throw new MeshError("load-failed", `cannot load ${wasm}: ${messageOf(error)}`);
+    });
+    return startSession(link, options, { port, module, formerSlots: [], hasMedia: false }, (session) => new Room(session));
+}

@@ -1,0 +1,58 @@
+import { ChannelRoom } from "./channel-room.js";
+import { IncomingStreams } from "./incoming-streams.js";
+import { Media } from "./media.js";
+import { Topic } from "./messages.js";
+import { DHT, Raft, SharedState, Vault } from "./services.js";
+
+/** A room with peers, channels, messages, shared state, the DHT, the vault, Raft and media. */
+export class Room extends ChannelRoom {
+    #host;
+    #incoming;
+    /** @type {Map<string, Topic>} */
+    #topics = new Map();
+
+    /** @param {import("./session.js").Session} session */
+    constructor(session) {
+        super(session, ["message", "stream", "streamend"]);
+        const { host, connections } = session;
+        this.#host = host;
+        /** @readonly */
+        this.state = new SharedState(host);
+        /** @readonly */
+        this.dht = new DHT(host);
+        /** @readonly */
+        this.vault = new Vault(host);
+        /** @readonly */
+        this.raft = new Raft(host, this);
+        /** @readonly */
+        this.media = new Media(session, this);
+        this.#incoming = new IncomingStreams(connections, (type, stream, from) => this.emit(type, stream, from));
+        this.topic("").subscribe((data, from) => this.emit("message", data, from));
+    }
+
+    /**
+     * Sends a message, which peers receive as the event `message`.
+     * A broadcast resolves when it is sent, and a message with `to` when every receiver has confirmed it.
+     * @param {import("./values.js").Value} data
+     * @param {import("./messages.js").SendOptions} [options]
+     */
+    send(data, options) {
+        return this.topic("").send(data, options);
+    }
+
+    /** @param {string} name */
+    topic(name) {
+        const topic = this.#topics.get(name) ?? new Topic(this.#host, name);
+        this.#topics.set(name, topic);
+        return topic;
+    }
+
+    /**
+     * @protected
+     * @param {keyof import("./channel-room.js").RoomEvents} type
+     * @returns {unknown[][]}
+     */
+    listenerAdded(type) {
+        return type === "stream" ? this.#incoming.list() : super.listenerAdded(type);
+    }
+}

@@ -1,0 +1,207 @@
+// Texts and lists. Own edits show at once, and are undone if they fail. Each resolves once it is durable.
+import { differingRange, splitsCharacter } from "./diff.js";
+import { checkArgument } from "./errors.js";
+import { applySplices, fromSplice, OperationQueue } from "./operations.js";
+import { checkName, decodeValue, encodeValue, fromHex, toHex } from "./values.js";
+import { Watchable } from "./watchable.js";
+
+/** @typedef {import("./address.js").Address} Address */
+/** @typedef {import("./values.js").Value} Value */
+
+/**
+ * `removed` items at `index` were replaced by `inserted`. `local` tells whether this page did that.
+ * @template Items
+ * @typedef {{ index: number, removed: number, inserted: Items, local: boolean }} Change
+ */
+
+/** The longest text that is inserted atomically with a deletion, in UTF-16 units. The core splits a longer one. */
+const REPLACEMENT_LIMIT = 4096;
+
+/**
+ * @template {string | readonly Value[]} Items
+ * @extends {Watchable<Items, Change<Items>>}
+ */
+export class Sequence extends Watchable {
+    #queue = new OperationQueue(true);
+    #host;
+    #watch = 0;
+    #isLoaded = false;
+    #empty;
+    #decode;
+
+    /**
+     * @param {Address} address
+     * @param {"text" | "list"} type
+     * @param {Items} empty
+     * @param {(inserted: any) => Items} decode
+     */
+    constructor(address, type, empty, decode) {
+        super(empty);
+        this.#host = address.host;
+        this.#empty = empty;
+        this.#decode = decode;
+        this.#host.watch((call) => ["sequence.watch", (this.#watch = call), address.describe(type)], (message) => {
+            const splices = this.#queue.receive(message);
+            if (message.operation) this.#host.post(["sequence.edit", this.#watch, this.#queue.send()]);
+            this.#apply(splices, false);
+            this.#isLoaded = true;
+            this.markLoaded();
+        }).catch((error) => {
+            this.markFailed(error);
+            this.#host.report(error);
+        });
+    }
+
+    /**
+     * @param {number} index
+     * @param {number} [count]
+     */
+    delete(index, count = 1) {
+        return this.edit(() => [{ index, removed: count, inserted: this.#empty }]);
+    }
+
+    /**
+     * Applies the splices that `make` returns, as soon as the stored value is loaded.
+     * @protected
+     * @param {() => import("./operations.js").Splice[]} make
+     * @returns {Promise<void>}
+     */
+    async edit(make) {
+        if (!this.#isLoaded) return this.#host.track(this.ready.then(() => this.edit(make)));
+        await Promise.all(make().map((splice) => {
+            this.#check(splice);
+            const operation = fromSplice(splice);
+            if (splice.removed === 0 && splice.inserted.length === 0) return undefined;
+            const message = this.#queue.send(operation);
+            const write = this.#host.track(this.#host.request((call) => ["sequence.edit", this.#watch, message, call]));
+            if (!this.#host.isStopped) this.#apply([splice], true);
+            return write;
+        }));
+    }
+
+    /** @param {import("./operations.js").Splice} splice */
+    #check({ index, removed }) {
+        const items = /** @type {string | Value[]} */ (this.value);
+        checkArgument(Number.isInteger(index) && Number.isInteger(removed) && index >= 0 && removed >= 0
+            && index + removed <= items.length, `${removed} items at index ${index} are not within the length ${items.length}`);
+        checkArgument(!splitsCharacter(items, index) && !splitsCharacter(items, index + removed), "an index is inside a character");
+    }
+
+    /**
+     * @param {import("./operations.js").Splice[]} splices
+     * @param {boolean} local
+     */
+    #apply(splices, local) {
+        /** @type {any} */
+        let items = this.value;
+        this.publishAll(splices.map(({ index, removed, inserted }) => {
+            const change = { index, removed, inserted: inserted.length > 0 ? this.#decode(inserted) : this.#empty, local };
+            items = applySplices(items, [change]);
+            return [items, change];
+        }));
+    }
+}
+
+/**
+ * A list whose concurrent insertions do not interleave.
+ * @extends {Sequence<readonly Value[]>}
+ */
+export class List extends Sequence {
+    /** @param {Address} address */
+    constructor(address) {
+        super(address, "list", [], (/** @type {string[]} */ elements) => elements.map((hex) => decodeValue(fromHex(hex))));
+    }
+
+    /**
+     * @param {number} index
+     * @param {Value[]} values
+     */
+    async insert(index, ...values) {
+        const inserted = values.map((value) => toHex(encodeValue(value)));
+        await this.edit(() => [{ index, removed: 0, inserted }]);
+    }
+
+    /** @param {Value[]} values */
+    async push(...values) {
+        const inserted = values.map((value) => toHex(encodeValue(value)));
+        await this.edit(() => [{ index: this.value.length, removed: 0, inserted }]);
+    }
+}
+
+/**
+ * A text whose concurrently typed runs do not interleave. Its indices are those of a JavaScript string.
+ * @extends {Sequence<string>}
+ */
+export class SharedText extends Sequence {
+    #host;
+
+    /** @param {Address} address */
+    constructor(address) {
+        super(address, "text", "", (text) => text);
+        this.#host = address.host;
+    }
+
+    /**
+     * @param {number} index
+     * @param {string} text
+     */
+    async insert(index, text) {
+        checkName(text, "a text");
+        await this.edit(() => [{ index, removed: 0, inserted: text }]);
+    }
+
+    /**
+     * Replaces only the range in which `text` differs from `value`, so that concurrent edits elsewhere are kept.
+     * @param {string} text
+     * @param {number} [caret] Where the user's change ends in `text`.
+     */
+    async set(text, caret) {
+        checkName(text, "a text");
+        await this.edit(() => {
+            const { index, removed, inserted } = differingRange(this.value, text, caret);
+            if (inserted.length <= REPLACEMENT_LIMIT) return [{ index, removed, inserted }];
+            return [{ index, removed, inserted: "" }, { index, removed: 0, inserted }];
+        });
+    }
+
+    /**
+     * Keeps a text field and this text equal, and the selection on the same characters.
+     * @param {HTMLTextAreaElement | HTMLInputElement} field
+     * @returns {() => void} A function that stops it.
+     */
+    bind(field) {
+        // A field drops or changes line ends, which would shift its indices. Each is shown as one other character.
+        const hidden = field.tagName === "TEXTAREA" ? /\r/g : /[\r\n]/g;
+        /** @param {string} text */
+        const displayed = (text) => text.replace(hidden, " ");
+        const wasReadOnly = field.readOnly;
+        let isTyping = false;
+        const onInput = () => {
+            const { index, removed, inserted } = differingRange(displayed(this.value), field.value, field.selectionEnd ?? undefined);
+            const text = this.value.slice(0, index) + inserted + this.value.slice(index + removed);
+            isTyping = true;
+            this.set(text, index + inserted.length).catch((error) => {
+                field.value = displayed(this.value);
+                this.#host.report(error);
+            });
+            isTyping = false;
+        };
+        field.readOnly = true;
+        const stop = this.watch((text, change) => {
+            if (!change) {
+                field.readOnly = wasReadOnly;
+                field.value = displayed(text);
+            } else if (!isTyping) {
+                field.setRangeText(displayed(change.inserted), change.index, change.index + change.removed, "preserve");
+            }
+            // Another watcher may have edited in reply to the keystroke.
+            if (text === this.value && field.value !== displayed(text)) field.value = displayed(text);
+        });
+        field.addEventListener("input", onInput);
+        return () => {
+            stop();
+            field.readOnly = wasReadOnly;
+            field.removeEventListener("input", onInput);
+        };
+    }
+}

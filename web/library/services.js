@@ -1,0 +1,200 @@
+// Shared state, the DHT, the vault and Raft.
+import { checkArgument } from "./errors.js";
+import { KeyValue } from "./key-value.js";
+import { checkName, decodeValue, encodeValue, fromHex, fromUTF8 } from "./values.js";
+
+/** @typedef {import("./host-client.js").HostClient} HostClient */
+/** @typedef {import("./values.js").Value} Value */
+
+/** The room's values by key, which gossip spreads to every node. */
+export class SharedState extends KeyValue {
+    /** @param {HostClient} host */
+    constructor(host) {
+        super((assignments) => host.track(Promise.all(assignments.map(([key, value]) => host.call("state.set", { key, value })))));
+        /** @type {import("./key-value.js").Assignment[]} */
+        const received = [];
+        // Those that arrive together are one change.
+        const flush = () => this.confirm(received.splice(0), false);
+        host.handle("state", ({ key, value }) => received.push([fromUTF8(key), value ?? null]) === 1 && queueMicrotask(flush));
+        host.handle("ready", () => {
+            flush();
+            this.markLoaded();
+        });
+    }
+}
+
+/** Stores each value on the nodes whose ids are closest to its key. Every call needs a majority of them. */
+export class DHT {
+    #host;
+
+    /** @param {HostClient} host */
+    constructor(host) {
+        this.#host = host;
+    }
+
+    /**
+     * @param {string} key
+     * @param {Value} value
+     * @param {{ ttl?: number }} options `ttl` is in milliseconds. By default the value does not expire.
+     */
+    async put(key, value, { ttl } = {}) {
+        checkArgument(ttl === undefined || (Number.isSafeInteger(ttl) && ttl > 0), "ttl is a positive integer of milliseconds");
+        await this.#host.call("dht.put", { key: checked(key), value: encodeValue(value), ttl });
+    }
+
+    /**
+     * @param {string} key
+     * @returns {Promise<Value>} `undefined` if there is none.
+     */
+    async get(key) {
+        return decodeOptional(await this.#host.call("dht.get", { key: checked(key) }));
+    }
+
+    /** @param {string} key */
+    async delete(key) {
+        await this.#host.call("dht.put", { key: checked(key), value: null });
+    }
+}
+
+/** Stores values encrypted on other nodes. Each owner has its own names; `owner` is a peer's `key`, by default this node's. */
+export class Vault {
+    #host;
+
+    /** @param {HostClient} host */
+    constructor(host) {
+        this.#host = host;
+    }
+
+    /**
+     * @param {string} name
+     * @param {Value} value
+     * @param {{ owner?: string, space?: "private" | "public" | "frozen" }} options
+     */
+    async put(name, value, { owner, space = "private" } = {}) {
+        checkArgument(["private", "public", "frozen"].includes(space), 'a space is "private", "public" or "frozen"');
+        await this.#host.call("vault.put", { ...object(name, owner), value: encodeValue(value), space });
+    }
+
+    /**
+     * @param {string} name
+     * @param {{ owner?: string }} options
+     * @returns {Promise<Value>} `undefined` if there is none.
+     */
+    async get(name, { owner } = {}) {
+        return decodeOptional(await this.#host.call("vault.get", object(name, owner)));
+    }
+
+    /**
+     * @param {string} name
+     * @param {{ owner?: string }} options
+     */
+    async delete(name, { owner } = {}) {
+        await this.#host.call("vault.delete", object(name, owner));
+    }
+
+    /**
+     * @param {string} name
+     * @param {string} key A peer's `key`.
+     * @param {"reader" | "writer"} [role]
+     */
+    async grant(name, key, role = "reader") {
+        checkArgument(role === "reader" || role === "writer", 'a role is "reader" or "writer"');
+        await this.#host.call("vault.grant", { ...object(name), key: publicKey(key), role });
+    }
+
+    /**
+     * @param {string} name
+     * @param {string} key A peer's `key`.
+     */
+    async revoke(name, key) {
+        await this.#host.call("vault.revoke", { ...object(name), key: publicKey(key) });
+    }
+}
+
+/** A linearizable key-value store. Every call needs a majority of the voters. */
+export class Raft {
+    #host;
+    #room;
+
+    /**
+     * @param {HostClient} host
+     * @param {import("./channel-room.js").ChannelRoom} room
+     */
+    constructor(host, room) {
+        this.#host = host;
+        this.#room = room;
+    }
+
+    /** The leader's id, if one is known. The room's event `status` reports changes. */
+    get leader() {
+        return this.#room.status.leader;
+    }
+
+    get isLeader() {
+        return this.leader === this.#room.id;
+    }
+
+    /** Starts the group of a room without native nodes. Exactly one tab must call it, once. */
+    async create() {
+        await this.#host.call("raft.create", {});
+    }
+
+    /**
+     * @param {string} key
+     * @returns {Promise<Value>} `undefined` if there is none.
+     */
+    async get(key) {
+        return decodeOptional(await this.#host.call("raft.get", { key: checked(key) }));
+    }
+
+    /**
+     * @param {string} key
+     * @param {Value} value
+     */
+    async set(key, value) {
+        await this.#host.call("raft.put", { key: checked(key), value: encodeValue(value) });
+    }
+
+    /** @param {string} key */
+    async delete(key) {
+        await this.#host.call("raft.delete", { key: checked(key) });
+    }
+
+    /**
+     * Sets a value only if the present one equals `expected`, and returns whether it did.
+     * @param {string} key
+     * @param {Value} expected `undefined` if the key must have no value.
+     * @param {Value} value
+     * @returns {Promise<boolean>}
+     */
+    async compareAndSwap(key, expected, value) {
+        const before = expected === undefined ? null : encodeValue(expected);
+        return this.#host.call("raft.swap", { key: checked(key), expected: before, value: encodeValue(value) });
+    }
+}
+
+/** @param {string} key */
+function checked(key) {
+    checkName(key, "a key");
+    return key;
+}
+
+/** @param {string} key */
+function publicKey(key) {
+    checkArgument(/^[0-9a-f]{64}$/.test(key), "name a node by its public key, such as peer.key, and not by its id");
+    return fromHex(key);
+}
+
+/**
+ * @param {string} name
+ * @param {string} [owner]
+ */
+function object(name, owner) {
+    checkName(name, "the name of an object");
+    return { name, owner: owner === undefined ? null : publicKey(owner) };
+}
+
+/** @param {Uint8Array | null} bytes */
+function decodeOptional(bytes) {
+    return bytes ? decodeValue(bytes) : undefined;
+}

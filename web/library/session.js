@@ -1,0 +1,86 @@
+import { Connections } from "./connections.js";
+import { environment } from "./environment.js";
+import { checkArgument, MeshError, toError, toFailure } from "./errors.js";
+import { HostClient } from "./host-client.js";
+import { toUTF8 } from "./values.js";
+
+/**
+ * @typedef {object} JoinOptions
+ * @property {string} [name] What peers see; at most 100 characters. Default: the id.
+ * @property {RTCIceServer[]} [iceServers] STUN and TURN servers, beside those that the hub names.
+ * @property {RTCIceTransportPolicy} [iceTransportPolicy] `relay` links only through TURN.
+ * @property {boolean} [persist] `false` keeps the key and the data only in memory.
+ * @property {boolean} [record] Keeps the node's inputs in memory, for `recording()`.
+ * @property {string | URL} [wasm] Where the `.wasm` file is, if not beside the library.
+ * @property {string} [folder] In Node.js, where the key and the data are stored.
+ * @property {any} [WebSocket] In Node.js, an implementation of this class.
+ * @property {any} [RTCPeerConnection] In Node.js, an implementation of this class.
+ */
+
+/**
+ * What a room is built on.
+ * @typedef {{ host: HostClient, connections: Connections, link: string, name: string }} Session
+ */
+
+/**
+ * @typedef {object} Platform
+ * @property {import("./host-client.js").Port} port
+ * @property {Promise<WebAssembly.Module>} module
+ * @property {string[]} formerSlots
+ * @property {boolean} hasMedia
+ */
+
+const OPTIONS = ["name", "iceServers", "iceTransportPolicy", "persist", "record", "wasm", "folder", "WebSocket", "RTCPeerConnection"];
+const NAME_LIMIT = 100;
+
+/**
+ * @param {unknown} link
+ * @param {JoinOptions} options
+ */
+export function checkOptions(link, options) {
+    if (typeof link !== "string" && !(link instanceof URL)) throw new MeshError("bad-link", "join() takes a link, as `mesh hub` prints it");
+    checkArgument(typeof options === "object" && options !== null, "the options of join() must be an object");
+    for (const key of Object.keys(options)) {
+        checkArgument(OPTIONS.includes(key), `join() has no option "${key}"; it has ${OPTIONS.join(", ")}`);
+    }
+    const { name = "", iceServers = [] } = options;
+    checkArgument(typeof name === "string" && name.length <= NAME_LIMIT, `a name is a string of at most ${NAME_LIMIT} characters`);
+    checkArgument(Array.isArray(iceServers), "iceServers must be an array");
+    if (!(options.RTCPeerConnection ?? globalThis.RTCPeerConnection)) {
+        throw new MeshError("no-webrtc", "there is no RTCPeerConnection here. In a browser, join from a page and allow WebRTC; "
+            + "in Node.js, pass an implementation as the option RTCPeerConnection");
+    }
+}
+
+/**
+ * Starts a node, and resolves once it has loaded its stored data.
+ * @template Room
+ * @param {string | URL} link
+ * @param {JoinOptions} options
+ * @param {Platform} platform
+ * @param {(session: Session) => Room} makeRoom
+ * @returns {Promise<Room>}
+ */
+export async function startSession(link, options, { port, module, formerSlots, hasMedia }, makeRoom) {
+    const { name = "", iceServers, iceTransportPolicy = "all", persist = true, record = false } = options;
+    const host = new HostClient(port);
+    const PeerConnection = options.RTCPeerConnection ?? RTCPeerConnection;
+    const connections = new Connections(host, PeerConnection, { iceServers, iceTransportPolicy });
+    const room = makeRoom({ host, connections, link: String(link), name });
+    const { name: browser, version } = environment();
+    const about = toUTF8(JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia }));
+    try {
+        await new Promise((resolve, reject) => {
+            host.handle("ready", resolve);
+            host.handle("stopped", reject);
+            module.then((module) => {
+                const flags = { media: hasMedia, record: Boolean(record), persist: Boolean(persist) };
+                host.post(["start", { module, link: String(link), about, formerSlots, ...flags }]);
+            }, reject);
+        });
+    } catch (error) {
+        port.close();
+        throw toError(toFailure(error));
+    }
+    return room;
+}

@@ -1,0 +1,31 @@
+import { MeshError, messageOf } from "./errors.js";
+import { deriveIdentity, randomBytes } from "./keys.js";
+
+/**
+ * A node's key and records. They are kept together, so that a node that loses one returns as a new node.
+ * @typedef {object} Store
+ * @property {string | undefined} slot The name of the lock that it holds.
+ * @property {import("./keys.js").Identity} identity
+ * @property {Uint8Array[]} records What was committed before, in order.
+ * @property {(record: Uint8Array, replaces: boolean) => Promise<void>} commit Resolves once the record is durable.
+ * @property {() => Promise<void>} close
+ */
+
+/**
+ * A store that keeps nothing.
+ * @returns {Promise<Store>}
+ */
+export async function openMemoryStore() {
+    const identity = await deriveIdentity(randomBytes(32));
+    return { slot: undefined, identity, records: [], commit: async () => {}, close: async () => {} };
+}
+
+/** @param {any} error */
+export function toStoreError(error) {
+    if (error instanceof MeshError) return error;
+    if (error?.name === "QuotaExceededError" || ["ENOSPC", "EDQUOT", "EFBIG"].includes(error?.code)) {
+        return new MeshError("store-full",
+            "the storage is full, so the last changes were not saved; earlier ones are intact. Free some space and join again");
+    }
+    return new MeshError("store-failed", `the storage failed: ${messageOf(error)}. With persist: false, a room needs none`);
+}

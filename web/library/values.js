@@ -1,0 +1,150 @@
+// The application's values as bytes. The encoding leaves ordinary strings as they are, so that tabs and the command
+// line read each other's values.
+import { checkArgument, MeshError, messageOf } from "./errors.js";
+
+/**
+ * Whatever JSON can hold, or a `Uint8Array`.
+ * @typedef {any} Value
+ */
+
+const encoder = new TextEncoder();
+const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const lenientDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** Precedes binary data that could be mistaken for text. It is not UTF-8 itself. */
+const BINARY_PREFIX = Uint8Array.of(0xff, 0x62, 0x69, 0x6e);
+
+/** @param {string} text */
+export function toUTF8(text) {
+    return encoder.encode(text);
+}
+
+/** @param {Uint8Array} bytes */
+export function fromUTF8(bytes) {
+    return lenientDecoder.decode(bytes);
+}
+
+/**
+ * Returns the text, or `undefined` if the bytes are not UTF-8.
+ * @param {Uint8Array} bytes
+ */
+export function fromValidUTF8(bytes) {
+    try {
+        return strictDecoder.decode(bytes);
+    } catch {
+        return undefined;
+    }
+}
+
+/**
+ * Whether a string has no unpaired surrogate, which UTF-8 cannot represent.
+ * @param {string} text
+ */
+export function isWellFormed(text) {
+    return !/\p{Surrogate}/u.test(text);
+}
+
+/**
+ * @param {unknown} name
+ * @param {string} what
+ * @returns {asserts name is string}
+ */
+export function checkName(name, what) {
+    checkArgument(typeof name === "string" && isWellFormed(name), `${what} must be a string of whole characters`);
+}
+
+/** @param {Uint8Array[]} parts */
+export function concatenate(parts) {
+    const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+    let offset = 0;
+    for (const part of parts) {
+        whole.set(part, offset);
+        offset += part.length;
+    }
+    return whole;
+}
+
+/** @param {Uint8Array} bytes */
+export function toHex(bytes) {
+    return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** @param {string} hex */
+export function fromHex(hex) {
+    return Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+}
+
+/**
+ * @param {Uint8Array} first
+ * @param {Uint8Array} second
+ */
+export function areEqual(first, second) {
+    return first.length === second.length && first.every((byte, index) => byte === second[index]);
+}
+
+/**
+ * @param {unknown} value
+ * @returns {value is Record<string, Value>}
+ */
+export function isPlainObject(value) {
+    return typeof value === "object" && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value));
+}
+
+/**
+ * @param {Value} value
+ * @returns {Uint8Array}
+ */
+export function encodeValue(value) {
+    if (value instanceof Uint8Array) {
+        const isAmbiguous = hasBinaryPrefix(value) || fromValidUTF8(value) !== undefined;
+        return concatenate(isAmbiguous ? [BINARY_PREFIX, value] : [value]);
+    }
+    if (typeof value === "string" && isWellFormed(value) && parse(value) === undefined) return toUTF8(value);
+    checkArgument(value !== undefined, "undefined is not a value; use null");
+    try {
+        return toUTF8(JSON.stringify(value, forJSON));
+    } catch (error) {
+        throw new MeshError("bad-argument", `a value must be JSON or a Uint8Array: ${messageOf(error)}`);
+    }
+}
+
+/**
+ * Any bytes are some value, so nothing that a peer writes makes a read fail.
+ * @param {Uint8Array} bytes
+ * @returns {Value}
+ */
+export function decodeValue(bytes) {
+    if (hasBinaryPrefix(bytes)) return bytes.slice(BINARY_PREFIX.length);
+    const text = fromValidUTF8(bytes);
+    if (text === undefined) return bytes.slice();
+    const parsed = parse(text);
+    return parsed === undefined ? text : parsed;
+}
+
+/** @param {Uint8Array} bytes */
+function hasBinaryPrefix(bytes) {
+    return areEqual(bytes.subarray(0, BINARY_PREFIX.length), BINARY_PREFIX);
+}
+
+/** @param {string} text */
+function parse(text) {
+    try {
+        return JSON.parse(text);
+    } catch {
+        return undefined;
+    }
+}
+
+/**
+ * Rejects what `JSON.stringify` would silently change, and sorts keys, so that equal objects are one element of a set.
+ * @param {string} _key
+ * @param {unknown} value
+ */
+function forJSON(_key, value) {
+    if (typeof value === "number" && !Number.isFinite(value)) throw new Error(`found ${value}`);
+    if (typeof value === "function" || typeof value === "symbol") throw new Error(`found a ${typeof value}`);
+    if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+    const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
+    if (kind !== "Object") throw new Error(`found a ${kind}${kind === "Uint8Array" ? " inside another value" : ""}`);
+    return Object.fromEntries(Object.entries(value).sort(([first], [second]) => (first < second ? -1 : 1)));
+}

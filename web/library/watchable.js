@@ -1,0 +1,104 @@
+import { callOut, checkArgument } from "./errors.js";
+
+/**
+ * A value that the page mirrors, so that reading it is synchronous. A change replaces the value and never mutates it.
+ * @template Current
+ * @template [Detail=undefined] What watchers are told about a change.
+ */
+export class Watchable {
+    #value;
+    #isLoaded = false;
+    /** @type {Set<(value: Current, detail?: Detail) => void>} */
+    #watchers = new Set();
+    /** @type {Set<() => void>} */
+    #newWatchers = new Set();
+    /** @type {{ value: Current, detail: Detail | undefined, watchers: ((value: Current, detail?: Detail) => void)[] }[]} */
+    #unreported = [];
+    #resolveReady = () => {};
+    /** @type {(error: Error) => void} */
+    #rejectReady = () => {};
+
+    /** @param {Current} empty The value until the stored one is loaded. */
+    constructor(empty) {
+        this.#value = empty;
+        /**
+         * Resolves when `value` has what this device had stored. It does not wait for peers.
+         * @readonly
+         * @type {Promise<void>}
+         */
+        this.ready = new Promise((resolve, reject) => {
+            this.#resolveReady = resolve;
+            this.#rejectReady = reject;
+        });
+        // The room reports the error too, so nobody has to await this promise.
+        this.ready.catch(() => {});
+    }
+
+    get value() {
+        return this.#value;
+    }
+
+    /**
+     * Calls `watcher` with the current value once it is loaded, and after every change.
+     * @param {(value: Current, detail?: Detail) => void} watcher
+     * @returns {() => void} A function that stops it.
+     */
+    watch(watcher) {
+        checkArgument(typeof watcher === "function", "watch() takes a function");
+        /** @type {typeof watcher} */
+        const entry = (value, detail) => watcher(value, detail);
+        const start = () => {
+            if (!this.#newWatchers.delete(start)) return;
+            this.#watchers.add(entry);
+            callOut(() => watcher(this.#value));
+        };
+        this.#newWatchers.add(start);
+        if (this.#isLoaded) queueMicrotask(start);
+        return () => {
+            this.#newWatchers.delete(start);
+            this.#watchers.delete(entry);
+        };
+    }
+
+    /**
+     * @protected
+     * @param {Current} value
+     */
+    publish(value) {
+        this.publishAll([[value, undefined]]);
+    }
+
+    /**
+     * A watcher may write. Its change is reported after these, so that every watcher sees all changes in order.
+     * @protected
+     * @param {[Current, Detail | undefined][]} changes
+     */
+    publishAll(changes) {
+        const isReporting = this.#unreported.length > 0;
+        for (const [value, detail] of changes) {
+            this.#value = value;
+            this.#unreported.push({ value, detail, watchers: [...this.#watchers] });
+        }
+        if (isReporting) return;
+        for (const { value, detail, watchers } of this.#unreported) {
+            for (const watcher of watchers) if (this.#watchers.has(watcher)) callOut(() => watcher(value, detail));
+        }
+        this.#unreported = [];
+    }
+
+    /** @protected */
+    markLoaded() {
+        if (this.#isLoaded) return;
+        this.#isLoaded = true;
+        this.#resolveReady();
+        for (const start of this.#newWatchers) start();
+    }
+
+    /**
+     * @protected
+     * @param {Error} error
+     */
+    markFailed(error) {
+        this.#rejectReady(error);
+    }
+}
