@@ -4,11 +4,13 @@
 public typealias StepWitness = StepObserver
 
 extension NodeDriver where Log: ~Copyable {
+    #if !hasFeature(Embedded)
     @available(*, deprecated, renamed: "observer")
     public var witness: (any StepWitness<Machine>)? {
         get { observer }
         set { observer = newValue }
     }
+    #endif
     @available(*, deprecated, renamed: "OutgoingEffect")
     public typealias Departure = OutgoingEffect
     @available(*, deprecated, renamed: "init(_:recordStore:)")

@@ -13,13 +13,19 @@ public import MeshCore
 /// // wait for input, until driver.nextDeadline at the latest
 /// ```
 ///
-/// The simulator does the same with a virtual clock and a faulty disk.
+/// The simulator does the same with a virtual clock and a faulty disk. For storage that cannot block, use a
+/// ``RecordBuffer``.
 public struct NodeDriver<Machine: StateMachine, Log: RecordStore & ~Copyable>: ~Copyable
 where Log.Stable == Machine.Stable {
     @usableFromInline var node: Machine
     @usableFromInline var store: Log
+    #if hasFeature(Embedded)
+    /// An optional observer of every step; Embedded Swift needs a concrete type.
+    public var observer: StepCallbacks<Machine>?
+    #else
     /// An optional observer of every step.
     public var observer: (any StepObserver<Machine>)?
+    #endif
     @usableFromInline var outbox = Outbox<Effect<Machine>>()
     @usableFromInline var deadlines = TimerQueue<Machine.Timer>()
     @usableFromInline var outgoing = Ring<OutgoingEffect>()
@@ -92,14 +98,20 @@ where Log.Stable == Machine.Stable {
         while durable < appended {
             let batch = appended
             guard let ticket = try store.commit() else { break }
-            durable = batch
-            while let first = blocked.first, first.barrier <= durable {
-                outgoing.append(first.effect)
-                _ = blocked.popFirst()
-            }
-            step(.persisted(ticket), at: now)
+            release(upTo: batch, ticket, at: now)
             observer?.willCommit()
         }
+    }
+
+    /// Releases the effects that waited for the first `count` records, of which the last has `ticket`.
+    @inlinable
+    mutating func release(upTo count: UInt64, _ ticket: Ticket, at now: ClockReading) {
+        durable = count
+        while let first = blocked.first, first.barrier <= durable {
+            outgoing.append(first.effect)
+            _ = blocked.popFirst()
+        }
+        step(.persisted(ticket), at: now)
     }
 
     /// Closes the record store on a clean shutdown; call ``settle(at:)`` first.

@@ -150,11 +150,11 @@ extension Channel.Node {
         checkpoints.lastOwnBatch = batch.hash
         unsigned.append(Channel.SyncItem(batch))
         outbox.output(.applied(batch))
-        outbox.output(.sign(batch.hash))
+        requestSignature(of: batch.hash, into: &outbox)
     }
 
-    /// Persists, reports and pushes a local item once its signature has arrived.
-    mutating func handleSigned(
+    /// Persists, reports and pushes a local item once its signature and all earlier ones have arrived.
+    mutating func applySignature(
         _ hash: Channel.BatchHash, _ signature: Bytes, at now: Instant, into outbox: inout Effects
     ) {
         if handleChangeSigned(hash, signature, into: &outbox) { return }

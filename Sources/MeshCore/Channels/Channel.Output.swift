@@ -4,6 +4,7 @@ extension Channel {
         /// Requests this node's signature of a hash; reply with ``Command/signed(_:_:)``.
         ///
         /// Include ``Address/qualifiedName`` in the signed data, so that a batch cannot be replayed in another channel.
+        /// Every request needs a reply, and the replies may arrive in any order.
         case sign(BatchHash)
         /// Requests the verification of signatures; reply with ``Command/judged(ticket:_:)``.
         case judge(ticket: UInt64, [SignatureClaim])

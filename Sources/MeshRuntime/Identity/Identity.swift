@@ -1,6 +1,7 @@
 import COpenSSL
 import Glibc
 import MeshCore
+import MeshCryptography
 
 /// A node's identity: an Ed25519 key pair, kept in a file that only its owner can read.
 ///
@@ -167,12 +168,14 @@ public struct Identity: Sendable {
 }
 
 extension PublicKey {
-    /// Extracts the public key of an OpenSSL key; `nil` unless it is an Ed25519 key.
+    /// Extracts the public key of an OpenSSL key; `nil` unless it is an Ed25519 key that all platforms accept.
     init?(ofKey pointer: OpaquePointer) {
         guard unsafe EVP_PKEY_get_id(pointer) == EVP_PKEY_ED25519 else { return nil }
         var bytes = [UInt8](repeating: 0, count: Self.byteCount)
         var count = bytes.count
-        guard unsafe EVP_PKEY_get_raw_public_key(pointer, &bytes, &count) == 1 else { return nil }
+        guard unsafe EVP_PKEY_get_raw_public_key(pointer, &bytes, &count) == 1, Ed25519.isAcceptable(key: bytes) else {
+            return nil
+        }
         self.init(bytes)
     }
 }

@@ -1,5 +1,6 @@
 import COpenSSL
 public import MeshCore
+import MeshCryptography
 
 /// The public half of a node's identity: a 32-byte Ed25519 key.
 ///
@@ -41,7 +42,7 @@ public struct PublicKey: Hashable, Sendable {
 
     /// Whether `signature` is a signature of `bytes` by the matching private key.
     public func verifies(_ signature: [UInt8], of bytes: [UInt8]) -> Bool {
-        guard signature.count == 64,
+        guard Ed25519.isAcceptable(signature: signature, key: self.bytes),
             let key = unsafe EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nil, self.bytes, self.bytes.count)
         else { return false }
         defer { unsafe EVP_PKEY_free(key) }

@@ -22,7 +22,7 @@ extension Channel.Node {
         let change = Channel.MembershipChange(
             member, role, number: max(last + 1, UInt64(clamping: now.nanoseconds / 1_000_000)))
         access.unsigned.append((request, change))
-        outbox.output(.sign(change.hash))
+        requestSignature(of: change.hash, into: &outbox)
     }
 
     /// Stores, reports and sends a change once its signature has arrived, and returns whether the hash was of one.

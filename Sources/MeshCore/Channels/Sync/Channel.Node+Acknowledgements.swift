@@ -105,7 +105,7 @@ extension Channel.Node {
         // Signatures arrive in order, so the local batches are stored before the acknowledgement that covers them.
         let acknowledgement = Channel.Acknowledgement(author: id, number: number + 1, heads: heads)
         unsigned.append(Channel.SyncItem(acknowledgement))
-        outbox.output(.sign(acknowledgement.hash))
+        requestSignature(of: acknowledgement.hash, into: &outbox)
     }
 
     /// Sends a signed acknowledgement of this node to those that need it soon; anti-entropy reaches the others.

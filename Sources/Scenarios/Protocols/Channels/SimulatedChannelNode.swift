@@ -86,6 +86,10 @@ public struct SimulatedChannelNode: StateMachine {
             }
         }
         outbox.takeBack(inner)
+        // Half of the nodes get their signatures in reverse order, as from a provider that signs concurrently.
+        if node.id.rawValue & 1 == 1, answers.allSatisfy({ if case .signed = $0 { true } else { false } }) {
+            answers.reverse()
+        }
         for answer in answers { perform(.command(answer), at: now, into: &outbox) }
     }
 
