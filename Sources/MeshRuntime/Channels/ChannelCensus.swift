@@ -13,16 +13,19 @@ struct ChannelCensus: Sendable {
         case records
         /// Asks for the names of the channels in which the peer has all batches of the given records.
         case copies
+        /// Asks for the version and revision of each record that the asker may not see, if the peer has its batches.
+        case hiddenCopies
     }
 
     /// The channels that have data on the node and on no other, in ascending order.
     private(set) var lost: [Bytes] = []
     /// The other channels in which it has reported edits that no node has confirmed, in ascending order.
     private(set) var incomplete: [Bytes] = []
-    /// The number of its closed channels with data that this node knows only under their encrypted names.
+    /// The number of its closed channels with data that this node knows only under their encrypted names, and
+    /// of which no peer has confirmed a copy.
     private(set) var unknownCount: Int = 0
 
-    init(of node: NodeID, on mesh: Mesh) async throws {
+    init(of node: NodeID, on mesh: Mesh) async throws(MeshError) {
         guard node != mesh.id else { return }
         let memberships = mesh.channels.memberships
         var table = memberships.records(of: node, visibleTo: mesh.id)
@@ -36,7 +39,15 @@ struct ChannelCensus: Sendable {
             }
         }
         let stored = table.values.filter { $0.state == .stored }
-        unknownCount = Self.countUnknown(among: stored)
+        let unknown = Self.unknown(among: stored)
+        if !unknown.isEmpty {
+            let copies = await Self.ask(.hiddenCopies, about: node, answers.keys.map { ($0, []) }, on: mesh)
+            // Two peers that confirm the same numbers may mean the same channel.
+            unknownCount = Set(unknown).reduce(0) { sum, numbers in
+                let confirmed = copies.values.map { items in items.count { $0 == numbers } }.max() ?? 0
+                return sum + max(0, unknown.count { $0 == numbers } - confirmed)
+            }
+        }
 
         func isHeld(_ name: Bytes, by peer: NodeID) -> Bool { memberships.record(of: name, by: peer)?.state == .stored }
         let plain = stored.filter { !$0.isSealed }
@@ -55,15 +66,22 @@ struct ChannelCensus: Sendable {
     }
 
     /// The number of sealed records without a plain counterpart.
-    static func countUnknown(among stored: [MembershipRecord]) -> Int {
-        // A record has the same numbers with and without its seal.
-        var sealed = stored.filter(\.isSealed).map { ($0.version, $0.revision) }
+    static func countUnknown(among stored: [MembershipRecord]) -> Int { unknown(among: stored).count }
+
+    private static func unknown(among stored: [MembershipRecord]) -> [Bytes] {
+        var sealed = stored.filter(\.isSealed).map { numbers(of: $0) }
         for known in stored where known.isOfClosedChannel && !known.isSealed {
-            if let index = sealed.firstIndex(where: { $0 == (known.version, known.revision) }) {
-                sealed.remove(at: index)
-            }
+            if let index = sealed.firstIndex(of: numbers(of: known)) { sealed.remove(at: index) }
         }
-        return sealed.count
+        return sealed
+    }
+
+    /// The version and the revision of a record, which are the same with and without its seal.
+    private static func numbers(of record: MembershipRecord) -> Bytes {
+        var writer = WireWriter()
+        writer.number(record.version)
+        writer.number(record.revision)
+        return Bytes(writer.take())
     }
 
     /// Returns the channels in which this node has all batches of a node's records, and which the asker may read.
@@ -131,6 +149,13 @@ struct ChannelCensus: Sendable {
             }
         case .copies:
             for name in await channels(reaching: records, of: node, for: asker, on: mesh) { try await emit(name) }
+        case .hiddenCopies:
+            let visible = mesh.channels.memberships.records(of: node, visibleTo: asker)
+            let hidden = mesh.channels.memberships.records(of: node, visibleTo: mesh.id).values.filter {
+                $0.state == .stored && visible[$0.channel] == nil
+            }
+            let held = await channels(reaching: hidden, of: node, for: mesh.id, on: mesh)
+            for record in hidden where held.contains(record.channel) { try await emit(numbers(of: record)) }
         }
     }
 }

@@ -47,6 +47,8 @@ final class ChannelHost: Sendable {
         var keys: [NodeID: PublicKey] = [:]
         /// Sends envelopes; `nil` while the node is not running.
         var send: (@Sendable ([ChannelEnvelope]) -> Void)?
+        /// Why the node accepts no edits; `nil` if it does.
+        var editRefusal: String?
         var hasThread = false
         /// The signing identity; `nil` for in-process nodes, which trust each other.
         var identity: Identity?
@@ -85,6 +87,7 @@ final class ChannelHost: Sendable {
 
     /// Passes a request to the channel thread, or fails it if the node is not running.
     func post(_ request: Request) {
+        if request.isAppend, let text = state.withLock({ $0.editRefusal }) { return request.fail(.configuration(text)) }
         let counted = counting(request)
         let needsWakeup: Bool? = state.withLock { state in
             guard state.send != nil else { return nil }
@@ -174,6 +177,9 @@ final class ChannelHost: Sendable {
         }
         wakeup.signal()
     }
+
+    /// Refuses further edits with an explanation, or with `nil` accepts them again.
+    func refuseEdits(because reason: String?) { state.withLock { $0.editRefusal = reason } }
 
     /// Records that the node's log folder was emptied or rolled back.
     func noteLostLog() {

@@ -37,7 +37,7 @@ extension ChannelLoop {
         if all.isEmpty { reply(.success([])) }
         for channel in all {
             guard channel.isSyncing, channel.condition == .healthy, channel.heldRequests.isEmpty,
-                channel.storage.withdrawn.kept.isEmpty
+                !channel.hasOnlyCopyOfWithdrawnEdits
             else {
                 finish(channel, isConfirmed: false, [:])
                 continue
@@ -72,7 +72,7 @@ extension HostedChannel {
     }
 
     func obstacle(given answers: [NodeID: ChannelComparison.Progress]) -> UnconfirmedChannel.Obstacle {
-        if !storage.withdrawn.kept.isEmpty { return .withdrawnEdits }
+        if hasOnlyCopyOfWithdrawnEdits { return .withdrawnEdits }
         if standing == .restored { return .noMemberLeft }
         let successors = successors(given: answers)
         // Only the creator could add a member.
@@ -81,7 +81,7 @@ extension HostedChannel {
     }
 
     fileprivate var hasEditsToHandOver: Bool {
-        if condition != .healthy || !heldRequests.isEmpty { return true }
+        if condition != .healthy || !heldRequests.isEmpty || hasOnlyCopyOfWithdrawnEdits { return true }
         // Nobody but the creator can repeat a change of roles.
         let hasAssignedRoles = closed != nil && closed?.creator == host.signer.identity?.publicKey
         return standing != .removed && (!machine.heads.isEmpty || hasAssignedRoles && hasOtherReaders)

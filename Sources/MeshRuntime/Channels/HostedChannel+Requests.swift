@@ -89,7 +89,9 @@ extension HostedChannel {
                 if phase == nil { try store { () throws(FileError) in try storage.save(.init(phase: .empty)) } }
             case .acceptLoss: try acceptLoss(at: now)
             case .erase: try eraseLog(at: now)
-            case .leave where standing == .removed: try remove()
+            case .leave where standing == .removed:
+                try checkHasNoWithdrawnEdits()
+                try remove()
             case .leave where machine.batchCount > 0 || condition != .healthy || !heldRequests.isEmpty:
                 return try leave(at: now, reply)
             case .leave, .delete: try remove()
@@ -135,11 +137,14 @@ extension HostedChannel {
 
     // MARK: - Leaving
 
+    private func checkHasNoWithdrawnEdits() throws(MeshError) {
+        guard hasOnlyCopyOfWithdrawnEdits, let withdrawalWarning else { return }
+        throw .configuration("nothing was removed, because \(withdrawalWarning)")
+    }
+
     private func leave(at now: ClockReading, _ reply: @escaping Reply<Bool>) throws(MeshError) {
         if let error { throw error }
-        if !storage.withdrawn.kept.isEmpty, let withdrawalWarning {
-            throw .configuration("nothing was removed, because \(withdrawalWarning)")
-        }
+        try checkHasNoWithdrawnEdits()
         guard isSyncing else { throw .configuration("channel \(name) is paused; resume it first") }
         guard heldRequests.isEmpty else { throw .configuration("edits of channel \(name) are in progress; try again") }
         isLeaving = true

@@ -33,6 +33,13 @@ extension HostedChannel {
             + "\"mesh channel accept-loss\" continues without them"
     }
 
+    /// Whether this node has edits of its own that a change of roles has withdrawn from the others, or may have.
+    var hasOnlyCopyOfWithdrawnEdits: Bool {
+        guard storage.withdrawn.kept.isEmpty else { return true }
+        guard closed != nil, let machine = driver?.machine else { return false }
+        return machine.hasRemoved(machine.id) && hasUnsealedEdits(in: machine)
+    }
+
     /// Whether this node has an edit that no batch of the creator depends on.
     private func hasUnsealedEdits(in machine: Channel.Node) -> Bool {
         if let known = unsealedEdits, known.stateHash == machine.stateHash { return known.exist }
