@@ -4,7 +4,7 @@ enum ModuleGraph {
     static let pure: [String] = [
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
-        "MeshSignalling",
+        "MeshSignalling", "MeshRoom",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
@@ -34,6 +34,7 @@ enum ModuleGraph {
         "MeshWebRTC": ["CWebRTC"],
         "webrtc-echo": ["MeshWebRTC"],
         "MeshSignalling": ["MeshCore", "MeshCryptography"],
+        "MeshRoom": ["MeshCore", "MeshCryptography", "MeshSignalling"],
         "MeshWebSocket": ["MeshCore", "MeshSignalling", "MeshHTTP", "CLinux", "COpenSSL"],
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": [

@@ -1,0 +1,167 @@
+import MeshCore
+import MeshCryptography
+import MeshSignalling
+
+/// Chooses the peers to link with, and exchanges offers, answers and candidates with them.
+extension Room.Network {
+    /// A peer that this node wants a link with.
+    struct Target: Sendable {
+        let key: PeerKey
+        /// The tick of the next attempt.
+        var due: Int64
+        var failures: Int64 = 0
+        /// Whether the hub may know the peer.
+        var isAtHub: Bool = true
+    }
+
+    /// The ticks that the smaller id waits for the other side's offer, so that offers seldom cross.
+    private func offerDelay(to peer: NodeID) -> Int64 { id > peer ? 0 : 8 }
+
+    mutating func want(_ key: PeerKey) {
+        let peer = Room.id(of: key)
+        guard peer != id, !targets.contains(peer), targets.count < Self.memberLimit else { return }
+        targets[peer] = Target(key: key, due: tick + offerDelay(to: peer))
+    }
+
+    mutating func handleIntroduction(to key: PeerKey) {
+        guard key.id.word0 != 0 else { return }
+        // The peer has just come online, so its earlier failures say little.
+        targets[Room.id(of: key)] = nil
+        want(key)
+        dialDueTargets()
+    }
+
+    /// Handles a signal that the hub could not deliver.
+    mutating func handleAbsence(of peer: NodeID) {
+        targets[peer]?.isAtHub = false
+        guard let number = attempt(with: peer), connections[number]?.viaPeers == false else { return }
+        close(number, telling: nil)
+    }
+
+    mutating func retry() {
+        stepHub(.retry)
+        for peer in targets.keys {
+            let due = tick + offerDelay(to: peer)
+            targets[peer]?.due = due
+        }
+        dialDueTargets()
+    }
+
+    /// The reachable peers that the topology links this node with: all, or those 2^k places away in order of id.
+    private var chosenPeers: [NodeID] {
+        var ring = reachable
+        guard ring.count >= settings.fullMeshLimit else { return ring }
+        ring.insertInOrder(id)
+        let place = ring.firstIndex(of: id) ?? 0
+        return ring.indices.filter { index in
+            let distance = abs(index - place)
+            return min(distance, ring.count - distance).nonzeroBitCount == 1
+        }.map { ring[$0] }
+    }
+
+    mutating func dialDueTargets() {
+        let chosen = chosenPeers
+        for peer in chosen where !links.contains(peer) {
+            if let member = members[peer] { want(member.profile.pass.holder) }
+        }
+        for (peer, target) in targets where attempt(with: peer) == nil {
+            let (hasRoute, isAtHub) = (members[peer]?.nextHop != nil, target.isAtHub && hub.isOnline)
+            if links.contains(peer) || (hasRoute ? !chosen.contains(peer) : !isAtHub) {
+                targets[peer] = nil
+            } else if target.due <= tick, links.count < settings.linkLimit {
+                // Alternate between the two ways, since either may be the one that fails.
+                dial(target.key, viaPeers: hasRoute && (!isAtHub || target.failures & 1 == 1))
+            }
+        }
+    }
+
+    /// Schedules the next attempt after a failure, with a back-off from half a second to a minute.
+    mutating func backOff(from key: PeerKey, after failure: Room.Failure) {
+        let peer = Room.id(of: key)
+        guard !failure.isPermanent else { return targets[peer] = nil }
+        want(key)
+        guard let failures = targets[peer]?.failures else { return }
+        let due = tick + (2 << min(failures, 7)) + offerDelay(to: peer)
+        targets[peer]?.failures = failures + 1
+        targets[peer]?.due = due
+        if links.isEmpty, failures == 1 { stepHub(.discover) }
+    }
+
+    func attempt(with peer: NodeID) -> UInt32? {
+        for (number, connection) in connections where connection.phase != .linked && connection.peer == peer {
+            return number
+        }
+        return nil
+    }
+
+    mutating func dial(_ key: PeerKey, viaPeers: Bool) {
+        guard key != pass.holder, key.id.word0 != 0, attempt(with: Room.id(of: key)) == nil else { return }
+        let attempt = random.bits(.roomAttempt, UInt64(lastConnection))
+        open(Room.Connection(key: key, attempt: attempt, isOfferer: true, viaPeers: viaPeers, phase: .offering), .offer)
+    }
+
+    private mutating func open(_ connection: Room.Connection, _ action: ConnectionAction) {
+        guard connections.count - links.count < settings.linkLimit else { return }
+        lastConnection += 1
+        connections[lastConnection] = connection
+        outputs += [.connection(lastConnection, .create(peer: connection.peer)), .connection(lastConnection, action)]
+    }
+
+    // MARK: - Signals
+
+    mutating func handle(_ signal: Signal, from key: PeerKey, viaPeers: Bool) {
+        guard key != pass.holder, key.id.word0 != 0 else { return }
+        let current = connections.first { $0.value.attempt == signal.attempt && $0.value.key == key }
+        switch signal.kind {
+        case .offer: if current == nil { handleOffer(signal, from: key, viaPeers: viaPeers) }
+        case .answer:
+            guard let current, current.value.phase == .offering else { return }
+            connections[current.key]?.phase = .connecting
+            outputs.append(.connection(current.key, .accept(answer: signal.text)))
+        case .candidate:
+            guard let current, current.value.phase != .offering else { return }
+            outputs.append(.connection(current.key, .candidate(signal.text)))
+        }
+    }
+
+    /// Answers an offer; an existing link stays until the new one is authenticated, so a hub cannot break it.
+    private mutating func handleOffer(_ offer: Signal, from key: PeerKey, viaPeers: Bool) {
+        let peer = Room.id(of: key)
+        if let number = attempt(with: peer), let earlier = connections[number] {
+            if earlier.phase == .offering, id > peer {
+                // The smaller id gives way. It may have missed this side's offer, so repeat that.
+                connections[number]?.viaPeers = viaPeers
+                if earlier.signals.first?.kind == .offer { for signal in earlier.signals { send(signal, on: number) } }
+                return
+            }
+            close(number, telling: nil)
+        }
+        open(
+            Room.Connection(key: key, attempt: offer.attempt, isOfferer: false, viaPeers: viaPeers, phase: .connecting),
+            .answer(offer: offer.text))
+    }
+
+    /// Sends a description or a candidate of this side; candidates wait for the description.
+    mutating func signal(_ kind: Signal.Kind, _ text: Bytes, on number: UInt32) {
+        guard let connection = connections[number], connection.signals.count < 256 else { return }
+        let signal = Signal(kind, text, attempt: connection.attempt)
+        if kind == .candidate {
+            connections[number]?.signals.append(signal)
+            if connection.signals.first?.kind ?? .candidate != .candidate { send(signal, on: number) }
+        } else {
+            connections[number]?.signals.insert(signal, at: 0)
+            for signal in [signal] + connection.signals { send(signal, on: number) }
+        }
+    }
+
+    private mutating func send(_ signal: Signal, on number: UInt32) {
+        guard let connection = connections[number] else { return }
+        if connection.viaPeers || connection.phase == .linked {
+            send(Room.Frame(.signal, Room.encode(signal)), to: connection.peer)
+        } else if hasHubs {
+            stepHub(.send(signal, to: PeerAddress(connection.key)))
+        } else {
+            outputs.append(.signal(signal, to: connection.key))
+        }
+    }
+}

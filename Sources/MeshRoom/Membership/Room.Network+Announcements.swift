@@ -1,0 +1,169 @@
+import MeshCore
+import MeshCryptography
+
+/// Tells every peer the links of every other, by flooding and by periodic summaries.
+///
+/// Source: link-state routing, as in Moy, "OSPF Version 2", RFC 2328, sections 13 and 16.
+extension Room.Network {
+    /// The most peers that a node remembers.
+    static var memberLimit: Int { 512 }
+    /// How long an unreachable peer is remembered.
+    private static var retention: Interval { .seconds(120) }
+
+    /// A peer whose pass was verified.
+    struct Member: Sendable {
+        var profile: Room.Profile
+        var announcement: Room.Announcement?
+        /// `nil` while the peer is unreachable.
+        var nextHop: NodeID?
+        /// The last tick at which the peer was reachable or new.
+        var seenTick: Int64
+        /// Whether it has said goodbye since its announcement.
+        var hasLeft: Bool = false
+        var failure: Room.Failure?
+        /// The number of its latest routed frame.
+        var lastRouted: UInt64 = 0
+
+        /// The announcement, unless an earlier incarnation made it.
+        var current: Room.Announcement? {
+            announcement?.profile.incarnation == profile.incarnation ? announcement : nil
+        }
+    }
+
+    /// What this node has announced.
+    struct OwnAnnouncement: Sendable {
+        var latest: Room.Announcement?
+        var sequence: UInt64 = 0
+        var leader: NodeID?
+        var group: UInt64 = 0
+        var isStale: Bool = false
+        /// The tick of the last announcement; there is at most one in each.
+        var tick: Int64 = -1
+    }
+
+    /// Adds or updates a member; returns `false` if there is no room, or if another key has its id.
+    mutating func register(_ other: Room.Profile) -> Bool {
+        let peer = Room.id(of: other.pass.holder)
+        if members.count >= Self.memberLimit { forget { $0.nextHop == nil } }
+        let known = members[peer]
+        guard peer != id,
+            known.map({ $0.profile.pass.holder == other.pass.holder }) ?? (members.count < Self.memberLimit)
+        else { return false }
+        if known?.profile.incarnation != other.incarnation {
+            if known?.nextHop != nil { outputs.append(.left(peer, Room.Failure(.closed, "the peer has restarted"))) }
+            members[peer] = Member(profile: other, announcement: known?.announcement, seenTick: tick)
+        }
+        members[peer]?.hasLeft = false
+        return true
+    }
+
+    private mutating func forget(where isObsolete: (Member) -> Bool) {
+        for (peer, member) in members where isObsolete(member) { members[peer] = nil }
+    }
+
+    mutating func advanceMembership() {
+        let (now, oldest) = (self.now, tick - ticks(Self.retention))
+        let expired = members.filter { $0.value.profile.pass.isExpired(at: now) }
+        for (peer, _) in expired {
+            if let number = links[peer] { fail(number, Room.Failure(.passExpired)) }
+            members[peer]?.failure = Room.Failure(.passExpired)
+            members[peer]?.hasLeft = true
+        }
+        if !expired.isEmpty { updateRoutes() }
+        forget { $0.nextHop == nil && ($0.seenTick < oldest || $0.profile.pass.isExpired(at: now)) }
+        announceIfDue()
+        if tick % 4 == 0, !links.isEmpty { sendSummary(to: links.keys[Int(tick / 4 % Int64(links.count))]) }
+    }
+
+    // MARK: - This node's announcement
+
+    mutating func handleChangeOfLinks() {
+        own.isStale = true
+        announceIfDue()
+        updateRoutes()
+    }
+
+    mutating func announce(leader: NodeID?, group: UInt64) {
+        guard leader != own.leader || group != own.group else { return }
+        (own.leader, own.group, own.isStale) = (leader, group, true)
+        announceIfDue()
+    }
+
+    private mutating func announceIfDue() {
+        guard own.isStale, own.tick < tick else { return }
+        (own.isStale, own.tick) = (false, tick)
+        // Start from the clock, so that a restarted node usually supersedes its earlier announcements at once.
+        own.sequence = max(own.sequence &+ 1, UInt64(clamping: now.nanoseconds / 1_000_000))
+        let neighbours = links.map { Room.Neighbour(id: $0.key, isRelayed: connections[$0.value]?.isRelayed == true) }
+        let announcement = Room.Announcement(
+            profile: profile, sequence: own.sequence, neighbours: neighbours, leader: own.leader, group: own.group)
+        enqueue(.publish(announcement), [.sign(announcement.signedText, context: Room.Announcement.context)])
+    }
+
+    mutating func publish(_ unsigned: Room.Announcement, signature: Bytes?) {
+        guard let signature else { return own.isStale = true }
+        var announcement = unsigned
+        announcement.signature = signature
+        own.latest = announcement
+        let frame = Room.Frame(.announcement, Room.encode(announcement))
+        for number in links.values { transmit(frame, on: number) }
+    }
+
+    // MARK: - The announcements of others
+
+    private func sequence(of peer: NodeID) -> UInt64 {
+        peer == id ? own.sequence : members[peer]?.announcement?.sequence ?? 0
+    }
+
+    mutating func handleAnnouncement(_ body: Bytes, from peer: NodeID) {
+        guard let announcement = Room.decode(Room.Announcement.self, from: body), !jobs.isFull,
+            announcement.sequence > sequence(of: announcement.origin),
+            let checks = try? verifications(of: announcement.profile.pass)
+        else { return }
+        let proof = Cryptography.Operation.verify(
+            announcement.signedText, context: Room.Announcement.context, signature: announcement.signature,
+            signer: announcement.profile.pass.holder)
+        enqueue(.accept(announcement, from: peer), checks + [proof])
+    }
+
+    mutating func accept(_ announcement: Room.Announcement, from sender: NodeID) {
+        let origin = announcement.origin
+        guard announcement.sequence > sequence(of: origin) else { return }
+        if announcement.profile.pass.holder == pass.holder {
+            // An earlier incarnation had a clock that was ahead.
+            (own.sequence, own.isStale) = (announcement.sequence, true)
+            return
+        }
+        // While there is a link, its handshake says which incarnation is running.
+        guard links.contains(origin) || register(announcement.profile),
+            members[origin]?.profile.pass.holder == announcement.profile.pass.holder
+        else { return }
+        members[origin]?.announcement = announcement
+        // The neighbours of the origin and of the sender already have it, so a full mesh forwards nothing.
+        let (frame, before) = (Room.Frame(.announcement, Room.encode(announcement)), members[sender]?.current)
+        for (peer, number) in links
+        where peer != sender && peer != origin && !announcement.lists(peer) && before?.lists(peer) != true {
+            transmit(frame, on: number)
+        }
+        updateRoutes()
+    }
+
+    /// Sends the ids and sequence numbers of the announcements that this node has.
+    mutating func sendSummary(to peer: NodeID) {
+        var writer = WireWriter()
+        for origin in members.keys + [id] { writer.fields(origin, sequence(of: origin)) }
+        send(Room.Frame(.summary, Bytes(writer.take())), to: peer)
+    }
+
+    mutating func handleSummary(_ body: Bytes, from peer: NodeID) {
+        var (reader, known) = (WireReader(body), SortedMap<NodeID, UInt64>())
+        for _ in 0...Self.memberLimit {
+            guard let origin = try? reader.node(), let sequence = try? reader.number() else { break }
+            known[origin] = sequence
+        }
+        for case let announcement? in [own.latest] + reachable.map({ members[$0]?.announcement })
+        where announcement.sequence > known[announcement.origin] ?? 0 {
+            send(Room.Frame(.announcement, Room.encode(announcement)), to: peer)
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package import MeshCore
+package import MeshCryptography
+package import MeshSignalling
+
+extension Room {
+    /// One peer's links, its view of the room, and its routes, without I/O; tabs and native nodes both embed it.
+    ///
+    /// Timeouts count ticks, so that a jump of the clock or a pause of this node is not taken for a peer's silence.
+    /// The wall clock only decides when passes expire.
+    package struct Network: Sendable {
+        /// The time between two inputs ``Input/tick``.
+        package static var tickInterval: Interval { .milliseconds(250) }
+
+        package let id: NodeID
+        let profile: Profile
+        let settings: Settings
+        let random: Random
+        let hasHubs: Bool
+        var hub: SignallingClient
+        var isRunning: Bool = false
+        var tick: Int64 = 0
+        /// The wall-clock time of the current input.
+        var now: Instant = .zero
+        var outputs: [Output] = []
+        var jobs: JobQueue = JobQueue()
+
+        var connections: SortedMap<UInt32, Connection> = SortedMap()
+        var lastConnection: UInt32 = 0
+        /// The connection of each linked peer.
+        var links: SortedMap<NodeID, UInt32> = SortedMap()
+        /// The peers that this node wants a link with.
+        var targets: SortedMap<NodeID, Target> = SortedMap()
+
+        /// The other peers whose passes were verified.
+        var members: SortedMap<NodeID, Member> = SortedMap()
+        var own: OwnAnnouncement = OwnAnnouncement()
+        var lastRouted: UInt64 = 0
+        var hasChanged: Bool = false
+        /// The number of frames that had no route, or no room in a queue.
+        package internal(set) var droppedFrames: Int = 0
+
+        /// Creates a stopped node.
+        ///
+        /// - Parameters:
+        ///   - pass: A pass for this node's key.
+        ///   - link: Names the hubs and the network there; without hubs, the application carries the signals.
+        ///   - about: At most 1 KiB that peers may show, such as a name.
+        ///   - random: A generator with a new seed for each start.
+        package init(
+            pass: Pass, link: RoomLink, about: Bytes, features: Features, settings: Settings = Settings(),
+            random: Random
+        ) {
+            id = Room.id(of: pass.holder)
+            profile = Profile(
+                pass: pass, incarnation: random.bits(.roomIncarnation), features: features,
+                about: about.part(0..<min(about.count, Profile.aboutLimit)))
+            self.settings = settings
+            self.random = random
+            hasHubs = !link.hubs.isEmpty
+            hub = SignallingClient(
+                key: pass.holder, hubs: link.hubs, network: link.room, allowsFallback: link.allowsFallback,
+                random: random)
+        }
+
+        package var pass: Pass { profile.pass }
+
+        /// Returns the connection of a linked peer.
+        package func connection(to peer: NodeID) -> UInt32? { links[peer] }
+
+        /// Takes an input, and returns what must be done, in order.
+        package mutating func handle(_ input: Input, at wall: Instant) -> [Output] {
+            now = wall
+            if case .start = input { isRunning = true }
+            guard isRunning else { return [] }
+            switch input {
+            case .start: if !stopIfExpired() { stepHub(.start) }
+            case .stop: stop(Failure(.left))
+            case .tick: if !stopIfExpired() { handleTick() }
+            case .retry: retry()
+            case .send(let frame, to: let peer): send(frame, to: peer)
+            case .answer(let answer): handle(answer)
+            case .hub(let event): stepHub(event)
+            case .dial(let key): dial(key, viaPeers: false)
+            case .signal(let signal, from: let key): handle(signal, from: key, viaPeers: false)
+            case .connection(let number, let event): handle(event, on: number)
+            case .leader(let leader): announce(leader: leader, group: own.group)
+            case .group(let group): announce(leader: own.leader, group: group)
+            }
+            if hasChanged { outputs.append(.changed) }
+            hasChanged = false
+            defer { outputs = [] }
+            return outputs
+        }
+
+        /// Returns the number of ticks in an interval.
+        func ticks(_ interval: Interval) -> Int64 { interval.nanoseconds / Self.tickInterval.nanoseconds }
+
+        private mutating func handleTick() {
+            tick += 1
+            if let deadline = hub.deadline, deadline <= elapsed { stepHub(.timer) }
+            for number in connections.keys { advanceConnection(number) }
+            advanceMembership()
+            dialDueTargets()
+        }
+
+        private mutating func stopIfExpired() -> Bool {
+            guard pass.isExpired(at: now) else { return false }
+            stop(Failure(.passExpired))
+            outputs.append(.failed(nil, Failure(.passExpired)))
+            return true
+        }
+
+        private mutating func stop(_ reason: Failure) {
+            isRunning = false
+            stepHub(.stop)
+            for number in connections.keys { close(number, telling: reason) }
+            links.removeAll()
+            for (peer, member) in members where member.nextHop != nil { outputs.append(.left(peer, reason)) }
+            members.removeAll()
+            hasChanged = true
+        }
+
+        // MARK: - The hub
+
+        private var elapsed: Instant { .zero + Self.tickInterval * tick }
+
+        mutating func stepHub(_ input: SignallingClient.Input) {
+            for output in hub.handle(input, at: elapsed) {
+                switch output {
+                case .open, .write, .close, .online, .offline, .moved: outputs.append(.hub(output))
+                case .sign(let request): enqueue(.proof(request.id), [request.operation])
+                case .discovered(let key): handleIntroduction(to: key)
+                case .signal(let signal, from: let key): handle(signal, from: key, viaPeers: false)
+                case .departed(let address): targets[NodeID(max(address.id.word0, 1))]?.isAtHub = false
+                case .unreachable(let address): handleAbsence(of: NodeID(max(address.id.word0, 1)))
+                }
+            }
+        }
+    }
+}
