@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+
+function join(link, options) {
+    return window.codeOf(async () => (await (await window.load("mesh-room")).join(link, options)).leave());
+}
+
+export const tests = {
+    async "a join that cannot work gives its cause"(t) {
+        const [{ link }, site] = [await t.hub(), await t.site()];
+        const page = await t.page("chromium", site.url.replace("localhost", "insecure.test"));
+        assert.equal(await page.run(join, link, {}), "insecure-context");
+        await page.load(site.url);
+        const cases = [
+            [null, {}, "bad-link"], ["hello", {}, "bad-link"], [link.slice(0, -1), {}, "bad-link"], [link, { nmae: "" }, "bad-argument"],
+            [link, { wasm: "/missing.wasm" }, "load-failed"], [link, { wasm: "/" }, "load-failed"], [link, { persist: false }, "no error"],
+        ];
+        for (const [text, options, code] of cases) assert.equal(await page.run(join, text, options), code, JSON.stringify([text, options]));
+        assert.deepEqual(await page.run(() => indexedDB.databases()), []);
+    },
+
+    async "a reader's edits are refused and undone, and an invitation expires"(t) {
+        const owner = await t.tab("chromium", (await t.hub()).link);
+        const [forReader, brief] = await owner.run(async () => {
+            await window.room.channel("doc").text("text").set("😀");
+            return Promise.all([window.room.invite({ role: "reader" }), window.room.invite({ lifetime: 1000 })]);
+        });
+        const reader = await t.tab("chromium", forReader);
+        await reader.untilEqual(() => window.room.channel("doc").text("text").value, "😀");
+        const codes = await reader.run(() => {
+            const { room } = window;
+            const [doc, text] = [room.channel("doc"), room.channel("doc").text("text")];
+            return Promise.all([
+                () => text.insert(1, "x"), () => text.delete(0, 3), () => text.insert(0, "\ud800"), () => doc.counter("c").add(0.5),
+                () => doc.log("l").append(undefined), () => room.channel(""), () => room.on("jion", () => {}), () => room.send(1, { to: {} }),
+                () => text.insert(0, "x"), () => doc.map("m").set("k", 1), () => room.state.set("k", 1), () => room.invite({ role: "writer" }),
+            ].map(window.codeOf));
+        });
+        assert.deepEqual(codes, [...Array(8).fill("bad-argument"), ...Array(4).fill("forbidden")]);
+        assert.deepEqual(await reader.run(() => {
+            const doc = window.room.channel("doc");
+            return [doc.text("text").value, doc.map("m").value, window.room.state.value];
+        }), ["😀", {}, {}]);
+        await reader.untilEqual(join, "pass-expired", brief, { persist: false });
+    },
+
+    async "a full store closes the room, and keeps every write that had resolved"(t) {
+        const [{ link }, site, tab] = [await t.hub(), await t.site(), await t.page("chromium")];
+        const origin = new URL(site.url).origin;
+        await tab.call("Storage.overrideQuotaForOrigin", { origin, quotaSize: 500_000 });
+        await tab.run((link) => window.enter(link, {}), link);
+        const [code, saved] = await tab.run(async () => {
+            let saved = 0;
+            const code = await window.codeOf(async () => {
+                for (; saved < 500; saved++) await window.room.channel("doc").log("log").append(crypto.getRandomValues(new Uint8Array(30_000)));
+            });
+            return [code, saved];
+        });
+        assert.deepEqual([code, saved > 0], ["store-full", true]);
+        assert.deepEqual(await tab.run(() => [window.room.status.closed, window.events.error.at(-1).code]), [true, "store-full"]);
+        await tab.call("Storage.overrideQuotaForOrigin", { origin });
+        await tab.run((link) => window.enter(link, {}), link);
+        await tab.untilEqual(() => window.room.channel("doc").log("log").value.length, saved);
+    },
+};
+
+export const longTests = {
+    async "peers that cannot reach each other report that there is no route, and link once they can"(t) {
+        const { link } = await t.hub();
+        const reconnect = t.cutNetwork();
+        const tabs = [await t.tab("chromium", link), await t.tab("firefox", link)];
+        for (const tab of tabs) await tab.until(() => window.events.error.some(({ code }) => code === "no-route"));
+        reconnect();
+        for (const tab of tabs) await tab.until(() => window.room.status.links === 1);
+    },
+
+    async "a frozen tab leaves, and catches up when it resumes"(t) {
+        const [frozen, other] = await t.linkedTabs(["chromium", "chromium"], (await t.hub()).link);
+        await frozen.run(() => window.room.channel("doc").counter("count").add());
+        await frozen.call("Page.setWebLifecycleState", { state: "frozen" });
+        await other.untilEqual(() => window.room.peers, []);
+        await other.run(() => window.room.channel("doc").counter("count").add());
+        await frozen.call("Page.setWebLifecycleState", { state: "active" });
+        for (const tab of [frozen, other]) await tab.untilEqual(() => window.room.channel("doc").counter("count").value, 2);
+    },
+};

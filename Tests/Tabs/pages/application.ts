@@ -1,0 +1,27 @@
+// Compiled against the installed declarations. Each line under `@ts-expect-error` must be rejected.
+import { chain, join, MeshError, observe, Peer } from "mesh-room";
+import { join as joinChannels } from "mesh-room/channels";
+import { useRoom, useSharedState, useValue } from "mesh-room/react";
+
+export async function main(link: string, field: HTMLTextAreaElement) {
+    const room = await join(link, { name: "Ada" });
+    room.on("join", (peer: Peer) => peer.name.length).on("error", (error: MeshError) => error.code.length);
+    const doc = room.channel("doc");
+    doc.text("text").watch((text, change) => text.length + (change?.inserted.length ?? 0));
+    doc.text("text").bind(field);
+    const count: number = doc.map("likes").counter("ada").value;
+    (await observe<{ count: number }>(doc.map("app"))).count = count;
+    await chain(room.state).get("users").put({ ada: 36 });
+    await room.media.start({ video: true, to: room.peers.map((peer) => peer.id) });
+    const [score, setScore] = useSharedState(useRoom(link).room, "score", 0);
+    await setScore(score + (useValue(doc.counter("count")) ?? 0));
+
+    // @ts-expect-error
+    room.on("jion", () => {});
+    // @ts-expect-error
+    await doc.counter("count").add("1");
+    // @ts-expect-error
+    await join(link, { nmae: "Ada" });
+    // @ts-expect-error
+    (await joinChannels(link)).state;
+}
