@@ -79,6 +79,8 @@ package struct DHTChecker: Checker {
     private(set) var byzantine: SortedMap<NodeID, Bool> = SortedMap()
     /// Whether some nodes are Byzantine for the whole run.
     private(set) var hasColluders: Bool = false
+    /// Whether a node has had a list of members without the last one.
+    private var hasMissedMember: Bool = false
     /// The nodes that have lost records that were on their disks.
     private(set) var amnesiacs: SortedMap<NodeID, Bool> = SortedMap()
     /// The properties that an event of the run could have broken.
@@ -104,6 +106,7 @@ package struct DHTChecker: Checker {
         if SimulatedDHT.byzantineFaults.contains(where: { simulation.hasFault($0, at: node) }) {
             byzantine[node] = true
         }
+        if simulation.hasFault("misses a member", at: node) { hasMissedMember = true }
         guard case .command(let request) = copy input, let command = simulation[node].command(for: request) else {
             return
         }
@@ -114,7 +117,7 @@ package struct DHTChecker: Checker {
                 submissions[value] = Submission(key: write.key, node: node)
             }
             requests[id] = Request(command: command, floor: history(of: write.key).floor, evidence: evidence)
-        case .get(let id, let key, _):
+        case .get(let id, let key, _), .getStale(let id, let key, _):
             requests[id] = Request(command: command, floor: history(of: key).floor, evidence: evidence)
         case .query(let id, _, _, _): requests[id] = Request(command: command, floor: nil, evidence: evidence)
         case .watch(let id, let key): watches[node, default: SortedMap()][id] = Watch(key: history(of: key).key)
@@ -243,14 +246,16 @@ package struct DHTChecker: Checker {
         case (.get(_, let key, _), .found(let record)):
             checkAuthentic(record, of: key, context, verb: "reads")
             checkFresh(record, after: request, evidence, simulation)
-        case (.get(_, let key, _), .missing):
+        case (.getStale(_, let key, _), .found(let record)): checkAuthentic(record, of: key, context, verb: "reads")
+        case (.get(_, let key, _), .missing), (.getStale(_, let key, _), .missing):
             guard let floor = request.floor, isOneClosestSet(simulation) else { return }
             check(
                 DHTProperties.fresh, history(of: key).mayBeAbsent(since: floor.record, at: latestClock(simulation)),
                 "\(node.description) found no value after \(floor.record.description)",
                 [floor.evidence, request.evidence, evidence])
         case (.query(_, _, let payload, _), .gathered(let responses, let silent)):
-            let isComplete = (responses.map { $0.node } + silent).sorted() == simulation.nodes
+            let named = (responses.map { $0.node } + silent).sorted()
+            let isComplete = named == simulation.nodes || (hasMissedMember && named == simulation.nodes.dropLast())
             let isGenuine = responses.allSatisfy { $0.value == SimulatedDHT.answer(of: $0.node, to: payload) }
             check(
                 DHTProperties.query, isComplete && isGenuine,
@@ -276,7 +281,7 @@ package struct DHTChecker: Checker {
         _ simulation: borrowing Simulation<SimulatedDHT>
     ) {
         let (location, history) = (record.key.location, history(of: record.key))
-        let isMajority = replicas.count * 2 > min(record.replicas, simulation.nodeCount)
+        let isMajority = replicas.count * 2 > min(record.replicas, simulation.nodeCount - (hasMissedMember ? 1 : 0))
         check(
             DHTProperties.durable, isMajority, "\(record.description) was acknowledged by too few replicas", [evidence])
         let honest = replicas.filter { !byzantine.contains($0) }

@@ -32,6 +32,7 @@ extension ScenarioGenerator {
         generateDisk(slowest: 20)
         generateSwarm(share: chooser.one(of: [15, 30, 60], "swarm"), hasDisk: chooser.chance(50, "disk faults"))
         let isByzantine = generateDHTFaults()
+        if !isIterative, chooser.chance(35, "members change") { generateMemberChanges() }
         let isWatched = generateDHTWorkload(hasFewReplicas: !isByzantine && !hasQuota)
         timeline.append("at \(faultEnd)ms  heal everything")
         if isLarge, chooser.chance(60, "churn") {
@@ -66,12 +67,22 @@ extension ScenarioGenerator {
         return isByzantine
     }
 
+    /// Makes the last node join and leave, which each of the others notices at its own time.
+    private mutating func generateMemberChanges() {
+        let (count, period) = (
+            chooser.number(1, nodes, "noticing"), chooser.one(of: [100, 400, 2_000] as [Int64], "tenure")
+        )
+        timeline.append(
+            "every ~\(period)ms \(window)  fault \"misses a member\" on random \(count) for \(period / 2)ms")
+    }
+
     /// Returns whether clients watch keys.
     private mutating func generateDHTWorkload(hasFewReplicas: Bool) -> Bool {
         let mixes = [
-            "", "mix put 30% get 50% delete 20%", "mix swap 50% get 45% put 5%",
+            "", "mix put 30% get 40% get-stale 10% delete 20%", "mix swap 50% get 45% put 5%",
             "mix swap 35% get 35% put 15% delete 15%",
-            "mix put-brief 25% put 15% get 50% watch 10%", "mix put 35% delete 15% watch 25% query 15% closest 10%",
+            "mix put-brief 25% put 15% get 40% get-stale 10% watch 10%",
+            "mix put 35% delete 15% watch 25% query 15% closest 10%",
             "mix put-owned 30% get-owned 40% put-immutable 10% get-immutable 20%",
             hasFewReplicas ? "mix put-few 35% put 10% get 45% delete 10%" : "mix put 50% get 50%",
         ]

@@ -10,10 +10,10 @@ extension SimulatedDHT: Subject {
     package struct Settings: CustomSettings {
         /// The settings of a node, with intervals short enough that every timer fires in a run of seconds.
         package var node = DHT.Settings()
-        /// How many other nodes' keys each node is given; 64.
+        /// How many other nodes' keys each node is given; all, as on a real node.
         ///
         /// A node that lacks some uses iterative lookups.
-        package var known: Int = 64
+        package var known: Int?
         /// The share of the nodes, counted from the last, that collude in answering lookups wrongly; 0.
         package var byzantine: Ratio = .zero
 
@@ -27,13 +27,13 @@ extension SimulatedDHT: Subject {
             node.list(into: &list)
             list.add("known", &known)
             list.add("colluding", &byzantine)
-            if known < 1 { list.reject("a node must know at least 1 other") }
+            if let known, known < 1 { list.reject("a node must know at least 1 other") }
         }
     }
 
     package static var name: StaticString { "dht" }
 
-    package static var faults: [StaticString] { byzantineFaults + ["slow cryptography"] }
+    package static var faults: [StaticString] { byzantineFaults + ["slow cryptography", "misses a member"] }
 
     package static var recovers: Bool { true }
 
@@ -48,13 +48,14 @@ extension SimulatedDHT: Subject {
     }
 
     init(_ id: NodeID, of nodes: [NodeID], _ settings: Settings, accomplices: [KeyedNode], random: Random) {
-        let knowsAll = settings.known >= nodes.count - 1
+        let knownCount = settings.known ?? nodes.count
+        let knowsAll = knownCount >= nodes.count - 1
         var known = nodes
         if !knowsAll {
             // Everybody knows the first node, as they would a bootstrap node, so that all can find each other.
             known = [nodes[id == nodes[0] ? 1 : 0]]
             var draw: UInt64 = 0
-            while known.count < settings.known {
+            while known.count < knownCount {
                 draw += 1
                 let other = nodes[Int(Random.number(below: UInt64(nodes.count), from: random.bits(.knownNode, draw)))]
                 if other != id, !known.contains(other) { known.append(other) }

@@ -4,7 +4,9 @@ package import MeshDHT
 
 /// Turns the operations of `workload dht` into commands.
 extension SimulatedDHT {
-    package static var operations: [StaticString] { defaultOperations + ["put-few", "watch", "query", "closest"] }
+    package static var operations: [StaticString] {
+        defaultOperations + ["put-few", "watch", "query", "closest", "get-stale"]
+    }
 
     package static var defaultOperations: [StaticString] {
         ["put", "get", "delete", "swap", "put-brief", "put-owned", "get-owned", "put-immutable", "get-immutable"]
@@ -38,9 +40,11 @@ extension SimulatedDHT {
         case "put-owned": write.key = .owned(key, by: node.own.key)
         case "put-immutable": write = DHT.Write(.hash(of: key), key)
         case "get": return .get(id: id, .named(key), timeout: timeout)
+        case "get-stale": return .getStale(id: id, .named(key), timeout: timeout)
         case "get-immutable": return .get(id: id, .hash(of: key), timeout: timeout)
         case "get-owned":
-            let nodes = node.otherNodes + [node.own.node]
+            // The checker derives the command before the step, which may change the node's own list of members.
+            let nodes = (node.knowsAllMembers ? members.map { $0.node } : node.otherNodes) + [node.own.node]
             let owner = nodes[Int(Random.number(below: UInt64(nodes.count), from: bits))]
             return .get(id: id, .owned(key, by: SimulatedCryptography.key(of: owner)), timeout: timeout)
         case "watch":

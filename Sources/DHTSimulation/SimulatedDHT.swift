@@ -44,7 +44,9 @@ package struct SimulatedDHT: StateMachine {
 
     package var node: DHT.Node
     /// The nodes whose keys the node is given at its start.
-    private let members: [KeyedNode]
+    let members: [KeyedNode]
+    /// Whether the node was last given its members without the last one.
+    private var missesMember: Bool = false
     /// All Byzantine nodes if this is one, and otherwise none.
     let accomplices: [KeyedNode]
     private var delayedAnswers: [Cryptography.Answer] = []
@@ -72,10 +74,11 @@ package struct SimulatedDHT: StateMachine {
     package mutating func restore(_ stable: DHT.Store) { node.restore(stable) }
 
     package mutating func step(_ input: consuming Input<SimulatedDHT>, at now: Instant, into outbox: inout Effects) {
+        if case .restarted = input {} else { updateMembers(isStarting: false, at: now, &outbox) }
         switch input {
         case .restarted:
             run(.restarted, at: now, &outbox)
-            run(.command(.members(members)), at: now, &outbox)
+            updateMembers(isStarting: true, at: now, &outbox)
             run(.command(.serve(topic: Self.topic, true)), at: now, &outbox)
         case .receive(let message, from: let peer):
             if !misbehave(on: message, from: peer, &outbox) { run(.receive(message, from: peer), at: now, &outbox) }
@@ -90,6 +93,17 @@ package struct SimulatedDHT: StateMachine {
             run(.command(command), at: now, &outbox)
         case .persisted: break
         }
+    }
+
+    /// Gives the node its members at its start and whenever they change, as a real node's host does.
+    ///
+    /// Under the fault `misses a member`, the node has not heard of the last node's joining, or has seen it leave.
+    private mutating func updateMembers(isStarting: Bool, at now: Instant, _ outbox: inout Effects) {
+        let canMiss = node.knowsAllMembers && members.last?.node ?? node.own.node > node.own.node
+        let misses = canMiss && outbox.fault("misses a member")
+        guard isStarting || misses != missesMember else { return }
+        missesMember = misses
+        run(.command(.members(misses ? Array(members.dropLast()) : members)), at: now, &outbox)
     }
 
     /// Steps the node, and then gives it the answers of the provider and of the application.

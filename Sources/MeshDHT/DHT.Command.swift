@@ -36,6 +36,8 @@ extension DHT {
     package enum Command: Traceable, FieldListable {
         indirect case write(id: UInt64, Write, timeout: Interval)
         indirect case get(id: UInt64, Key, timeout: Interval)
+        /// Returns the first valid copy of a value, which may be out of date; without one, it acts as `get`.
+        indirect case getStale(id: UInt64, Key, timeout: Interval)
         /// Finds the responsive nodes that are closest to an id.
         case closest(id: UInt64, to: Hash256, timeout: Interval)
         /// Reports the current version of a key and then newer ones, as ``Output/changed(watch:_:)``.
@@ -52,7 +54,10 @@ extension DHT {
         case cryptography(Cryptography.Answer)
 
         package static var kinds: [StaticString] {
-            ["write", "get", "closest", "watch", "unwatch", "query", "respond", "members", "cryptography", "serve"]
+            [
+                "write", "get", "closest", "watch", "unwatch", "query", "respond", "members", "cryptography", "serve",
+                "get-stale",
+            ]
         }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
@@ -67,6 +72,7 @@ extension DHT {
             case .members(let members): sink.tag(7, members)
             case .cryptography(let answer): sink.tag(8, answer)
             case .serve(let topic, let isServed): sink.tag(9, topic, isServed)
+            case .getStale(let id, let key, let timeout): sink.tag(10, id, key, timeout)
             }
         }
     }

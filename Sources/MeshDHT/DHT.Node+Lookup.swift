@@ -8,7 +8,8 @@ extension DHT.Node {
         guard operation.purpose != .probe else { return }
         let isMaintenance = operation.purpose == .refresh || operation.purpose == .join
         operation.paths = knowsAllMembers || isMaintenance ? 1 : settings.paths
-        operation.reach = knowsAllMembers && operation.purpose == .get ? majority(of: operation.width) : operation.width
+        operation.memberCount = 0
+        operation.reach = initialReach(of: operation)
         operation.peers = []
         operation.versions = []
         operation.known = 0
@@ -24,6 +25,7 @@ extension DHT.Node {
     /// Deals the closest known contacts out to the paths.
     func addKnownContacts(to operation: inout DHT.Operation) {
         guard operation.purpose != .probe else { return }
+        operation.memberCount = max(operation.memberCount, memberCount)
         let limit = operation.width * operation.paths + suspects.count + operation.count { $0.isLate }
         for (index, contact) in closestContacts(limit, to: operation.target, skipping: { _ in false }).enumerated() {
             let path: UInt8 = 1 << UInt8(index % operation.paths)
@@ -45,6 +47,7 @@ extension DHT.Node {
         }
         guard let index = position, operation.peers[index].state != .answered else { return }
         operation.peers[index].state = .answered
+        operation.peers[index].isOverdue = false
         operation.peers[index].agrees = found.isGranted
         operation.round = max(operation.round, operation.peers[index].round)
         operation.reserved = max(operation.reserved, found.reserved)
@@ -63,11 +66,11 @@ extension DHT.Node {
     }
 
     mutating func advanceLookup(_ operation: inout DHT.Operation, _ outbox: inout Effects) {
-        if operation.purpose == .get, finishImmutableGet(&operation, &outbox) { return }
+        if operation.acceptsFirstCopy, takeFirstCopy(&operation, &outbox) { return }
         var isWaiting = false
         for path in 0..<operation.paths where advance(path: 1 << UInt8(path), &operation, &outbox) { isWaiting = true }
-        guard !isWaiting else { return }
-        let needed = majority(of: operation.width)
+        guard !isWaiting || hasAgreeingMajority(operation) else { return }
+        let needed = majority(of: operation.width, in: operation)
         if operation.reach < operation.width, !operation.isUnanimous(among: needed, at: now) {
             operation.reach = operation.width
             return advanceLookup(&operation, &outbox)
@@ -135,16 +138,6 @@ extension DHT.Node {
             operation.peers[index].isSuspect = true
             ask(index, &operation, &outbox)
         }
-    }
-
-    /// Ends a get with the first valid copy of an immutable value, which cannot be outdated.
-    private mutating func finishImmutableGet(_ operation: inout DHT.Operation, _ outbox: inout Effects) -> Bool {
-        guard operation.versions.contains(where: { $0.record.key.kind == .immutable }),
-            verifyNewest(&operation, &outbox), let record = operation.newest, record.key.kind == .immutable,
-            record.value(at: now) != nil
-        else { return false }
-        finish(&operation, .found(record), &outbox)
-        return true
     }
 
     /// Ends a get or a renewal once a majority holds the newest record, so that no later read returns an older one.

@@ -25,11 +25,13 @@ extension DHT.Node {
     }
 
     /// Returns how many of the closest `count` nodes are a majority, in a cluster that may have fewer.
-    func majority(of count: Int) -> Int {
+    ///
+    /// An operation may count the answer of a member that has since been removed, so its majority never shrinks.
+    func majority(of count: Int, in operation: DHT.Operation) -> Int {
         #if MUTANTS
         if Mutant.dhtOneAnswerSuffices.isEnabled { return 1 }
         #endif
-        return min(count, population?.count ?? members.count + (isClient ? 0 : 1)) / 2 + 1
+        return min(count, max(memberCount, operation.memberCount)) / 2 + 1
     }
 
     mutating func start(_ operation: DHT.Operation, _ outbox: inout Effects) {
@@ -98,6 +100,7 @@ extension DHT.Node {
                 ask(index, &operation, &outbox)
             }
         }
+        hedge(&operation)
         if needsCandidates, operation.phase == .lookup { addKnownContacts(to: &operation) }
     }
 
@@ -107,7 +110,7 @@ extension DHT.Node {
             return outcome
         }
         if !operation.attempts.isEmpty { return .failed(.unconfirmed(silent: silent)) }
-        let hasQuorum = operation.count { $0.state == .answered } >= majority(of: operation.width)
+        let hasQuorum = operation.count { $0.state == .answered } >= majority(of: operation.width, in: operation)
         if operation.hasYielded, hasQuorum || operation.phase == .backoff { return .failed(.contended) }
         if operation.purpose != .write, hasQuorum, let index = operation.newestIndex {
             let version = operation.versions[index]
@@ -127,7 +130,9 @@ extension DHT.Node {
     mutating func finish(_ operation: inout DHT.Operation, _ outcome: DHT.Outcome?, _ outbox: inout Effects) {
         operation.phase = .finished
         switch operation.purpose {
-        case .get, .write, .closest: if let outcome { outbox.output(.done(id: operation.request, outcome)) }
+        case .get, .write, .closest:
+            if let outcome { outbox.output(.done(id: operation.request, outcome)) }
+            probeOverduePeers(of: operation, &outbox)
         case .watch: finishRenewal(of: operation, outcome, &outbox)
         case .republish: republishingCount -= 1
         case .join: refreshBuckets(&outbox)

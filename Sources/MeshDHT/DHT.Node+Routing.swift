@@ -9,6 +9,9 @@ extension DHT.Node {
     /// The other members, or all nodes if the node lacks some of their keys.
     package var otherNodes: [NodeID] { population?.filter { $0 != own.node } ?? members.map { $0.node } }
 
+    /// The number of members, including this node.
+    var memberCount: Int { population?.count ?? members.count + (isClient ? 0 : 1) }
+
     /// The number of nodes with which a lookup can start.
     package var contactCount: Int { knowsAllMembers ? members.count : table.buckets.reduce(0) { $0 + $1.count } }
 

@@ -9,7 +9,7 @@ extension DHT.Node {
         switch command {
         case .write(let number, let write, let timeout):
             (id, reason) = (number, write.key.problem ?? problem(with: write) ?? problem(withTimeout: timeout))
-        case .get(let number, let key, let timeout):
+        case .get(let number, let key, let timeout), .getStale(let number, let key, let timeout):
             (id, reason) = (number, key.problem ?? problem(withTimeout: timeout))
         case .closest(let number, _, let timeout): (id, reason) = (number, problem(withTimeout: timeout))
         case .watch(let number, let key): (id, reason) = (number, key.problem)

@@ -54,7 +54,7 @@ extension DHT.Node {
     }
 
     mutating func advanceReserving(_ operation: inout DHT.Operation, _ outbox: inout Effects) {
-        if operation.count(where: { $0.agrees }) >= majority(of: operation.width) {
+        if operation.count(where: { $0.agrees }) >= majority(of: operation.width, in: operation) {
             guard verifyNewest(&operation, &outbox), checkCondition(&operation, &outbox) else { return }
             if operation.newest?.sequence ?? 0 < operation.sequence { return sign(&operation, &outbox) }
         } else if operation.peers.contains(where: { $0.isAwaited }) {
@@ -138,12 +138,12 @@ extension DHT.Node {
     private func hasValueQuorum(_ operation: DHT.Operation) -> Bool {
         guard let record = operation.record, record.value != nil else { return true }
         let confirmed = operation.count { $0.agrees && $0.isReplica }
-        if operation.purpose == .write { return confirmed >= majority(of: record.replicas) }
+        if operation.purpose == .write { return confirmed >= majority(of: record.replicas, in: operation) }
         return confirmed > 0 || operation.purpose != .republish
     }
 
     func hasStoreQuorum(_ operation: DHT.Operation) -> Bool {
-        hasValueQuorum(operation) && operation.count { $0.agrees } >= majority(of: operation.width)
+        hasValueQuorum(operation) && operation.count { $0.agrees } >= majority(of: operation.width, in: operation)
     }
 
     /// The outcome of a get or a write whose record is on a majority.

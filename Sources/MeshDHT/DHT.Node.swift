@@ -141,8 +141,8 @@ extension DHT {
                     .write, write.key.location, id, replicas: write.replicas, timeout: timeout)
                 operation.write = write
                 start(operation, &outbox)
-            case .get(let id, let key, let timeout):
-                start(makeOperation(.get, key.location, id, timeout: timeout), &outbox)
+            case .get(let id, let key, let timeout): startGet(id, key, isStale: false, timeout, &outbox)
+            case .getStale(let id, let key, let timeout): startGet(id, key, isStale: true, timeout, &outbox)
             case .closest(let id, let target, let timeout):
                 start(makeOperation(.closest, target, id, timeout: timeout), &outbox)
             case .watch(let id, let key): startWatch(id, key, &outbox)

@@ -20,6 +20,8 @@ extension DHT {
         var age: Int = 0
         /// Whether a request had to be sent again, so that a lookup asks another node as well.
         var isLate: Bool = false
+        /// Whether a get has asked further nodes because this one has not answered yet.
+        var isOverdue: Bool = false
         /// The number of consecutive round trips that end with its answer.
         var round: Int = 0
         /// The index of its record in ``Operation/versions``.
@@ -71,6 +73,10 @@ extension DHT {
         var paths: Int = 1
         /// How many of the closest nodes the lookup waits for: a majority while those agree, or else all.
         var reach: Int = Int.max
+        /// Whether a get may return a value that no majority has confirmed.
+        var acceptsFirstCopy: Bool = false
+        /// The most members that there were when the lookup chose candidates.
+        var memberCount: Int = 0
         /// The candidates, the closest first.
         var peers: [Peer] = []
         var versions: [Version] = []

@@ -70,8 +70,9 @@ struct Cluster {
         Self.text(request(on: [node]) { .write(id: $0, write, timeout: Self.timeout) }[0])
     }
 
-    mutating func get(_ key: DHT.Key, on node: UInt64) -> String {
-        Self.text(request(on: [node]) { .get(id: $0, key, timeout: Self.timeout) }[0])
+    mutating func get(_ key: DHT.Key, on node: UInt64, isStale: Bool = false) -> String {
+        let command = isStale ? DHT.Command.getStale : DHT.Command.get
+        return Self.text(request(on: [node]) { command($0, key, Self.timeout) }[0])
     }
 
     /// The running nodes that hold the value of a key.

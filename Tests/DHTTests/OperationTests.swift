@@ -23,6 +23,48 @@ struct OperationTests {
         #expect(cluster.get(key, on: 1) == "missing")
     }
 
+    @Test("A get overtakes dead replicas, and later ones do not wait for them at all", arguments: [false, true])
+    func deadReplicas(isStale: Bool) {
+        var cluster = Cluster(12) { $0.republishInterval = .seconds(600) }
+        cluster.write(DHT.Write(key, "hello"), on: 1)
+        let ranked = cluster.simulation.nodes.sorted {
+            key.location.isCloser(SimulatedDHT.contact(of: $0).id, than: SimulatedDHT.contact(of: $1).id)
+        }
+        for node in ranked.prefix(3) { cluster.simulation.crash(node) }
+        // The time is virtual.
+        for limit: Interval in [.milliseconds(120), .milliseconds(20)] {
+            let start = cluster.simulation.now
+            #expect(cluster.get(key, on: ranked[11].rawValue, isStale: isStale) == "hello")
+            #expect(cluster.simulation.now - start < limit)
+            cluster.wait(.seconds(2))
+            // A stale get has asked only the closest node.
+            if isStale { break }
+        }
+    }
+
+    @Test("A stale get needs only one copy, but calls a key missing only after asking a majority")
+    func stale() {
+        var cluster = Cluster(3)
+        cluster.write(DHT.Write(key, "hello"), on: 1)
+        #expect(cluster.get(.named("other"), on: 1, isStale: true) == "missing")
+        for node in [NodeID(2), NodeID(3)] { cluster.simulation.crash(node) }
+        #expect(cluster.get(key, on: 1, isStale: true) == "hello" && cluster.get(key, on: 1) == "timed out")
+        #expect(cluster.get(.named("other"), on: 1, isStale: true) == "timed out")
+    }
+
+    @Test("The answer of a member that is removed during a get does not complete a smaller majority")
+    func removal() {
+        var cluster = Cluster(4)
+        cluster.write(DHT.Write(key, "hello"), on: 1)
+        for node in [NodeID(2), NodeID(3)] { cluster.simulation.crash(node) }
+        cluster.simulation.command(.direct(.get(id: 100, key, timeout: Cluster.timeout)), at: NodeID(1))
+        cluster.wait(.milliseconds(200))
+        let remaining = [NodeID(2), NodeID(3)].map { SimulatedDHT.contact(of: $0) }
+        cluster.simulation.command(.direct(.members(remaining)), at: NodeID(1))
+        cluster.wait(Cluster.timeout)
+        #expect(Cluster.text(cluster.outputs.outcomes[100]) == "timed out")
+    }
+
     @Test("A minority times out instead of calling a key missing")
     func minority() {
         var cluster = Cluster(3)

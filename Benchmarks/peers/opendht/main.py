@@ -164,6 +164,8 @@ class Mesh:
     def put(self, keys: list[str]) -> None:
         for key in keys:
             self.request(self.clients[0], "PUT", f"/dht/{key}", value_of(key))
+            # A key of its own, so that no earlier get has verified its signature.
+            self.request(self.clients[0], "PUT", f"/dht/stale-{key}", value_of(key))
             self.request(self.clients[0], "POST", "/dht?immutable", value_of(key))
 
     def time_gets(self, keys: list[str], path: Callable[[str], str]) -> list[float]:
@@ -178,7 +180,10 @@ class Mesh:
         return times
 
     def get(self, keys: list[str]) -> Latencies:
-        return {"Mesh, named": self.time_gets(keys, lambda key: f"/dht/{key}")}
+        return {"Mesh, named, majority": self.time_gets(keys, lambda key: f"/dht/{key}")}
+
+    def get_stale(self, keys: list[str]) -> Latencies:
+        return {"Mesh, named, first value": self.time_gets(keys, lambda key: f"/dht/stale-{key}?stale")}
 
     def get_immutable(self, keys: list[str]) -> Latencies:
         return {
@@ -204,6 +209,7 @@ def compare(executable: str, count: int, key_count: int, rounds: int, port: int)
             for get, processes in [
                 (mesh.get, mesh.processes),
                 (opendht.get, opendht.processes),
+                (mesh.get_stale, mesh.processes),
                 (mesh.get_immutable, mesh.processes),
             ]:
                 time.sleep(1)
@@ -213,10 +219,10 @@ def compare(executable: str, count: int, key_count: int, rounds: int, port: int)
                 for name, times in measured.items():
                     latencies.setdefault(name, []).extend(times)
                     cpu[name] = cpu.get(name, 0) + used
-    print(f"{'':24}{'median':>10}{'p99':>10}{'gets per CPU second':>22}")
+    print(f"{'':26}{'median':>10}{'p99':>10}{'gets per CPU second':>22}")
     for name, times in sorted(latencies.items()):
         median, slow = statistics.median(times) * 1e3, sorted(times)[len(times) * 99 // 100] * 1e3
-        print(f"{name:24}{median:7.3f} ms{slow:7.3f} ms{len(times) / cpu[name]:22.0f}")
+        print(f"{name:26}{median:7.3f} ms{slow:7.3f} ms{len(times) / cpu[name]:22.0f}")
 
 
 if __name__ == "__main__":

@@ -8,7 +8,9 @@ extension ControlHandler {
     private typealias Table = DistributedHashTable
 
     static let dhtRoutes: [Route] = [
-        Route("GET /dht/KEY...", options: ["owner=", "owned", "immutable", "json", "timeout="]) { try $0.get($1) },
+        Route("GET /dht/KEY...", options: ["owner=", "owned", "immutable", "json", "stale", "timeout="]) {
+            try $0.get($1)
+        },
         Route("GET /dht/KEY...?follow", options: ["owner=", "owned", "immutable"]) { try $0.watch($1) },
         Route("PUT /dht/KEY...", options: ["owned", "life=", "replicas=", "sequence=", "timeout="], body: .any) {
             try $0.write(Bytes($1.body), to: try $0.key(of: $1), $1)
@@ -64,7 +66,8 @@ extension ControlHandler {
 
     private func get(_ request: HTTPRequest) throws {
         let (address, isJSON) = (try address(of: try key(of: request)), request.has("json"))
-        try run(request, { .get(id: $0, address, timeout: $1) }) { outcome in
+        let command = request.has("stale") ? DHT.Command.getStale : DHT.Command.get
+        try run(request, { command($0, address, $1) }) { outcome in
             guard case .found(let record) = outcome, let value = record.value else {
                 return HTTPResponse(404, "there is no such key")
             }

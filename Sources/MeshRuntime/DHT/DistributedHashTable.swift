@@ -17,7 +17,7 @@ extension Mesh {
 /// Values are signed, but not encrypted. Every request ends within its timeout, which is at most ten minutes.
 public struct DistributedHashTable: Sendable {
     /// The size of the largest value in bytes, 256 KiB.
-    public static var valueByteLimit: Int { DHT.valueByteLimit }
+    package static var valueByteLimit: Int { DHT.valueByteLimit }
     /// The timeout of a request that has none of its own, 5 s.
     public static var defaultTimeout: Interval { .seconds(5) }
 
@@ -55,9 +55,14 @@ public struct DistributedHashTable: Sendable {
     }
 
     /// Returns the newest value that the nodes near a key have, or `nil` if a majority of them answer and it has none.
-    public func get(_ key: Key, timeout: Interval = defaultTimeout) async throws(Failure) -> Entry? {
-        let address = try key.address
-        guard case .found(let record) = try await request(timeout, { .get(id: $0, address, timeout: timeout) }) else {
+    ///
+    /// - Parameter allowsStale: Whether to return the first authentic copy, which needs no majority but may have been
+    ///   replaced or deleted.
+    public func get(
+        _ key: Key, allowsStale: Bool = false, timeout: Interval = defaultTimeout
+    ) async throws(Failure) -> Entry? {
+        let (address, command) = (try key.address, allowsStale ? DHT.Command.getStale : DHT.Command.get)
+        guard case .found(let record) = try await request(timeout, { command($0, address, timeout) }) else {
             return nil
         }
         return Entry(record)

@@ -15,7 +15,7 @@ struct DHTRequest {
                     "--file", "--ttl", "--life", "--replicas", "--if-sequence", "--immutable", "--owned", "--timeout",
                     "--json",
                 ]
-            case .get: ["--immutable", "--owned", "--owner", "--timeout", "--json", "--raw"]
+            case .get: ["--stale", "--immutable", "--owned", "--owner", "--timeout", "--json", "--raw"]
             case .delete: ["--if-sequence", "--owned", "--timeout", "--json"]
             case .watch: ["--immutable", "--owned", "--owner", "--json"]
             case .query: ["--file", "--timeout", "--json"]
@@ -101,7 +101,7 @@ struct DHTRequest {
     }
 
     private static func parameters(_ arguments: Arguments) throws -> [String] {
-        var parameters = ["immutable", "owned"].filter { arguments.has("--" + $0) }
+        var parameters = ["immutable", "owned", "stale"].filter { arguments.has("--" + $0) }
         if let owner = arguments.value("--owner") { parameters.append("owner=" + ControlClient.encoded(Bytes(owner))) }
         for option in ["--ttl", "--life"] {
             guard let text = arguments.value(option) else { continue }

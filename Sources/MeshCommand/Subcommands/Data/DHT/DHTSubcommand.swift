@@ -23,6 +23,7 @@ enum DHTSubcommand {
             Option(name: "--owned", value: nil, summary: "the key belongs to this node, and no other may write it"),
             Option(
                 name: "--owner", value: "KEY", summary: "get, watch: the key belongs to the node with this public key"),
+            Option(name: "--stale", value: nil, summary: "get: return the first copy, which may be out of date"),
             Option(name: "--timeout", value: "D", summary: "how long to wait for other nodes (default: 5s)"),
             Option(name: "--json", value: nil, summary: "print JSON, with the sequence number of a value"),
             StoredValue.raw,
