@@ -1,13 +1,14 @@
 #if MUTANTS
 package import MeshCore
+import MeshCryptography
 
-/// The mutants of the overlay.
+/// The mutants of the overlay, and of the messages that its scenarios send.
 extension Mutant {
     package static var overlayMutants: [Mutant] {
         [
             .evictsByDistanceAlone, .routesWithoutProgress, .ringNeighbourEvictsNobody, .lowerMaximumIgnored,
             .failedMemberNeverRetried, .silentNeighbourKept,
-        ]
+        ] + secureMessagingMutants
     }
 
     /// A full node replaces its farthest peer by any that is closer in XOR distance (PeerPigeon's `EvictionManager`).

@@ -26,7 +26,14 @@ package struct OverlayChecker: Checker {
         Property("overlay-delivery", "every direct message, packet and broadcast of a calm period is delivered")
     }
 
-    package static var properties: [Property] { [degree, eviction] }
+    package static var secrecy: Property {
+        Property("overlay-secrecy", "no relay, and no node but its recipients, can read a sealed message")
+    }
+    package static var authenticity: Property {
+        Property("overlay-authentic", "a signed or sealed message is delivered only unaltered, to its recipients, once")
+    }
+
+    package static var properties: [Property] { [degree, eviction, secrecy, authenticity] }
     package static var eventualProperties: [Property] { [connected, minimum, delivery] }
     package static var settlingTime: Interval { .seconds(15) }
 
@@ -48,6 +55,10 @@ package struct OverlayChecker: Checker {
     package private(set) var deliveredCount: Int = 0
     private var hasFullNode: Bool = false
     private var hasCalmEviction: Bool = false
+    var submissions: SortedMap<UInt64, Submission> = SortedMap()
+    private(set) var startCounts: SortedMap<NodeID, Int> = SortedMap()
+    var hasSealedPacket: Bool = false
+    var hasVerifiedMessage: Bool = false
 
     package init() {}
 
@@ -64,17 +75,33 @@ package struct OverlayChecker: Checker {
             case .overlay(.evicted(let peer, _)): checkEviction(of: peer, by: node, simulation)
             case .overlay: break
             case .sent(let number, let receiver): expect(number, at: receiver, from: node, simulation)
-            case .arrived(let number):
-                pending[number]?.missing -= 1
-                guard pending[number]?.missing == 0 else { continue }
-                pending[number] = nil
-                deliveredCount += 1
+            case .arrived(let number): noteArrival(of: number)
+            case .submitted(let message):
+                let evidence = simulation.eventContext(at: node).evidence("submits #\(message.number)")
+                submissions[message.number] = Submission(message: message, evidence: evidence)
+            case .verified(let payload, let sender):
+                let number = checkDelivery(of: payload, from: sender, simulation.eventContext(at: node))
+                if let number { noteArrival(of: number) }
+            case .confirmed(let number, let recipients):
+                checkReceipts(of: number, from: recipients, simulation.eventContext(at: node))
+            case .stale: disturb(at: simulation.now)
             }
         }
+        guard !submissions.isEmpty else { return }
+        let context = simulation.eventContext(at: node)
+        effects.forEach { if case .send(.packet(let packet), to: _) = $0 { checkSecrecy(of: packet, context) } }
+    }
+
+    private mutating func noteArrival(of number: UInt64) {
+        pending[number]?.missing -= 1
+        guard pending[number]?.missing == 0 else { return }
+        pending[number] = nil
+        deliveredCount += 1
     }
 
     package mutating func didChange(_ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Machine>)
     {
+        if case .started = change { startCounts[node, default: 0] += 1 }
         disturb(at: simulation.now)
     }
 
@@ -112,7 +139,7 @@ package struct OverlayChecker: Checker {
         _ number: UInt64, at receiver: NodeID?, from node: NodeID, _ simulation: borrowing Simulation<Machine>
     ) {
         guard isCalm(at: simulation.now) else { return }
-        var missing = 0
+        var missing = pending[number]?.missing ?? 0
         for other in receiver.map({ [$0] }) ?? simulation.nodes where simulation.status(of: other) == .running {
             if other != node { missing += 1 }
         }
@@ -121,7 +148,7 @@ package struct OverlayChecker: Checker {
         pending[number] = Pending(missing: missing, evidence: simulation.eventContext(at: node).evidence(text))
     }
 
-    private mutating func report(_ violation: Violation) {
+    mutating func report(_ violation: Violation) {
         if !violations.contains(where: { $0.property == violation.property }) { violations.append(violation) }
     }
 
@@ -191,6 +218,13 @@ package struct OverlayChecker: Checker {
         if property == Self.eviction, !hasCalmEviction {
             return UntestedReason(
                 reason: "no link was evicted in a calm period", advice: "add \"resize\" to the workload's mix")
+        }
+        if property == Self.secrecy, !hasSealedPacket {
+            return UntestedReason(reason: "no sealed message was sent", advice: "add \"seal\" to the workload's mix")
+        }
+        if property == Self.authenticity, !hasVerifiedMessage {
+            return UntestedReason(
+                reason: "no signed or sealed message was delivered", advice: "add \"sign\" to the workload's mix")
         }
         guard property == Self.delivery, deliveredCount == 0, pending.isEmpty else { return nil }
         return UntestedReason(

@@ -28,7 +28,9 @@ extension ScenarioGenerator {
         let lastOperation = faultEnd + 22_000
         recoveryTime = 38_000
         network.append("latency uniform 100us..\(chooser.one(of: ["1ms", "10ms", "50ms"], "latency"))")
-        let mix = "send 30% route \(maximum > 3 ? "50% resize 10%" : "60%") broadcast 10%"
+        let isProtected = chooser.chance(40, "is protected")
+        let messages = isProtected ? "send 10% sign 10% seal 10%" : "send 30%"
+        let mix = "\(messages) route \(maximum > 3 ? "50% resize 10%" : "60%") broadcast 10%"
         workloads.append("workload overlay\n  clients \(nodes)  rate 10/s  until \(lastOperation)ms  mix \(mix)\n")
         if chooser.chance(15, "has slow node") { network.append("link n1 <-> any latency 60ms") }
         generateSwarm(share: 20, hasDisk: false)
@@ -38,6 +40,10 @@ extension ScenarioGenerator {
         }
         if chooser.chance(40, "has churn") {
             timeline.append("every ~2s \(window)  crash random \(max(nodes / 5, 1)) for \(faultDuration("churn"))")
+        }
+        for fault in ["tampers", "sealing fails"] where isProtected {
+            let count = chooser.number(1, nodes, fault)
+            timeline.append("at \(faultStart)ms  fault \"\(fault)\" on random \(count) for \(faultEnd - faultStart)ms")
         }
         timeline.append("at \(faultEnd)ms  heal everything")
         if chooser.chance(50, "loses nodes") {

@@ -43,6 +43,8 @@ extension SimulatedOverlayNode: Subject {
         machine.node.reseed(random)
     }
 
+    package static var faults: [StaticString] { ["tampers", "sealing fails"] }
+
     package static var recovers: Bool { true }
 
     package static var operations: [StaticString] { Command.kinds }

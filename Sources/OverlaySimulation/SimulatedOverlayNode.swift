@@ -1,10 +1,12 @@
 package import MeshCore
+package import MeshCryptography
 package import MeshOverlay
 
 /// A mesh node on top of an overlay node, which a scenario selects with `run overlay`.
 ///
 /// As on a real node, the overlay carries every message of the protocols above it, and its links are those over which
-/// broadcasts flood. Unlike there, packets are not encrypted, and only timeouts reveal that a peer has crashed.
+/// broadcasts flood. Unlike there, packets have no relay session, so a relay sees and can imitate all that it
+/// forwards. Only timeouts reveal that a peer has crashed.
 package struct SimulatedOverlayNode: StateMachine {
     package typealias Message = Overlay.Message
     package typealias Stable = MeshNode.Stable
@@ -12,11 +14,16 @@ package struct SimulatedOverlayNode: StateMachine {
     package enum Timer: Hashable, Traceable, FieldListable {
         case round
         case node(MeshNode.Timer)
+        case receipts(SecureMessaging.Stamp)
 
-        package static var kinds: [StaticString] { ["round", "node"] }
+        package static var kinds: [StaticString] { ["round", "node", "receipts"] }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
-            if case .node(let timer) = self { sink.tag(1, timer) } else { sink.tag(0) }
+            switch self {
+            case .round: sink.tag(0)
+            case .node(let timer): sink.tag(1, timer)
+            case .receipts(let stamp): sink.tag(2, stamp)
+            }
         }
     }
 
@@ -32,6 +39,10 @@ package struct SimulatedOverlayNode: StateMachine {
             case resize
             /// A write to the gossip state.
             case write
+            /// A signed message for one node, for two, or for all.
+            case sign
+            /// A sealed message for one node or for two.
+            case seal
         }
 
         package let kind: Kind
@@ -39,7 +50,7 @@ package struct SimulatedOverlayNode: StateMachine {
         /// Random bits, which choose the receiver or the maximum.
         package let bits: UInt64
 
-        package static var kinds: [StaticString] { ["send", "route", "broadcast", "resize", "write"] }
+        package static var kinds: [StaticString] { ["send", "route", "broadcast", "resize", "write", "sign", "seal"] }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) { sink.tag(kind.rawValue, number, bits) }
     }
@@ -49,14 +60,28 @@ package struct SimulatedOverlayNode: StateMachine {
         /// A message or a packet has left for one node, or for all.
         case sent(UInt64, to: NodeID?)
         case arrived(UInt64)
+        /// The application has asked to send a signed or sealed message.
+        indirect case submitted(ProtectedMessage)
+        /// The application has received a signed or sealed message.
+        case verified(Bytes, from: NodeID)
+        /// The application has received these nodes' receipts for its message.
+        case confirmed(UInt64, by: [NodeID])
+        /// An authentic message was dropped because of its time.
+        case stale
 
-        package static var kinds: [StaticString] { ["overlay", "sent", "arrived"] }
+        package static var kinds: [StaticString] {
+            ["overlay", "sent", "arrived", "submitted", "verified", "confirmed", "stale"]
+        }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
             case .overlay(let output): sink.tag(0, output)
             case .sent(let number, let receiver): sink.tag(1, number, receiver)
             case .arrived(let number): sink.tag(2, number)
+            case .submitted(let message): sink.tag(3, message)
+            case .verified(let payload, let sender): sink.tag(4, payload, sender)
+            case .confirmed(let number, let recipients): sink.tag(5, number, recipients)
+            case .stale: sink.tag(6)
             }
         }
     }
@@ -74,6 +99,10 @@ package struct SimulatedOverlayNode: StateMachine {
 
     package internal(set) var overlay: Overlay.Node
     var node: MeshNode
+    /// Signs, seals and checks messages; as on a real node, it starts with its first use.
+    var messaging: SecureMessaging.Node?
+    /// The source of nonces, which differs for each incarnation.
+    var entropy: UInt64
     let nodes: [NodeID]
     let settings: Settings
     let region: Bytes
@@ -87,6 +116,7 @@ package struct SimulatedOverlayNode: StateMachine {
         self.overlay = Overlay.Node(
             id: id, members: nodes, region: region, settings: settings.overlay,
             idSeed: UInt64(truncatingIfNeeded: settings.idSeed), random: random)
+        self.entropy = random.bits(.messageNonce)
         self.nodes = nodes
         self.settings = settings
         self.region = region
@@ -104,7 +134,10 @@ package struct SimulatedOverlayNode: StateMachine {
             stepOverlay(.restarted, at: now, into: &outbox)
             stepNode(.restarted, at: now, into: &outbox)
             updateBroadcastLinks(at: now, into: &outbox)
-        case .receive(let message, let peer): stepOverlay(.receive(message, from: peer), at: now, into: &outbox)
+        case .receive(let message, let peer):
+            if case .packet(let packet) = message { tamper(with: packet, into: &outbox) }
+            stepOverlay(.receive(message, from: peer), at: now, into: &outbox)
+        case .timer(.receipts(let stamp)): stepMessaging(.timer(stamp), at: now, into: &outbox)
         case .timer(.round): stepOverlay(.timer(.round), at: now, into: &outbox)
         case .timer(.node(let timer)): stepNode(.timer(timer), at: now, into: &outbox)
         case .persisted(let ticket): stepNode(.persisted(ticket), at: now, into: &outbox)
@@ -123,21 +156,28 @@ package struct SimulatedOverlayNode: StateMachine {
         switch command.kind {
         case .send:
             outbox.output(.sent(command.number, to: receiver))
-            for command in Overlay.commands(sending: payload, to: receiver, isLinked: overlay.isLinked(to: receiver)) {
-                stepNode(.command(command), at: now, into: &outbox)
-            }
+            send(payload, to: receiver, at: now, into: &outbox)
+        case .sign, .seal: submit(command, to: receiver, at: now, into: &outbox)
         case .route:
             outbox.output(.sent(command.number, to: receiver))
             stepOverlay(.command(.send(payload, to: receiver)), at: now, into: &outbox)
         case .broadcast:
             outbox.output(.sent(command.number, to: nil))
-            stepNode(.command(.broadcast(.broadcast(payload))), at: now, into: &outbox)
+            send(payload, to: nil, at: now, into: &outbox)
         case .resize:
             let maximum = 3 + Int(Random.number(below: UInt64(settings.overlay.maxPeers - 2), from: command.bits))
             let minimum = min(settings.overlay.minimum, maximum - 1)
             stepOverlay(.command(.limit(min: minimum, max: maximum)), at: now, into: &outbox)
         case .write:
             stepNode(.command(.gossip(.set(key: Bytes("k\(command.number)"), value: payload))), at: now, into: &outbox)
+        }
+    }
+
+    /// Sends a direct message, or else a broadcast.
+    mutating func send(_ payload: Bytes, to receiver: NodeID?, at now: Instant, into outbox: inout Effects) {
+        guard let receiver else { return stepNode(.command(.broadcast(.broadcast(payload))), at: now, into: &outbox) }
+        for command in Overlay.commands(sending: payload, to: receiver, isLinked: overlay.isLinked(to: receiver)) {
+            stepNode(.command(command), at: now, into: &outbox)
         }
     }
 }
@@ -153,7 +193,7 @@ extension SimulatedOverlayNode {
         return (try? reader.byte()) == clientTag ? try? reader.number() : nil
     }
 
-    private mutating func stepOverlay(
+    mutating func stepOverlay(
         _ input: consuming Input<Overlay.Node>, at now: Instant, into outbox: inout Effects
     ) {
         var inner = outbox.lend(Effect<Overlay.Node>.self)
@@ -179,6 +219,9 @@ extension SimulatedOverlayNode {
             (counts.packets, counts.hops) = (counts.packets + 1, counts.hops + packet.hops)
             return outbox.output(.arrived(number))
         }
+        if let envelope = Self.injectedEnvelope(in: packet) {
+            return check(envelope, from: packet.origin, at: now, into: &outbox)
+        }
         var reader = WireReader(packet.payload)
         guard let message = try? MeshNode.Message(from: &reader) else { return outbox.unreachable("a packet decodes") }
         stepNode(.receive(message, from: packet.origin), at: now, into: &outbox)
@@ -197,7 +240,7 @@ extension SimulatedOverlayNode {
             case .setTimer(let timer, at: let instant): outbox.setTimer(.node(timer), at: instant)
             case .cancelTimer(let timer): outbox.cancelTimer(.node(timer))
             case .persist(let record, let ticket): outbox.persist(record, ticket)
-            case .output(.broadcast(let output)): report(output, into: &outbox)
+            case .output(.broadcast(let output)): report(output, at: now, into: &outbox)
             case .output(.swim): hasNewMembers = true
             case .output: break
             }
@@ -205,10 +248,13 @@ extension SimulatedOverlayNode {
         if hasNewMembers { updateBroadcastLinks(at: now, into: &outbox) }
     }
 
-    private mutating func report(_ output: Broadcast.Output, into outbox: inout Effects) {
+    private mutating func report(_ output: Broadcast.Output, at now: Instant, into outbox: inout Effects) {
         switch output {
         case .delivered(let envelope), .received(let envelope):
             if let number = Self.number(in: envelope.payload) { outbox.output(.arrived(number)) }
+            if SecureMessaging.isEnvelope(envelope.payload) {
+                check(envelope.payload, from: envelope.id.origin, at: now, into: &outbox)
+            }
         case .confirmed: counts.confirmed += 1
         case .undeliverable: counts.undeliverable += 1
         case .sent, .sentDirect, .ended, .rejected, .ignored: break

@@ -1,5 +1,6 @@
 #if MUTANTS
 import MeshCore
+import MeshCryptography
 import MeshOverlay
 
 extension MutantSpec {
@@ -15,6 +16,10 @@ extension MutantSpec {
         MutantSpec(.lowerMaximumIgnored, "", .overlay, ["overlay-degree"]),
         MutantSpec(.failedMemberNeverRetried, "PeerPigeon", .overlay, brokenRing),
         MutantSpec(.silentNeighbourKept, "", .overlay, brokenRing),
+        MutantSpec(.failedSealSendsPlaintext, "PeerPigeon", .overlay, ["overlay-secrecy"]),
+        MutantSpec(.messageSignatureUnchecked, "", .overlay, ["overlay-authentic"]),
+        MutantSpec(.messageReplayAccepted, "", .overlay, ["overlay-authentic"]),
+        MutantSpec(.messageRecipientUnchecked, "", .overlay, ["overlay-authentic"]),
     ]
 }
 #endif

@@ -24,7 +24,9 @@ struct OverlayScenarioTests {
         #expect(run.report.verdict == .held)
     }
 
-    @Test("No property passes in a run that could not have broken it", arguments: ["degree", "eviction", "delivery"])
+    @Test(
+        "No property passes in a run that could not have broken it",
+        arguments: ["degree", "eviction", "delivery", "secrecy", "authentic"])
     func evidence(property: String) throws {
         #expect(try report(nodes: 3, "expect\n  always overlay-\(property)").outcomes[0].untested != nil)
     }

@@ -25,13 +25,19 @@ extension SecureMessaging.Node {
         guard let statement = try? SecureMessaging.Statement(from: &reader), reader.remaining == 0 else {
             return outbox.output(.failed(request, .malformed, nil))
         }
-        let isForThisNode = statement.recipients.isEmpty ? kind == .signed : statement.recipients.contains(own.key)
-        guard statement.kind == kind, statement.sender == origin.key, isForThisNode else {
+        guard statement.kind == kind, statement.sender == origin.key, isAddressee(of: statement) else {
             return outbox.output(.failed(request, .notAuthentic, nil))
         }
         ask(
             .verify(signed, context: SecureMessaging.context, signature: body.part(0..<split), signer: origin.key),
             .verifying(request, statement, origin: origin.node), into: &outbox)
+    }
+
+    private func isAddressee(of statement: SecureMessaging.Statement) -> Bool {
+        #if MUTANTS
+        if Mutant.messageRecipientUnchecked.isEnabled { return true }
+        #endif
+        return statement.recipients.isEmpty ? statement.kind == .signed : statement.recipients.contains(own.key)
     }
 
     /// Handles an authentic statement; only these may change the state, or a forgery could suppress a message.

@@ -80,6 +80,19 @@ extension SecureMessaging {
 
         private mutating func handle(_ answer: Cryptography.Answer, at now: Instant, into outbox: inout Effects) {
             guard let step = steps.removeValue(forKey: answer.id) else { return }
+            #if MUTANTS
+            if Mutant.messageSignatureUnchecked.isEnabled,
+                case .verifying(let request, let statement, let origin) = step
+            {
+                return accept(request, statement, origin: origin, at: now, into: &outbox)
+            }
+            if Mutant.failedSealSendsPlaintext.isEnabled, case .sealing(let request, let index) = step,
+                case .failure = answer.result, let statement = drafts[request]?.statement
+            {
+                drafts[request]?.envelopes[index] = envelope(.sealed, statement.bytes)
+                return finishDraft(request, at: now, into: &outbox)
+            }
+            #endif
             switch (step, answer.result) {
             case (.signing(let request), .success(let signature)): didSign(request, signature, at: now, into: &outbox)
             case (.sealing(let request, let index), .success(let sealed)):

@@ -53,6 +53,9 @@ extension SecureMessaging {
 
         /// Returns why a message must not be delivered; `nil` if it is new.
         func objection(to stamp: Stamp, of sender: PeerKey) -> Failure? {
+            #if MUTANTS
+            if Mutant.messageReplayAccepted.isEnabled { return nil }
+            #endif
             let known = stamps[sender] ?? []
             guard let previous = known.last(where: { $0 <= stamp }) else {
                 return known.count >= Self.stampLimit ? .stale : nil

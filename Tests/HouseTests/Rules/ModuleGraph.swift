@@ -71,8 +71,8 @@ enum ModuleGraph {
         "fuzz-nodes": ["MeshCore", "MeshRuntime", "AsyncSimulation", "MeshCommand", "CNodeThread", "CSystemCalls"],
         "CSystemCalls": ["CNodeThread", "COpenSSL"],
         "mutants": [
-            "MeshCore", "Simulator", "Scenarios", "MeshTestKit", "MeshOverlay", "MeshDHT", "MeshVault",
-            "OverlaySimulation", "DHTSimulation", "VaultSimulation",
+            "MeshCore", "Simulator", "Scenarios", "MeshTestKit", "MeshCryptography", "MeshOverlay", "MeshDHT",
+            "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
         ],
         "MeshTestKit": ["MeshCore", "Simulator", "Scenarios"],
         "async-misuse": ["AsyncSimulation", "MeshCommand"],

@@ -14,14 +14,16 @@ struct RelaySessionTests {
 
     /// Passes packets both ways until none are left, and returns the frames and the packets that `right` received.
     @discardableResult
-    private func connect(_ left: RelaySession, _ right: RelaySession) -> (frames: [[UInt8]], packets: [[UInt8]]) {
+    private func connect(_ left: RelaySession, _ right: RelaySession, at now: Instant = .zero) -> (
+        frames: [[UInt8]], packets: [[UInt8]]
+    ) {
         var (frames, packets): ([[UInt8]], [[UInt8]]) = ([], [])
         while !left.outgoing.isEmpty || !right.outgoing.isEmpty {
             for packet in exchange(&left.outgoing, with: []) {
                 packets.append(packet)
-                if case .frame(let frame) = right.receive(Bytes(packet), at: .zero) { frames.append(frame) }
+                if case .frame(let frame) = right.receive(Bytes(packet), at: now) { frames.append(frame) }
             }
-            for packet in exchange(&right.outgoing, with: []) { _ = left.receive(Bytes(packet), at: .zero) }
+            for packet in exchange(&right.outgoing, with: []) { _ = left.receive(Bytes(packet), at: now) }
         }
         return (frames, packets)
     }
@@ -84,6 +86,46 @@ struct RelaySessionTests {
             if isRestart { #expect(connect(left, restarted).frames.isEmpty) } else { left.outgoing = [] }
             #expect(left.send([3], at: .zero) && connect(left, restarted).frames == [[3]])
             #expect(left.isInterrupted && restarted.isInterrupted)
+        }
+    }
+
+    @Test("A relay that drops, reorders, replays and alters packets learns nothing, and delivers no frame twice")
+    func byzantineRelay() {
+        for seed in UInt64(1)...20 {
+            var sessions = [pair().0, pair().1]
+            var seen: [(packet: [UInt8], side: Int)] = []
+            var undelivered: [[UInt8]: Int] = [:]
+            var now = Instant.zero
+            for step in UInt64(0)..<200 {
+                func draw(_ index: UInt64, below limit: Int) -> Int {
+                    Int(Random.number(below: UInt64(limit), from: Random.further(Random.further(seed, step), index)))
+                }
+                let side = draw(0, below: 2)
+                now = now + .milliseconds(50)
+                switch draw(1, below: 40) {
+                case 0: sessions[side] = side == 0 ? pair().0 : pair().1
+                case 1..<12:
+                    let frame = Array("secret \(step)".utf8)
+                    if sessions[side].send(frame, at: now) { undelivered[frame] = 1 - side }
+                case let action where !seen.isEmpty:
+                    var (packet, sender) = seen[seen.count - 1 - draw(2, below: min(seen.count, action < 32 ? 3 : 200))]
+                    if action % 8 == 0 { packet[draw(3, below: packet.count)] ^= 1 }
+                    let receiver = action == 13 ? sender : 1 - sender
+                    guard case .frame(let frame) = sessions[receiver].receive(Bytes(packet), at: now) else { break }
+                    #expect(undelivered.removeValue(forKey: frame) == receiver && action % 8 != 0, "seed \(seed)")
+                case _: break
+                }
+                for side in 0..<2 { seen += exchange(&sessions[side].outgoing, with: []).map { ($0, side) } }
+            }
+            #expect(!seen.contains { $0.packet.contains(Array("secret".utf8)) }, "seed \(seed)")
+            // Once the relay is honest, the first frames start a handshake if one is needed, and the last arrives.
+            var frames: [[UInt8]] = []
+            for number in UInt8(0)..<3 {
+                now = now + .seconds(1)
+                _ = sessions[0].send([number], at: now)
+                frames += connect(sessions[0], sessions[1], at: now).frames
+            }
+            #expect(frames.last == [2], "seed \(seed)")
         }
     }
 
