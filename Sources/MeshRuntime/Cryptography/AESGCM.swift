@@ -1,19 +1,19 @@
 import COpenSSL
-import MeshCryptography
+package import MeshCryptography
 
 /// OpenSSL's AES-GCM, with a key of 16 or 32 bytes and the tag after the ciphertext.
-enum AESGCM {
+package enum AESGCM {
     static let nonceByteCount: Int = 12
     static let tagByteCount: Int = 16
 
-    static func seal(
+    package static func seal(
         _ plaintext: [UInt8], key: [UInt8], nonce: [UInt8], associated: [UInt8]
     ) throws(Cryptography.Failure) -> [UInt8] {
         var tag = [UInt8](repeating: 0, count: tagByteCount)
         return try transform(plaintext, isSealing: true, key, nonce, associated, tag: &tag) + tag
     }
 
-    static func open(
+    package static func open(
         _ sealed: [UInt8], key: [UInt8], nonce: [UInt8], associated: [UInt8]
     ) throws(Cryptography.Failure) -> [UInt8] {
         guard sealed.count >= tagByteCount else { throw .rejected }

@@ -17,8 +17,8 @@ package enum HPKE {
     package static func seal(
         _ plaintext: [UInt8], for recipient: [UInt8], ephemeral: X25519Key, info: [UInt8], associated: [UInt8]
     ) throws(Cryptography.Failure) -> [UInt8] {
-        guard let shared = ephemeral.sharedSecret(with: recipient) else { throw .invalidArgument }
-        let (key, nonce) = try schedule(shared, kemContext: ephemeral.publicKey + recipient, info: info)
+        guard let agreed = ephemeral.sharedSecret(with: recipient) else { throw .invalidArgument }
+        let (key, nonce) = try schedule(sharedSecret(agreed, kemContext: ephemeral.publicKey + recipient), info: info)
         return ephemeral.publicKey + (try AESGCM.seal(plaintext, key: key, nonce: nonce, associated: associated))
     }
 
@@ -26,17 +26,21 @@ package enum HPKE {
         _ sealed: [UInt8], with recipient: X25519Key, info: [UInt8], associated: [UInt8]
     ) throws(Cryptography.Failure) -> [UInt8] {
         let encapsulated = Array(sealed.prefix(32))
-        guard let shared = recipient.sharedSecret(with: encapsulated) else { throw .rejected }
-        let (key, nonce) = try schedule(shared, kemContext: encapsulated + recipient.publicKey, info: info)
+        guard let agreed = recipient.sharedSecret(with: encapsulated) else { throw .rejected }
+        let (key, nonce) = try schedule(
+            sharedSecret(agreed, kemContext: encapsulated + recipient.publicKey), info: info)
         return try AESGCM.open(Array(sealed.dropFirst(32)), key: key, nonce: nonce, associated: associated)
     }
 
-    /// `ExtractAndExpand`, then `KeySchedule` without a pre-shared key.
-    private static func schedule(
-        _ agreed: [UInt8], kemContext: [UInt8], info: [UInt8]
+    /// `ExtractAndExpand`, which turns the result of X25519 into the KEM's secret.
+    package static func sharedSecret(_ agreed: [UInt8], kemContext: [UInt8]) throws(Cryptography.Failure) -> [UInt8] {
+        try expand(kemSuite, extract(kemSuite, salt: [], "eae_prk", agreed), "shared_secret", kemContext, count: 32)
+    }
+
+    /// `KeySchedule` without a pre-shared key.
+    package static func schedule(
+        _ shared: [UInt8], info: [UInt8]
     ) throws(Cryptography.Failure) -> (key: [UInt8], nonce: [UInt8]) {
-        let extracted = try extract(kemSuite, salt: [], "eae_prk", agreed)
-        let shared = try expand(kemSuite, extracted, "shared_secret", kemContext, count: 32)
         var context: [UInt8] = [0]
         context += try extract(suite, salt: [], "psk_id_hash", [])
         context += try extract(suite, salt: [], "info_hash", info)

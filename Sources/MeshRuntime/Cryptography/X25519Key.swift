@@ -39,7 +39,7 @@ package struct X25519Key: Sendable {
     }
 
     /// Returns `nil` if the peer's key has the wrong size or a small order, which would make the secret all zeros.
-    func sharedSecret(with peer: [UInt8]) -> [UInt8]? {
+    package func sharedSecret(with peer: [UInt8]) -> [UInt8]? {
         guard let other = unsafe EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, nil, peer, peer.count) else { return nil }
         defer { unsafe EVP_PKEY_free(other) }
         guard let context = unsafe EVP_PKEY_CTX_new(key.pointer, nil) else { return nil }

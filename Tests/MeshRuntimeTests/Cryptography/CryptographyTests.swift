@@ -57,7 +57,7 @@ struct CryptographyTests {
     }
 
     @Test(
-        "Ed25519 reproduces RFC 8032, section 7.1, tests 1 to 3, and both halves of each key map to one X25519 pair",
+        "Ed25519 reproduces RFC 8032, section 7.1, tests 1 to 3 and SHA(abc), and each key maps to one X25519 pair",
         arguments: [
             [
                 "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60",
@@ -77,21 +77,22 @@ struct CryptographyTests {
                 "6291d657deec24024827e69c3abe01a30ce548a284743a445e3680d7db5ac3ac",
                 "18ff9b538d16f290ae67f760984dc6594a7c15e9716ed28dc027beceea1ec40a",
             ],
+            [
+                "833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42",
+                "ec172b93ad5e563bf4932c70e1245034c35467ef2efd4d64ebf819683467e2bf",
+                "ddaf35a193617abacc417349ae20413112e6fa4e89a97ea20a9eeee64b55d39a"
+                    + "2192992a274fc1a836ba3c23a3feebbd454d4423643ce80e2a9ac94fa54ca49f",
+                "dc2a4459e7369633a52b1bf277839a00201009a3efbf3ecb69bea2186c26b589",
+                "09351fc9ac90b3ecfdfbc7c66431e0303dca179c138ac17ad9bef1177331a704",
+            ],
         ])
     func signatureVector(_ vector: [String]) throws {
         let folder = try TemporaryFolder()
-        // The PKCS #8 prefix of RFC 8410, section 7.
-        let encoded = Data(hex("302e020100300506032b657004220420" + vector[0])).base64EncodedString()
-        let pem = ["-----BEGIN PRIVATE KEY-----", encoded, "-----END PRIVATE KEY-----", ""].joined(separator: "\n")
-        let path = folder.path + "/key"
-        try Data(pem.utf8).write(to: URL(fileURLWithPath: path))
-        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
-        let identity = try Identity.load(from: path)
+        let identity = try Identity(secret: hex(vector[0]), in: folder)
         #expect(identity.publicKey.bytes == hex(vector[1]))
         #expect(identity.sign(hex(vector[2])) == hex(vector[3] + vector[4]))
         #expect(identity.publicKey.verifies(hex(vector[3] + vector[4]), of: hex(vector[2])))
         #expect(try X25519Key.publicKey(fromEd25519: hex(vector[1])) == X25519Key(identity)?.publicKey)
-        withExtendedLifetime(folder) {}
     }
 
     @Test("Both providers open only unaltered ciphertexts, with the right key and context", arguments: [true, false])
@@ -186,5 +187,19 @@ struct CryptographyTests {
             #expect((id < closer) == id.bytes.lexicographicallyPrecedes(closer.bytes))
             closer = id
         }
+    }
+}
+
+extension Identity {
+    /// Loads the identity that has an Ed25519 secret key, through a file in a folder.
+    init(secret: [UInt8], in folder: borrowing TemporaryFolder) throws {
+        // The PKCS #8 prefix of RFC 8410, section 7.
+        let prefix: [UInt8] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20]
+        let encoded = Data(prefix + secret).base64EncodedString()
+        let pem = ["-----BEGIN PRIVATE KEY-----", encoded, "-----END PRIVATE KEY-----", ""].joined(separator: "\n")
+        let path = folder.path + "/key"
+        try Data(pem.utf8).write(to: URL(fileURLWithPath: path))
+        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
+        self = try Identity.load(from: path)
     }
 }
