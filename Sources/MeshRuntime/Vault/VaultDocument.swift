@@ -37,8 +37,8 @@ public struct VaultDocument: Sendable {
 
     /// The closed channel, which holds only ciphertexts.
     public let channel: SharedChannel
-    public let name: Bytes
-    public let owner: PublicKey
+    let name: Bytes
+    let owner: PublicKey
     let vault: VaultStore
 
     /// The documents whose members this process is changing, because two changes at once could lose a key.
@@ -61,9 +61,13 @@ public struct VaultDocument: Sendable {
     }
 
     /// The entries that this node has received, in the order of the log.
+    ///
+    /// If the owner is connected, they include all that it had, so a new member does not read a partial history.
     public var entries: [Entry] {
         get async throws(VaultError) {
             _ = try await keys(isConfirmed: false)
+            // Without the owner, the local copy is the answer, and reading it reports any other failure.
+            if try vault.identity.publicKey != owner { _ = try? await channel.sync(with: owner.id) }
             let entries: [Channel.Log.Entry]
             do { entries = try await channel.stream("entries").content.log.entries } catch {
                 throw Self.translated(error)

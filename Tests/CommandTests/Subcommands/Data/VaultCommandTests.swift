@@ -68,7 +68,6 @@ struct VaultCommandTests {
     func documents() throws {
         #expect(try vault("create a plans").status == 0 && vault("append a plans confidential-1").status == 0)
         #expect(try vault("grant a plans b --document --write").status == 0)
-        for _ in 0..<500 where try vault("read b plans --owner a").output.isEmpty { usleep(20_000) }
         #expect(try vault("read b plans --owner a").output == "confidential-1\n")
         #expect(try vault("backup a saved").status == 0 && vault("delete a document/plans").status == 2)
         #expect(try vault("read a other").error.contains("there is no such document"))
@@ -79,6 +78,8 @@ struct VaultCommandTests {
         #expect(try keys.contains("\"bytes\":40") && vault("info a document/plans").output.contains("bytes\t80"))
         #expect(try vault("restore a saved --overwrite").output == "document/plans\tunchanged\n")
         #expect(try vault("read a plans").output == "confidential-1\nconfidential-2\n")
+        #expect(try vault("grant a plans b --document").status == 0)
+        #expect(try vault("read b plans --owner a").output == "confidential-1\nconfidential-2\n")
         for name in nodes.names { nodes.kill(name) }
         #expect(files(containing: "confidential").isEmpty)
     }

@@ -4,15 +4,7 @@ import MeshRuntime
 
 /// `mesh channel`: edits, reads and manages channels through a running node.
 enum ChannelSubcommand {
-    /// The first operand, with the operands and the options that go with it.
-    private struct Action {
-        let word: String
-        let operands: String
-        /// The number of operands after the folder.
-        let counts: ClosedRange<Int>
-        var options: [String] = []
-        let run: @Sendable (ChannelRequest, inout ControlClient) throws -> ExitStatus
-    }
+    private typealias Action = FolderAction<ChannelRequest>
 
     private static let actions: [Action] =
         [
@@ -124,26 +116,13 @@ enum ChannelSubcommand {
         run: { try await run($0) })
 
     private static func run(_ arguments: Arguments) async throws -> ExitStatus {
-        let operands = arguments.operands
-        guard let action = actions.first(where: { $0.word == operands.first }) else {
-            let words = actions.map(\.word)
-            throw UsageError(
-                "\"mesh channel\" needs \(words.joined(separator: ", ")), then a folder, a channel and a stream",
-                hint: operands.first.flatMap { Suggestion.text(for: $0, among: words) }
-                    ?? "write \"mesh channel append a project messages hello\"")
-        }
-        guard action.counts.contains(operands.count - 2) else {
-            throw UsageError("\"mesh channel \(action.word)\" needs FOLDER \(action.operands)")
-        }
-        let common =
-            ["--json"] + (ChannelResolver.creatorActions.contains(action.word) ? [] : ["--held"])
-            + (action.word == "create" ? [] : ["--creator"])
-        for option in definition.options.map(\.name)
-        where arguments.has(option) && !(action.options + common).contains(option) {
-            throw UsageError("\(option) does not apply to \"mesh channel \(action.word)\"")
+        let example = "append a project messages hello"
+        let action = try Action.select(from: actions, of: definition, arguments, example: example) { word in
+            let held = ChannelResolver.creatorActions.contains(word) ? [] : ["--held"]
+            return ["--json"] + held + (word == "create" ? [] : ["--creator"])
         }
         var request = try ChannelRequest(arguments)
-        var client = try await NodeFolder(operands[1]).connect()
+        var client = try await NodeFolder(arguments.operands[1]).connect()
         if request.needsCheckedParameters { try client.requireCheckedParameters() }
         try request.resolveChannel(&client)
         do {

@@ -4,15 +4,7 @@ import MeshRuntime
 
 /// `mesh vault`: stores, reads and shares encrypted values through a running node.
 enum VaultSubcommand {
-    /// The first operand, with the operands and the options that go with it.
-    private struct Action {
-        let word: String
-        let operands: String
-        /// The number of operands after the folder.
-        let counts: ClosedRange<Int>
-        let options: [String]
-        let run: @Sendable (VaultRequest, inout ControlClient) throws -> ExitStatus
-    }
+    private typealias Action = FolderAction<VaultRequest>
 
     private static let actions: [Action] = [
         Action(
@@ -96,24 +88,11 @@ enum VaultSubcommand {
         run: { try await run($0) })
 
     private static func run(_ arguments: Arguments) async throws -> ExitStatus {
-        let operands = arguments.operands
-        guard let action = actions.first(where: { $0.word == operands.first }) else {
-            let words = actions.map(\.word)
-            throw UsageError(
-                "\"mesh vault\" needs one of \(words.joined(separator: ", ")), and then a folder",
-                hint: operands.first.flatMap { Suggestion.text(for: $0, among: words) }
-                    ?? "write \"mesh vault put a diary secret\"")
-        }
-        guard action.counts.contains(operands.count - 2) else {
-            let expected = action.operands.isEmpty ? "only FOLDER" : "FOLDER \(action.operands)"
-            throw UsageError("\"mesh vault \(action.word)\" needs \(expected)")
-        }
-        for option in definition.options.map(\.name)
-        where arguments.has(option) && option != "--json" && !action.options.contains(option) {
-            throw UsageError("\(option) does not apply to \"mesh vault \(action.word)\"")
+        let action = try Action.select(from: actions, of: definition, arguments, example: "put a diary secret") { _ in
+            ["--json"]
         }
         let request = try VaultRequest(arguments)
-        var client = try await NodeFolder(operands[1]).connect()
+        var client = try await NodeFolder(arguments.operands[1]).connect()
         do { return try action.run(request, &client) } catch let error as VaultRequest.NotFound {
             Terminal.error("mesh: \(error.message)")
             return .failure
