@@ -38,7 +38,8 @@ extension ControlHandler {
             let (lostEvents, diskBytes) = (mesh.lostEventCount, mesh.resourceUsage.diskBytes)
             let text = try await mesh.inspect {
                 PrometheusText(
-                    $0, lostEvents: lostEvents, channels: mesh.channels.usage, build: build, diskBytes: diskBytes
+                    $0, lostEvents: lostEvents, channels: mesh.channels.usage, messages: mesh.services.messageCounts,
+                    build: build, diskBytes: diskBytes
                 ).text
             }
             return HTTPResponse(bytes: Array(text.utf8), contentType: PrometheusText.contentType)

@@ -98,7 +98,9 @@ where Log.Stable == MeshNode.Stable {
         var envelopes = transport.takeOwnMessages()
         envelopes.removeAll { peers.suspension.contains($0.from) }
         services.take(from: &envelopes)
-        services.refreshMembers(at: now.elapsed) { transport.overview.connections.values.map(\.contact.key) }
+        services.refreshMembers(at: now.elapsed, node: driver.machine) {
+            transport.overview.connections.values.map(\.contact.key)
+        }
         if !envelopes.isEmpty {
             channels.receive(envelopes) { transport.overview.connections.mapValues(\.contact.key) }
         }

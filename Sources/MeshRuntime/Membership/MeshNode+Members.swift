@@ -56,6 +56,26 @@ extension MeshNode {
         }
     }
 
+    /// Returns which of the trusted nodes belong to this node's cluster, whether they run or not.
+    ///
+    /// A node outside the Raft group counts once its metadata leads to a member of the group. While this node has no
+    /// log to rely on, all count that are not known to have another, because too few would make a minority a majority.
+    func clusterMembers(among trusted: [NodeID]) -> Set<NodeID> {
+        guard let raft, let group = groupMembers, !raft.isAmnesiac, raft.log.lastIndex > .zero else {
+            return Set(trusted).subtracting(separateLogMembers)
+        }
+        let own = group.union(group.compactMap { node(after: Self.logPrefix, in: swim?.metadata(of: $0)) } + [id])
+        func leadsToGroup(_ member: NodeID) -> Bool {
+            let chain = sequence(first: member) { named in
+                let metadata = swim?.metadata(of: named)
+                return node(after: Self.logPrefix, in: metadata) ?? node(after: Self.sponsorPrefix, in: metadata)
+            }
+            // A voter may name itself, so the chain need not end.
+            return chain.prefix(16).contains(where: own.contains)
+        }
+        return Set(trusted.filter(leadsToGroup))
+    }
+
     private func node(after prefix: String, in metadata: Swim.Metadata?) -> NodeID? {
         guard let capability = metadata?.capabilities.first(where: { $0.slice.starts(with: prefix.utf8) }) else {
             return nil

@@ -9,8 +9,8 @@ struct PrometheusText {
     private(set) var text = ""
 
     init(
-        _ inspection: NodeInspection, lostEvents: UInt64, channels: ChannelHost.Usage, build: String,
-        diskBytes: Int? = nil
+        _ inspection: NodeInspection, lostEvents: UInt64, channels: ChannelHost.Usage,
+        messages: SecureMessageCounts, build: String, diskBytes: Int? = nil
     ) {
         let (node, counters) = (inspection.node, inspection.counters)
         text += "# HELP mesh_build_info The build of the program.\n# TYPE mesh_build_info gauge\n"
@@ -18,6 +18,7 @@ struct PrometheusText {
         counter("mesh_loop_turns", "Iterations of the event loop of the node.", counters.iterations)
         counter("mesh_messages_received", "Messages received from peers.", counters.received)
         counter("mesh_messages_sent", "Messages sent to peers.", counters.sent)
+        for metric in messages.metrics { counter(metric.name, metric.help, metric.value) }
         counter("mesh_operations", "Operations of the application and clients.", counters.operations)
         counter("mesh_operation_repeats", "Commands that were resent to a leader.", counters.retries)
         counter("mesh_events_lost", "Events that slow readers missed.", lostEvents)

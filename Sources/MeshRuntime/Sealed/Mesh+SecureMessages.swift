@@ -67,7 +67,9 @@ extension Mesh {
             .prepare($0, payload, recipients: recipients, isSealed: protection == .sealed)
         }
         switch output {
-        case .prepared(_, let stamp, let envelopes): return (stamp, envelopes)
+        case .prepared(_, let stamp, let envelopes):
+            services.messageCounts.notePrepared(protection)
+            return (stamp, envelopes)
         case .failed(_, .busy, _): throw .busy
         case .failed(_, let failure, let node):
             throw .configuration((node.map { "\($0): " } ?? "") + "\(failure); nothing was sent")

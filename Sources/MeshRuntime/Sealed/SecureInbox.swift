@@ -1,12 +1,13 @@
 import MeshCore
 import MeshCryptography
+import Synchronization
 
 /// Passes arriving envelopes to the ``SecureMessaging`` service, so that the application sees only authentic messages.
 struct SecureInbox: Sendable {
     /// The service has no frames, and starts with the first envelope, so it needs no entry in the registry.
-    static let definition = ServiceDefinition<SecureMessaging.Node>(name: "messages", tag: UInt8(ascii: "M")) {
-        SecureMessaging.Node($0.node, seed: $0.seed)
-    }
+    static let definition = ServiceDefinition<SecureMessaging.Node>(
+        name: "messages", tag: UInt8(ascii: "M"), spansClusters: true
+    ) { SecureMessaging.Node($0.node, seed: $0.seed) }
 
     private let services: ServiceHost
     private let mailbox: RequestQueue
@@ -41,7 +42,9 @@ struct SecureInbox: Sendable {
         }
         let reply: Reply<SecureMessaging.Output> = { [services] result in
             switch result {
-            case .success(.delivered(_, let statement)): deliver(Mesh.Message(statement, in: envelope))
+            case .success(.delivered(_, let statement)):
+                services.messageCounts.verified.add(1, ordering: .relaxed)
+                deliver(Mesh.Message(statement, in: envelope))
             case .success(.failed(_, let failure, _)): drop("\(failure)")
             // A node that is stopping loses its other messages too.
             case .failure(let error): if services.connection != nil { drop("\(error)") }

@@ -130,6 +130,8 @@ final class Service<Machine: ServiceMachine>: AnyService {
 
     // MARK: - Called by the host
 
+    var spansClusters: Bool { definition.spansClusters }
+
     func start() { _ = enqueue { _ in nil } }
 
     func receive(_ frame: [UInt8], from peer: NodeID) {

@@ -7,6 +7,8 @@ struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition {
     let name: String
     /// The byte that identifies the service in frames; incompatible messages need another one.
     let tag: UInt8
+    /// Whether its members are all trusted nodes, and not only those of the node's own cluster.
+    var spansClusters: Bool = false
     /// Creates the machine, on the service's thread; the host then restores it from its log.
     let makeMachine: @Sendable (ServiceContext) -> Machine
 
@@ -34,6 +36,7 @@ protocol AnyServiceDefinition: Sendable {
 
 /// A ``Service`` of any machine, as its host sees it.
 protocol AnyService: AnyObject, Sendable {
+    var spansClusters: Bool { get }
     /// Starts the thread unless it is running.
     func start()
     func receive(_ frame: [UInt8], from peer: NodeID)

@@ -25,11 +25,14 @@ final class ServiceHost: Sendable {
         var alarm: Wakeup?
         var isPaused: Bool = false
         var services: [UInt8: any AnyService] = [:]
-        var members: [KeyedNode] = []
+        var trusted: [KeyedNode] = []
+        /// The trusted nodes that are known to belong to another cluster, whose frames are dropped.
+        var foreign: Set<NodeID> = []
         var nextRefresh: Instant = .zero
     }
 
     let configuration: Mesh.Configuration
+    let messageCounts: SecureMessageCounts = SecureMessageCounts()
     private let state: Mutex<State> = Mutex(State())
 
     init(_ configuration: Mesh.Configuration) { self.configuration = configuration }
@@ -97,32 +100,35 @@ final class ServiceHost: Sendable {
     func take(from arrived: inout [(content: [UInt8], from: NodeID)]) {
         arrived.removeAll { content, peer in
             guard content.count >= 2, content[0] == Self.frameMarker else { return false }
-            let service =
-                state.withLock { $0.services[content[1]] }
-                ?? Self.definitions.first { $0.tag == content[1] }.flatMap { instance(of: $0) }
+            let (running, isForeign) = state.withLock { ($0.services[content[1]], $0.foreign.contains(peer)) }
+            guard !isForeign else { return true }
+            let service = running ?? Self.definitions.first { $0.tag == content[1] }.flatMap { instance(of: $0) }
             service?.receive(content, from: peer)
             return true
         }
     }
 
-    /// Whether a service waits for ``refreshMembers(at:_:)``.
+    /// Whether a service waits for ``refreshMembers(at:node:_:)``.
     var needsMembers: Bool { state.withLock { !$0.services.isEmpty && $0.nextRefresh == .zero } }
 
     func invalidateMembers() { state.withLock { $0.nextRefresh = .zero } }
 
-    /// Passes the trusted keys to the services, if there are any and that is due.
-    func refreshMembers(at now: Instant, _ keys: () -> [PublicKey]) {
+    /// Passes their members to the services, if there are any and that is due.
+    func refreshMembers(at now: Instant, node: @autoclosure () -> MeshNode, _ keys: () -> [PublicKey]) {
         let due: (services: [any AnyService], known: [KeyedNode])? = state.withLock { state in
             guard !state.services.isEmpty, state.nextRefresh <= now else { return nil }
             state.nextRefresh = now + Self.refreshInterval
-            return (Array(state.services.values), state.members)
+            return (Array(state.services.values), state.trusted)
         }
         guard let due else { return }
         // A node trusts one key for each id, so only new ids need their key hashed.
         let known = Dictionary(due.known.map { ($0.node, $0) }) { first, _ in first }
-        let members = keys().map { known[$0.id] ?? KeyedNode($0) }.sorted { $0.node < $1.node }
-        state.withLock { $0.members = members }
-        for service in due.services { service.update(members: members) }
+        let trusted = keys().map { known[$0.id] ?? KeyedNode($0) }.sorted { $0.node < $1.node }
+        let node = node()
+        let (cluster, foreign) = (node.clusterMembers(among: trusted.map(\.node)), Set(node.separateLogMembers))
+        state.withLock { ($0.trusted, $0.foreign) = (trusted, foreign) }
+        let members = trusted.filter { cluster.contains($0.node) }
+        for service in due.services { service.update(members: service.spansClusters ? trusted : members) }
     }
 
     func setPaused(_ isPaused: Bool) { state.withLock { $0.isPaused = isPaused } }

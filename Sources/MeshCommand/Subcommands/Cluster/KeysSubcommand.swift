@@ -12,16 +12,13 @@ enum KeysSubcommand {
         options: [
             Option(name: "--trust", value: "KEY[@HOST:PORT]", summary: "trust this key from now on"),
             Option(name: "--revoke", value: "KEY", summary: "never trust this key again, on this node and all members"),
-            Option(
-                name: "--force", value: nil,
-                summary: "--revoke: even if no majority would be left; --trust: even if the DHT or vault is in use"),
+            Option(name: "--force", value: nil, summary: "--revoke: even if no majority would be left"),
         ] + storageOptions,
         details: """
             The folder's "key" file holds the private key, and its "trusted" file lists the trusted keys. --trust
             and --revoke need a running node. A revoked node also loses its vote in the replicated log, so --revoke
             refuses unless a majority of the remaining voters is up. The setting "admins" limits both options to
-            certain nodes. Trust does not merge two clusters: each keeps its own replicated log.
-            It does merge their DHTs and vaults, so --trust refuses a new key on a node that uses either.
+            certain nodes. Trust does not merge two clusters: each keeps its own replicated log, DHT and vault.
             --revoke warns of channel edits that no other node has confirmed, but does not wait for them.
             A passphrase comes from the terminal, from MESH_PASSPHRASE, or from the file in MESH_PASSPHRASE_FILE. To
             change one without a terminal, also set MESH_NEW_PASSPHRASE or MESH_NEW_PASSPHRASE_FILE.
@@ -42,8 +39,8 @@ enum KeysSubcommand {
             guard !folders.isEmpty else {
                 throw UsageError("\"mesh keys\" needs a folder", hint: "write \"mesh keys a\" for the node in folder a")
             }
-            guard arguments.has("--revoke") || arguments.has("--trust") || !arguments.has("--force") else {
-                throw UsageError("--force applies only to --revoke and --trust")
+            guard arguments.has("--revoke") || !arguments.has("--force") else {
+                throw UsageError("--force applies only to --revoke")
             }
             if storageOptions.contains(where: { arguments.has($0.name) }) {
                 return try changeStorage(folders, arguments)
@@ -65,7 +62,6 @@ enum KeysSubcommand {
             var client = try await folder.connect()
             for (method, option) in [("PUT", "--trust"), ("DELETE", "--revoke")] {
                 guard let text = arguments.value(option) else { continue }
-                if method == "PUT", !arguments.has("--force") { try checkMayTrust(text, on: folder, &client) }
                 let query = method == "DELETE" && arguments.has("--force") ? "?force" : ""
                 let answer = try client.expect(method, ControlClient.path("trust", Bytes(text)) + query)
                 let node = try Contact(text).key.id
@@ -82,22 +78,6 @@ enum KeysSubcommand {
             }
         }
         return isDone ? .success : .failure
-    }
-
-    /// Refuses to make a stranger a member of a DHT or vault that is in use, which could lose values or the majority.
-    private static func checkMayTrust(_ text: String, on folder: NodeFolder, _ client: inout ControlClient) throws {
-        let used = [("dht", "the DHT"), ("vault", "the vault")].filter { Files.exists("\(folder.logPath)/\($0.0)") }
-        guard !used.isEmpty, let key = try? Contact(text).key, key != (try folder.publicKey()) else { return }
-        let status = try JSON(parsing: client.expect("GET", "/status"))
-        for list in ["voters", "peers"] where status[list]?.strings.contains("\(key.id)") == true { return }
-        let names = used.map(\.1).joined(separator: " and ")
-        throw UsageError(
-            "\(folder.path) uses \(names), of which \(key.id) would become a member; nothing was changed",
-            hint: """
-                It would hold replicas and count towards majorities, even while it is down. If it belongs to another
-                cluster, their data merges, and a DHT key that both have keeps only one value.
-                To accept that, add --force.
-                """)
     }
 
     /// Waits briefly for a link with a newly trusted node, and says if trust does not give the two a common log.

@@ -31,13 +31,15 @@ struct DHTCommandTests {
         #expect(try MeshCommand.run(["init", "x"], folder: nodes.folder).status == 0)
         let stranger = try MeshCommand.run(["keys", "x"], folder: nodes.folder).output.prefix { $0 != "@" }
         let trust = try MeshCommand.run(["keys", "a", "--trust", String(stranger)], folder: nodes.folder)
-        #expect(trust.status == 2 && trust.error.contains("uses the DHT"), "\(trust.error)")
+        // It is no member, so two of the three nodes remain a majority below.
+        #expect(trust.status == 0, "\(trust.error)")
 
         for name in nodes.names { nodes.kill(name) }
         try nodes.start("b")
         while nodes.leads("b") == nil { usleep(20_000) }
         let alone = try dht("get b greeting --timeout 200ms")
         #expect(alone.status == 2 && alone.error.contains("timed out"), "\(alone.error)")
+        #expect(try dht("get b greeting --stale").output == "bye\n")
         try nodes.start("c")
         #expect(try dht("get b greeting").output == "bye\n")
         #expect(try dht("get b greeting --owner \(owner)").output == "mine")
@@ -45,6 +47,31 @@ struct DHTCommandTests {
         #expect(try dht("get b gone").status == 1)
         let query = try dht("query b --timeout 200ms")
         #expect(query.status == 1 && query.error.contains("no answer from"), "\(query.error)")
+    }
+
+    @Test("Clusters that trust each other keep their own tables and vaults, and can still seal messages")
+    func separateClusters() throws {
+        let nodes = try NodeProcesses([])
+        defer { for name in ["a", "b"] { nodes.kill(name) } }
+        for name in ["a", "b"] {
+            #expect(try nodes.mesh("init", name).status == 0)
+            try nodes.start(name)
+            #expect(nodes.hasVoters(1, at: name) && nodes.eventually { nodes.leads(name) == true })
+            #expect(try nodes.mesh("dht", "put", name, "owner", name).status == 0)
+        }
+        for (name, other) in [("a", "b"), ("b", "a")] {
+            let contact = try nodes.mesh("keys", other).output.trimmingCharacters(in: .newlines)
+            #expect(try nodes.mesh("keys", name, "--trust", contact).status == 0)
+        }
+        #expect(try nodes.eventually { try nodes.mesh("send", "a", "hello", "--seal", "--to", "b").status == 0 })
+        #expect(try nodes.mesh("dht", "get", "a", "owner").output == "a")
+        #expect(try nodes.mesh("dht", "get", "b", "owner").output == "b")
+        #expect(try nodes.mesh("dht", "query", "a").output.split(separator: "\n").count == 1)
+        for name in ["a", "b"] { nodes.kill(name) }
+        try nodes.start("a")
+        #expect(nodes.eventually { nodes.leads("a") != nil })
+        #expect(try nodes.mesh("dht", "get", "a", "owner").output == "a")
+        #expect(try nodes.mesh("vault", "put", "a", "diary", "secret").status == 0)
     }
 
     private func firstLine(ofWatching key: String, _ nodes: NodeProcesses) throws -> String {
