@@ -22,7 +22,9 @@ function commonLength(first, second) {
     let row = Array(second.length + 1).fill(0);
     for (const item of first) {
         const next = [0];
-        second.forEach((other, index) => next.push(item === other ? row[index] + 1 : Math.max(row[index + 1], next[index])));
+        second.forEach((other, index) =>
+            next.push(item === other ? row[index] + 1 : Math.max(row[index + 1], next[index])),
+        );
         row = next;
     }
     return row.at(-1);
@@ -31,22 +33,53 @@ function commonLength(first, second) {
 export const tests = {
     "values survive their encoding, and plain strings are stored as they are"() {
         const binary = ["", "68", "ff", "ff62696e", "ff62696e00", "ffd8ff"].map(fromHex);
-        for (const value of ["", "hello", "42", "null", '"x"', "\ufeffx", "\ud800", 42, -0.5, null, false, [1, { a: [] }], ...binary]) {
+        for (const value of [
+            "",
+            "hello",
+            "42",
+            "null",
+            '"x"',
+            "\ufeffx",
+            "\ud800",
+            42,
+            -0.5,
+            null,
+            false,
+            [1, { a: [] }],
+            ...binary,
+        ]) {
             assert.deepEqual(decodeValue(encodeValue(value)), value);
         }
         assert.deepEqual(encodeValue("hello"), toUTF8("hello"));
         assert.deepEqual(encodeValue({ a: 1, b: 2 }), encodeValue({ b: 2, a: 1 }));
         const cycle = {};
         cycle.self = cycle;
-        for (const value of [undefined, NaN, 1n, () => {}, new Map(), { inner: new Uint8Array(1) }, new ArrayBuffer(1), cycle]) {
+        for (const value of [
+            undefined,
+            NaN,
+            1n,
+            () => {},
+            new Map(),
+            { inner: new Uint8Array(1) },
+            new ArrayBuffer(1),
+            cycle,
+        ]) {
             assert.throws(() => encodeValue(value), { code: "bad-argument" });
         }
     },
 
     "CBOR matches the examples of RFC 8949"() {
         const examples = [
-            [0, "00"], [24, "1818"], [1000, "1903e8"], [1000000, "1a000f4240"], [1000000000000, "1b000000e8d4a51000"],
-            [-1000, "3903e7"], [false, "f4"], [null, "f6"], [fromHex("01020304"), "4401020304"], ["\u6c34", "63e6b0b4"],
+            [0, "00"],
+            [24, "1818"],
+            [1000, "1903e8"],
+            [1000000, "1a000f4240"],
+            [1000000000000, "1b000000e8d4a51000"],
+            [-1000, "3903e7"],
+            [false, "f4"],
+            [null, "f6"],
+            [fromHex("01020304"), "4401020304"],
+            ["\u6c34", "63e6b0b4"],
             [{ a: 1, b: [2, 3] }, "a26161016162820203"],
         ];
         for (const [value, hex] of examples) {
@@ -62,7 +95,10 @@ export const tests = {
             const [before, after] = [draw(), draw()];
             const splices = toSplices(diff(before, after));
             assert.deepEqual(applySplices(before, splices), after);
-            assert.equal(before.length - splices.reduce((sum, { removed }) => sum + removed, 0), commonLength(before, after));
+            assert.equal(
+                before.length - splices.reduce((sum, { removed }) => sum + removed, 0),
+                commonLength(before, after),
+            );
             const [old, text] = [before.join(""), after.join("")];
             for (const steps of [toSplices(diff(old, text)), [differingRange(old, text, random(text.length + 1))]]) {
                 assert.equal(applySplices(old, steps), text);
@@ -70,14 +106,24 @@ export const tests = {
                 assert.ok(steps.every(({ inserted }) => isWellFormed(inserted)));
             }
         }
-        assert.equal(applySplices("ab".repeat(900), toSplices(diff("ab".repeat(900), "cd".repeat(900)))), "cd".repeat(900));
+        assert.equal(
+            applySplices("ab".repeat(900), toSplices(diff("ab".repeat(900), "cd".repeat(900)))),
+            "cd".repeat(900),
+        );
     },
 
     "the page and the worker keep exactly the items that neither deleted, however their messages cross"() {
         for (let seed = 1; seed <= 500; seed++) {
             const random = seededRandom(seed);
-            const sides = [true, false].map((isFirst) => ({ queue: new OperationQueue(isFirst), items: [], inbox: [] }));
-            const [alive, deliver] = [new Set(), (side) => (side.items = applySplices(side.items, side.queue.receive(side.inbox.shift())))];
+            const sides = [true, false].map((isFirst) => ({
+                queue: new OperationQueue(isFirst),
+                items: [],
+                inbox: [],
+            }));
+            const [alive, deliver] = [
+                new Set(),
+                (side) => (side.items = applySplices(side.items, side.queue.receive(side.inbox.shift()))),
+            ];
             for (let step = 0; step < 60; step++) {
                 const [side, other] = random(2) ? sides : [sides[1], sides[0]];
                 if (side.inbox.length > 0 && random(2)) {
@@ -105,15 +151,24 @@ export const tests = {
         bridge.update(fromHex("f09f9880" + "f09f" + "c3a9" + "eda080" + "78"));
         assert.equal(applySplices("", page.receive(bridge.synchronize())), "😀\ufffd\ufffdé\ufffd\ufffd\ufffdx");
         const { edits } = bridge.receive(page.send(fromSplice({ index: 4, removed: 4, inserted: "ß" })));
-        assert.deepEqual(edits, [["s", [], "type", 6, toUTF8("ß")], ["s", [], "erase", 8, 5]]);
+        assert.deepEqual(edits, [
+            ["s", [], "type", 6, toUTF8("ß")],
+            ["s", [], "erase", 8, 5],
+        ]);
     },
 
     "the emitter chains, counts and removes its listeners"() {
         const [emitter, calls] = [new Emitter(["a", "b"]), []];
         const listener = (value) => calls.push(value);
-        emitter.once("a", (value) => calls.push(`once ${value}`)).on("a", listener).addEventListener("b", listener);
+        emitter
+            .once("a", (value) => calls.push(`once ${value}`))
+            .on("a", listener)
+            .addEventListener("b", listener);
         assert.deepEqual([emitter.eventNames(), emitter.listenerCount("a")], [["a", "b"], 2]);
-        assert.deepEqual([emitter.emit("a", 1), emitter.emit("a", 2), emitter.off("a", listener).emit("a", 3)], [true, true, false]);
+        assert.deepEqual(
+            [emitter.emit("a", 1), emitter.emit("a", 2), emitter.off("a", listener).emit("a", 3)],
+            [true, true, false],
+        );
         assert.deepEqual([calls, emitter.removeAllListeners().eventNames()], [["once 1", 1, 2], []]);
         assert.throws(() => emitter.on("c", listener), /no event "c"; use one of a, b/);
     },
@@ -133,22 +188,38 @@ export const tests = {
         const sealed = await sender.seal(text, context, key);
         assert.deepEqual(await recipient.unseal(sealed, context), text);
         const rejected = await Promise.all([
-            sender.unseal(sealed, context), recipient.unseal(sealed, text), recipient.unseal(sealed.subarray(0, 9), context),
-            sender.seal(text, context, fromHex("01".padEnd(64, "0"))), sender.decrypt(await sender.encrypt(text, context, key), text, key),
-            sender.verify(key, await sender.sign(text, false), text), sender.verify(key.subarray(1), sealed, text),
+            sender.unseal(sealed, context),
+            recipient.unseal(sealed, text),
+            recipient.unseal(sealed.subarray(0, 9), context),
+            sender.seal(text, context, fromHex("01".padEnd(64, "0"))),
+            sender.decrypt(await sender.encrypt(text, context, key), text, key),
+            sender.verify(key, await sender.sign(text, false), text),
+            sender.verify(key.subarray(1), sealed, text),
         ]);
-        assert.deepEqual(rejected, rejected.map(() => null));
+        assert.deepEqual(
+            rejected,
+            rejected.map(() => null),
+        );
     },
 
     async "the file store keeps its key and records, and refuses a second program and damaged files"() {
         const folder = temporaryFolder();
         const open = () => openFileStore(folder, "room");
         const first = await open();
-        for (const [byte, replaces] of [[1, false], [2, true], [3, false], [4, false]]) await first.commit(Uint8Array.of(byte), replaces);
+        for (const [byte, replaces] of [
+            [1, false],
+            [2, true],
+            [3, false],
+            [4, false],
+        ])
+            await first.commit(Uint8Array.of(byte), replaces);
         await assert.rejects(open(), { code: "store-in-use" });
         await first.close();
         const second = await open();
-        assert.deepEqual([second.records.map(toHex), second.identity.signing.publicKey], [["02", "03", "04"], first.identity.signing.publicKey]);
+        assert.deepEqual(
+            [second.records.map(toHex), second.identity.signing.publicKey],
+            [["02", "03", "04"], first.identity.signing.publicKey],
+        );
         await second.close();
         const record = join(folder, "room", "000000000002.record");
         fs.appendFileSync(record, "x");

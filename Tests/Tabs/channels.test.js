@@ -5,17 +5,28 @@ import { untilEqual } from "./support/wait.js";
 function editEverything(name) {
     const doc = window.room.channel("doc");
     return Promise.all([
-        doc.counter("count").add(2), doc.set("tags").add({ name }), doc.log("log").append(name), doc.list("list").push(name, [name]),
-        doc.text("text").insert(0, `<${name}é😀>`), doc.map("map").set(name, Uint8Array.of(1, 2)),
-        doc.map("map").map("inner").counter("likes").add(), doc.register("last").set(name),
+        doc.counter("count").add(2),
+        doc.set("tags").add({ name }),
+        doc.log("log").append(name),
+        doc.list("list").push(name, [name]),
+        doc.text("text").insert(0, `<${name}é😀>`),
+        doc.map("map").set(name, Uint8Array.of(1, 2)),
+        doc.map("map").map("inner").counter("likes").add(),
+        doc.register("last").set(name),
     ]);
 }
 
 async function readEverything() {
     const doc = window.room.channel("doc");
     const crdts = {
-        count: doc.counter("count"), tags: doc.set("tags"), log: doc.log("log"), list: doc.list("list"), text: doc.text("text"),
-        map: doc.map("map"), likes: doc.map("map").map("inner").counter("likes"), last: doc.register("last"),
+        count: doc.counter("count"),
+        tags: doc.set("tags"),
+        log: doc.log("log"),
+        list: doc.list("list"),
+        text: doc.text("text"),
+        map: doc.map("map"),
+        likes: doc.map("map").map("inner").counter("likes"),
+        last: doc.register("last"),
     };
     await Promise.all(Object.values(crdts).map((crdt) => crdt.ready));
     return Object.fromEntries(Object.entries(crdts).map(([name, crdt]) => [name, crdt.value]));
@@ -24,10 +35,14 @@ async function readEverything() {
 /** Waits until all tabs have the same contents, with exactly one `editEverything` for each name. */
 async function converge(tabs, names) {
     for (const tab of tabs) {
-        await tab.untilEqual(`async () => {
+        await tab.untilEqual(
+            `async () => {
             const { count, tags, log, list, text, map, likes } = await (${readEverything})();
-            return [count / 2, tags.length, log.length, list.length / 2, text.split("<").length - 1, Object.keys(map).length, likes];
-        }`, Array(7).fill(names.length));
+            const words = text.split("<").length - 1;
+            return [count / 2, tags.length, log.length, list.length / 2, words, Object.keys(map).length, likes];
+        }`,
+            Array(7).fill(names.length),
+        );
     }
     let contents;
     await untilEqual(async () => {
@@ -36,7 +51,10 @@ async function converge(tabs, names) {
         return all.filter((other) => !isDeepStrictEqual(other, contents));
     }, []);
     const sorted = [...names].sort();
-    assert.deepEqual(contents.text.match(/<.*?>/gu).sort(), sorted.map((name) => `<${name}é😀>`));
+    assert.deepEqual(
+        contents.text.match(/<.*?>/gu).sort(),
+        sorted.map((name) => `<${name}é😀>`),
+    );
     assert.deepEqual(contents.log.map(({ value }) => value).sort(), sorted);
     assert.deepEqual(contents.map, Object.fromEntries(names.map((name) => [name, { 0: 1, 1: 2 }])));
 }
@@ -47,10 +65,13 @@ export const tests = {
         const [hidden, firefox] = await t.linkedTabs(["chromium", "firefox"], hub.link);
         const small = await t.tab("chromium", hub.link, { entry: "mesh-room/channels" });
         const [tabs, names] = [[hidden, firefox, small], []];
-        const edit = (phase) => Promise.all(tabs.map((tab, index) => {
-            names.push(phase + index);
-            return tab.run(editEverything, phase + index);
-        }));
+        const edit = (phase) =>
+            Promise.all(
+                tabs.map((tab, index) => {
+                    names.push(phase + index);
+                    return tab.run(editEverything, phase + index);
+                }),
+            );
         await small.show();
         await hidden.until(() => document.hidden);
         await edit("first");
@@ -80,7 +101,8 @@ export const tests = {
         await t.hub(hub.port);
         for (const tab of tabs) await tab.run(() => void dispatchEvent(new Event("online")));
         await converge(tabs, names);
-        for (const tab of tabs) assert.deepEqual(await tab.run(() => window.events.error.filter(({ code }) => /fork/.test(code))), []);
+        for (const tab of tabs)
+            assert.deepEqual(await tab.run(() => window.events.error.filter(({ code }) => /fork/.test(code))), []);
 
         await t.closeTab(small);
         await hidden.untilEqual(() => window.room.peers.map(({ id }) => id), [firefox.id]);
@@ -88,7 +110,9 @@ export const tests = {
     },
 
     async "two people type into bound text fields, and no keystroke is lost or moved"(t) {
-        const tabs = await t.linkedTabs(["chromium", "chromium"], (await t.hub()).link, { entry: "mesh-room/channels" });
+        const tabs = await t.linkedTabs(["chromium", "chromium"], (await t.hub()).link, {
+            entry: "mesh-room/channels",
+        });
         await tabs[0].run(() => window.room.channel("doc").text("text").set("[]😀\r\n()"));
         for (const [index, tab] of tabs.entries()) {
             await tab.run(() => {
@@ -99,24 +123,33 @@ export const tests = {
             await tab.run((caret) => window.field.setSelectionRange(caret, caret), [1, 7][index]);
         }
         const words = ["aab😀é".repeat(12), "xy😁yß".repeat(12)];
-        await Promise.all(tabs.map((tab, index) => tab.run(async (word) => {
-            const { field } = window;
-            const replace = async (text, back) => {
-                field.setRangeText(text, field.selectionStart - back, field.selectionStart, "end");
-                field.dispatchEvent(new Event("input"));
-                // A call to the worker yields without a timer, which a hidden tab would throttle.
-                await window.room.channel("doc").presence.set({ caret: field.selectionStart });
-            };
-            for (const character of word) {
-                await replace(character + "?", 0);
-                await replace("", 1);
-            }
-        }, words[index])));
+        await Promise.all(
+            tabs.map((tab, index) =>
+                tab.run(async (word) => {
+                    const { field } = window;
+                    const replace = async (text, back) => {
+                        field.setRangeText(text, field.selectionStart - back, field.selectionStart, "end");
+                        field.dispatchEvent(new Event("input"));
+                        // A call to the worker yields without a timer, which a hidden tab would throttle.
+                        await window.room.channel("doc").presence.set({ caret: field.selectionStart });
+                    };
+                    for (const character of word) {
+                        await replace(character + "?", 0);
+                        await replace("", 1);
+                    }
+                }, words[index]),
+            ),
+        );
         const expected = `[${words[0]}]😀\r\n(${words[1]})`;
         for (const tab of tabs) {
-            await tab.untilEqual(() => [window.room.channel("doc").text("text").value, window.field.value], [expected, expected.replace("\r", " ")]);
+            await tab.untilEqual(
+                () => [window.room.channel("doc").text("text").value, window.field.value],
+                [expected, expected.replace("\r", " ")],
+            );
         }
-        await tabs[1].untilEqual(() => window.room.channel("doc").presence.value, { [tabs[0].id]: { caret: 1 + words[0].length } });
+        await tabs[1].untilEqual(() => window.room.channel("doc").presence.value, {
+            [tabs[0].id]: { caret: 1 + words[0].length },
+        });
         await tabs[0].run(() => window.room.leave());
         await tabs[1].untilEqual(() => window.room.channel("doc").presence.value, {});
     },
@@ -129,7 +162,9 @@ export const tests = {
         });
         await writer.run(editEverything, "a");
         await converge([writer, reader], ["a"]);
-        const { author, stream, local, time } = await reader.run(() => window.operations.find(({ stream }) => stream === "log"));
+        const { author, stream, local, time } = await reader.run(() =>
+            window.operations.find(({ stream }) => stream === "log"),
+        );
         assert.deepEqual([author, stream, local, Math.abs(Date.now() - time) < 1e7], [writer.id, "log", false, true]);
 
         await writer.run(async () => {
@@ -143,13 +178,19 @@ export const tests = {
             doc.text("text").set("é".repeat(50_000));
             await window.room.leave();
         });
-        assert.equal(await writer.run(() => window.codeOf(() => window.room.channel("doc").counter("count").add())), "closed");
+        assert.equal(
+            await writer.run(() => window.codeOf(() => window.room.channel("doc").counter("count").add())),
+            "closed",
+        );
         await writer.enter();
         for (const tab of [writer, reader]) {
-            await tab.untilEqual(`async () => {
+            await tab.untilEqual(
+                `async () => {
                 const { log, last, text, ...rest } = await (${readEverything})();
                 return [rest, last === "r".repeat(300000), text === "é".repeat(50000)];
-            }`, [{ count: 0, tags: [], list: [["a"]], map: {}, likes: 0 }, true, true]);
+            }`,
+                [{ count: 0, tags: [], list: [["a"]], map: {}, likes: 0 }, true, true],
+            );
         }
     },
 };

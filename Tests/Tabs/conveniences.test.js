@@ -6,17 +6,29 @@ export const tests = {
         await chainer.run(async () => {
             window.root = (await window.load("mesh-room")).chain(window.room.channel("doc").map("app"));
             window.users = {};
-            window.root.get("users").map().on((user, name) => (window.users[name] = user ?? "deleted"));
+            window.root
+                .get("users")
+                .map()
+                .on((user, name) => (window.users[name] = user ?? "deleted"));
         });
-        assert.deepEqual(await observer.run(async () => {
-            const state = (window.state = await (await window.load("mesh-room")).observe(window.room.channel("doc").map("app")));
-            state.users = { ada: { age: 35 }, "a/b": {} };
-            state.users.ada.age++;
-            state.chats = [{ text: "hi" }];
-            state.chats.push({ text: "old" });
-            state.chats[1].text = "new";
-            return [state, Array.isArray(state.chats), await window.codeOf(() => (state.bad = new Map()))];
-        }), [{ chats: [{ text: "hi" }, { text: "new" }], users: { ada: { age: 36 }, "a/b": {} } }, true, "bad-argument"]);
+        assert.deepEqual(
+            await observer.run(async () => {
+                const state = (window.state = await (await window.load("mesh-room")).observe(
+                    window.room.channel("doc").map("app"),
+                ));
+                state.users = { ada: { age: 35 }, "a/b": {} };
+                state.users.ada.age++;
+                state.chats = [{ text: "hi" }];
+                state.chats.push({ text: "old" });
+                state.chats[1].text = "new";
+                return [state, Array.isArray(state.chats), await window.codeOf(() => (state.bad = new Map()))];
+            }),
+            [
+                { chats: [{ text: "hi" }, { text: "new" }], users: { ada: { age: 36 }, "a/b": {} } },
+                true,
+                "bad-argument",
+            ],
+        );
         await chainer.untilEqual(() => window.users, { ada: { age: 36 }, "a/b": {} });
 
         await Promise.all([
@@ -29,11 +41,17 @@ export const tests = {
         ]);
         const ada = { age: 36, born: 1815, city: "London" };
         await chainer.untilEqual(() => window.users, { ada, "a/b": "deleted" });
-        await observer.untilEqual(() => [window.state.users, Object.values(window.state.notes ?? {}), !{}.polluted], [{ ada }, ["first"], true]);
-        assert.deepEqual(await chainer.run(async () => {
-            const ada = await window.root.get("users").get("ada").put({ age: 37 });
-            return [await ada.keys(), await ada.get("age").once(), await (await ada.delete()).exists()];
-        }), [["age"], 37, false]);
+        await observer.untilEqual(
+            () => [window.state.users, Object.values(window.state.notes ?? {}), !{}.polluted],
+            [{ ada }, ["first"], true],
+        );
+        assert.deepEqual(
+            await chainer.run(async () => {
+                const ada = await window.root.get("users").get("ada").put({ age: 37 });
+                return [await ada.keys(), await ada.get("age").once(), await (await ada.delete()).exists()];
+            }),
+            [["age"], 37, false],
+        );
     },
 
     async "the hooks render a room in React's strict mode, and leave it on unmounting"(t) {
@@ -41,7 +59,9 @@ export const tests = {
         const [other, page] = [await t.tab("chromium", link, { name: "<b>Ada</b>" }), await t.page("chromium")];
         await page.run(async (link) => {
             for (const src of ["/react/umd/react.development.js", "/react-dom/umd/react-dom.development.js"]) {
-                await new Promise((onload, onerror) => document.head.append(Object.assign(document.createElement("script"), { src, onload, onerror })));
+                await new Promise((onload, onerror) =>
+                    document.head.append(Object.assign(document.createElement("script"), { src, onload, onerror })),
+                );
             }
             console.error = (...args) => window.uncaught.push(args.join(" "));
             const { useRoom, useSharedState, useValue } = await window.load("mesh-room/react");
@@ -51,7 +71,11 @@ export const tests = {
                 const [score, setScore] = useSharedState(room, "score", { points: 10 });
                 const likes = useValue(room?.channel("doc").counter("likes"));
                 const onClick = () => [1, 2].forEach(() => setScore(({ points }) => ({ points: points + 1 })));
-                return createElement("button", { onClick }, error?.code ?? `${peers.map(({ name }) => name)} ${score.points} ${likes}`);
+                return createElement(
+                    "button",
+                    { onClick },
+                    error?.code ?? `${peers.map(({ name }) => name)} ${score.points} ${likes}`,
+                );
             }
             window.root = window.ReactDOM.createRoot(document.body.appendChild(document.createElement("main")));
             window.render = (link) => window.root.render(createElement(StrictMode, null, createElement(App, { link })));

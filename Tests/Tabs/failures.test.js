@@ -11,10 +11,16 @@ export const tests = {
         assert.equal(await page.run(join, link, {}), "insecure-context");
         await page.load(site.url);
         const cases = [
-            [null, {}, "bad-link"], ["hello", {}, "bad-link"], [link.slice(0, -1), {}, "bad-link"], [link, { nmae: "" }, "bad-argument"],
-            [link, { wasm: "/missing.wasm" }, "load-failed"], [link, { wasm: "/" }, "load-failed"], [link, { persist: false }, "no error"],
+            [null, {}, "bad-link"],
+            ["hello", {}, "bad-link"],
+            [link.slice(0, -1), {}, "bad-link"],
+            [link, { nmae: "" }, "bad-argument"],
+            [link, { wasm: "/missing.wasm" }, "load-failed"],
+            [link, { wasm: "/" }, "load-failed"],
+            [link, { persist: false }, "no error"],
         ];
-        for (const [text, options, code] of cases) assert.equal(await page.run(join, text, options), code, JSON.stringify([text, options]));
+        for (const [text, options, code] of cases)
+            assert.equal(await page.run(join, text, options), code, JSON.stringify([text, options]));
         assert.deepEqual(await page.run(() => indexedDB.databases()), []);
     },
 
@@ -29,17 +35,31 @@ export const tests = {
         const codes = await reader.run(() => {
             const { room } = window;
             const [doc, text] = [room.channel("doc"), room.channel("doc").text("text")];
-            return Promise.all([
-                () => text.insert(1, "x"), () => text.delete(0, 3), () => text.insert(0, "\ud800"), () => doc.counter("c").add(0.5),
-                () => doc.log("l").append(undefined), () => room.channel(""), () => room.on("jion", () => {}), () => room.send(1, { to: {} }),
-                () => text.insert(0, "x"), () => doc.map("m").set("k", 1), () => room.state.set("k", 1), () => room.invite({ role: "writer" }),
-            ].map(window.codeOf));
+            return Promise.all(
+                [
+                    () => text.insert(1, "x"),
+                    () => text.delete(0, 3),
+                    () => text.insert(0, "\ud800"),
+                    () => doc.counter("c").add(0.5),
+                    () => doc.log("l").append(undefined),
+                    () => room.channel(""),
+                    () => room.on("jion", () => {}),
+                    () => room.send(1, { to: {} }),
+                    () => text.insert(0, "x"),
+                    () => doc.map("m").set("k", 1),
+                    () => room.state.set("k", 1),
+                    () => room.invite({ role: "writer" }),
+                ].map(window.codeOf),
+            );
         });
         assert.deepEqual(codes, [...Array(8).fill("bad-argument"), ...Array(4).fill("forbidden")]);
-        assert.deepEqual(await reader.run(() => {
-            const doc = window.room.channel("doc");
-            return [doc.text("text").value, doc.map("m").value, window.room.state.value];
-        }), ["😀", {}, {}]);
+        assert.deepEqual(
+            await reader.run(() => {
+                const doc = window.room.channel("doc");
+                return [doc.text("text").value, doc.map("m").value, window.room.state.value];
+            }),
+            ["😀", {}, {}],
+        );
         await reader.untilEqual(join, "pass-expired", brief, { persist: false });
     },
 
@@ -51,12 +71,19 @@ export const tests = {
         const [code, saved] = await tab.run(async () => {
             let saved = 0;
             const code = await window.codeOf(async () => {
-                for (; saved < 500; saved++) await window.room.channel("doc").log("log").append(crypto.getRandomValues(new Uint8Array(30_000)));
+                for (; saved < 500; saved++)
+                    await window.room
+                        .channel("doc")
+                        .log("log")
+                        .append(crypto.getRandomValues(new Uint8Array(30_000)));
             });
             return [code, saved];
         });
         assert.deepEqual([code, saved > 0], ["store-full", true]);
-        assert.deepEqual(await tab.run(() => [window.room.status.closed, window.events.error.at(-1).code]), [true, "store-full"]);
+        assert.deepEqual(await tab.run(() => [window.room.status.closed, window.events.error.at(-1).code]), [
+            true,
+            "store-full",
+        ]);
         await tab.call("Storage.overrideQuotaForOrigin", { origin });
         await tab.run((link) => window.enter(link, {}), link);
         await tab.untilEqual(() => window.room.channel("doc").log("log").value.length, saved);
@@ -64,11 +91,11 @@ export const tests = {
 };
 
 export const longTests = {
-    async "peers that cannot reach each other report that there is no route, and link once they can"(t) {
+    async "peers that cannot reach each other report that there is no path, and link once they can"(t) {
         const { link } = await t.hub();
         const reconnect = t.cutNetwork();
         const tabs = [await t.tab("chromium", link), await t.tab("firefox", link)];
-        for (const tab of tabs) await tab.until(() => window.events.error.some(({ code }) => code === "no-route"));
+        for (const tab of tabs) await tab.until(() => window.events.error.some(({ code }) => code === "no-path"));
         reconnect();
         for (const tab of tabs) await tab.until(() => window.room.status.links === 1);
     },
@@ -80,6 +107,7 @@ export const longTests = {
         await other.untilEqual(() => window.room.peers, []);
         await other.run(() => window.room.channel("doc").counter("count").add());
         await frozen.call("Page.setWebLifecycleState", { state: "active" });
-        for (const tab of [frozen, other]) await tab.untilEqual(() => window.room.channel("doc").counter("count").value, 2);
+        for (const tab of [frozen, other])
+            await tab.untilEqual(() => window.room.channel("doc").counter("count").value, 2);
     },
 };

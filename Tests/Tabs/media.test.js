@@ -4,10 +4,17 @@ import assert from "node:assert/strict";
 function playStreams() {
     window.videos = {};
     window.room.on("stream", (stream, from) => {
-        window.videos[from] = Object.assign(document.createElement("video"), { srcObject: stream, autoplay: true, muted: true });
+        window.videos[from] = Object.assign(document.createElement("video"), {
+            srcObject: stream,
+            autoplay: true,
+            muted: true,
+        });
         document.body.append(window.videos[from]);
     });
-    window.room.on("streamend", (stream, from) => window.videos[from]?.srcObject === stream && delete window.videos[from]);
+    window.room.on(
+        "streamend",
+        (stream, from) => window.videos[from]?.srcObject === stream && delete window.videos[from],
+    );
 }
 
 /** Whether frames of a sender's current stream were decoded, and its audio arrived. */
@@ -15,9 +22,15 @@ async function receives(from) {
     const tracks = window.videos[from]?.srcObject.getTracks() ?? [];
     const receivers = window.connections.flatMap((rtc) => (rtc.signalingState === "closed" ? [] : rtc.getReceivers()));
     const own = receivers.filter(({ track }) => tracks.includes(track));
-    const reports = (await Promise.all(own.map((receiver) => receiver.getStats()))).flatMap((stats) => [...stats.values()]);
-    return reports.some(({ framesDecoded }) => framesDecoded >= 3)
-        && reports.some(({ type, kind, packetsReceived }) => type === "inbound-rtp" && kind === "audio" && packetsReceived >= 3);
+    const reports = (await Promise.all(own.map((receiver) => receiver.getStats()))).flatMap((stats) => [
+        ...stats.values(),
+    ]);
+    return (
+        reports.some(({ framesDecoded }) => framesDecoded >= 3) &&
+        reports.some(
+            ({ type, kind, packetsReceived }) => type === "inbound-rtp" && kind === "audio" && packetsReceived >= 3,
+        )
+    );
 }
 
 export const tests = {
@@ -28,7 +41,12 @@ export const tests = {
             await tab.run(playStreams);
             return tab;
         };
-        const start = (to) => window.room.media.start({ audio: true, video: { width: 160, height: 120, frameRate: 10 }, to: to ?? undefined });
+        const start = (to) =>
+            window.room.media.start({
+                audio: true,
+                video: { width: 160, height: 120, frameRate: 10 },
+                to: to ?? undefined,
+            });
         const senders = () => Object.keys(window.videos).sort();
         const [chromium, firefox] = [await open("chromium"), await open("firefox")];
         await chromium.until(() => window.room.status.links === 1);
@@ -50,12 +68,27 @@ export const tests = {
         await chromium.run((id) => window.room.media.allow(id), firefox.id);
         await firefox.until(receives, chromium.id);
 
-        assert.deepEqual(await chromium.run(async () => {
-            const { media } = window.room;
-            const { cameras, microphones } = await media.devices();
-            return [media.toggleAudio(), media.status.video, media.toggleVideo(false), media.toggleAudio(), cameras.length > 0, microphones.length > 0];
-        }), [false, true, false, true, true, true]);
-        assert.equal(await chromium.run(() => window.codeOf(() => window.room.media.start({ video: { deviceId: { exact: "none" } } }))), "no-device");
+        assert.deepEqual(
+            await chromium.run(async () => {
+                const { media } = window.room;
+                const { cameras, microphones } = await media.devices();
+                return [
+                    media.toggleAudio(),
+                    media.status.video,
+                    media.toggleVideo(false),
+                    media.toggleAudio(),
+                    cameras.length > 0,
+                    microphones.length > 0,
+                ];
+            }),
+            [false, true, false, true, true, true],
+        );
+        assert.equal(
+            await chromium.run(() =>
+                window.codeOf(() => window.room.media.start({ video: { deviceId: { exact: "none" } } })),
+            ),
+            "no-device",
+        );
 
         await firefox.run(() => window.room.media.stop());
         await late.untilEqual(senders, [chromium.id]);

@@ -10,7 +10,11 @@ import { installLibrary } from "./support/site.js";
 import { untilEqual } from "./support/wait.js";
 
 function node(...args) {
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: installLibrary(), encoding: "utf8", timeout: 120_000 });
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+        cwd: installLibrary(),
+        encoding: "utf8",
+        timeout: 120_000,
+    });
     assert.equal(status, 0, stdout + stderr);
     return stdout;
 }
@@ -18,7 +22,10 @@ function node(...args) {
 export const tests = {
     async "a page downloads at most 250 kB gzipped for channels, and 600 kB for everything"(t) {
         const [{ link }, { requests }] = [await t.hub(), await t.site()];
-        for (const [entry, limit] of [["mesh-room/channels", 250_000], ["mesh-room", 600_000]]) {
+        for (const [entry, limit] of [
+            ["mesh-room/channels", 250_000],
+            ["mesh-room", 600_000],
+        ]) {
             requests.length = 0;
             await t.tab("chromium", link, { entry });
             const files = [...new Set(requests)].filter((file) => file.includes("/mesh-room/"));
@@ -31,8 +38,17 @@ export const tests = {
 
     "the type declarations accept an application, and reject its mistakes"() {
         copyFileSync(new URL("pages/application.ts", import.meta.url), join(installLibrary(), "application.ts"));
-        node("/usr/share/nodejs/typescript/bin/tsc", "--noEmit", "--strict", "--skipDefaultLibCheck", "--target", "ES2022",
-            "--module", "Node16", "application.ts");
+        node(
+            "/usr/share/nodejs/typescript/bin/tsc",
+            "--noEmit",
+            "--strict",
+            "--skipDefaultLibCheck",
+            "--target",
+            "ES2022",
+            "--module",
+            "Node16",
+            "application.ts",
+        );
     },
 
     async "Node.js links to a tab, keeps its data in a folder, and exits after leaving"(t) {
@@ -43,29 +59,49 @@ export const tests = {
         const library = await import(join(installLibrary(), "library.js"));
         await assert.rejects(library.join(link, { folder, WebSocket }), { code: "no-webrtc" });
 
-        const room = await library.join(link, { folder, WebSocket, RTCPeerConnection: await remoteRTCPeerConnection(t) });
+        const room = await library.join(link, {
+            folder,
+            WebSocket,
+            RTCPeerConnection: await remoteRTCPeerConnection(t),
+        });
         t.defer(() => room.leave());
         const log = room.channel("doc").log("log");
         await untilEqual(() => log.value.map(({ value }) => value), ["from the tab"]);
         await log.append("from Node.js");
-        await tab.untilEqual(() => window.room.channel("doc").log("log").value.map(({ author }) => author), [tab.id, room.id]);
+        await tab.untilEqual(
+            () =>
+                window.room
+                    .channel("doc")
+                    .log("log")
+                    .value.map(({ author }) => author),
+            [tab.id, room.id],
+        );
         assert.match(await tab.run(() => window.room.peers[0].browser), /^Node.js \d+$/);
         await room.leave();
 
-        const printed = node("--input-type=module", "--eval", `
+        const printed = node(
+            "--input-type=module",
+            "--eval",
+            `
             import { join } from "mesh-room";
             import WebSocket from "/usr/share/nodejs/ws/index.js";
-            const room = await join(process.argv[1], { folder: process.argv[2], WebSocket, RTCPeerConnection: class {} });
+            const [, link, folder] = process.argv;
+            const room = await join(link, { folder, WebSocket, RTCPeerConnection: class {} });
             const log = room.channel("doc").log("log");
             await log.ready;
             console.log(room.id, log.value.length);
-            await room.leave();`, link, folder);
+            await room.leave();`,
+            link,
+            folder,
+        );
         assert.equal(printed, `${room.id} 2\n`);
     },
 
     async "a page of another origin imports the library from the hub"(t) {
         const { link } = await t.hub();
-        for (const browser of ["chromium", "firefox"]) await t.tab(browser, link, { entry: new URL("/library/channels.js", link).href })
-            .then((tab) => tab.until(() => window.room.status.hub === "connected"));
+        for (const browser of ["chromium", "firefox"])
+            await t
+                .tab(browser, link, { entry: new URL("/library/channels.js", link).href })
+                .then((tab) => tab.until(() => window.room.status.hub === "connected"));
     },
 };

@@ -3,16 +3,29 @@ import { until } from "./support/wait.js";
 
 /** Repeats a call that can time out while the members of a new room are still learning of each other. */
 function eventually(tab, script, ...args) {
-    return until(() => tab.run(script, ...args).then((value) => ({ value }), (error) => {
-        if (!["unavailable", "outcome-unknown", "no-raft-group"].includes(error.code)) throw error;
-    }), script).then(({ value }) => value);
+    return until(
+        () =>
+            tab.run(script, ...args).then(
+                (value) => ({ value }),
+                (error) => {
+                    if (!["unavailable", "outcome-unknown", "no-raft-group"].includes(error.code)) throw error;
+                },
+            ),
+        script,
+    ).then(({ value }) => value);
 }
 
 async function deliverToAll(t, count) {
     const tabs = await t.linkedTabs(Array(count).fill("chromium"), (await t.hub()).link);
-    await Promise.all(tabs.map((tab) => tab.run(() => Promise.all(Array.from({ length: 20 }, (_, number) => window.room.send(number))))));
+    await Promise.all(
+        tabs.map((tab) =>
+            tab.run(() => Promise.all(Array.from({ length: 20 }, (_, number) => window.room.send(number)))),
+        ),
+    );
     for (const tab of tabs) {
-        const expected = tabs.filter((other) => other !== tab).flatMap(({ id }) => Array.from({ length: 20 }, (_, number) => `${number},${id}`));
+        const expected = tabs
+            .filter((other) => other !== tab)
+            .flatMap(({ id }) => Array.from({ length: 20 }, (_, number) => `${number},${id}`));
         await tab.untilEqual(() => window.events.message.map(String).sort(), expected.sort());
     }
 }
@@ -22,22 +35,43 @@ export const tests = {
         const tabs = await t.linkedTabs(["chromium", "firefox", "chromium"], (await t.hub()).link);
         const [first, second, third] = tabs;
 
-        await third.run(() => void window.room.topic("moves").subscribe((data, from) => (window.move = [data.length, data[999_999], from])));
+        await third.run(
+            () =>
+                void window.room
+                    .topic("moves")
+                    .subscribe((data, from) => (window.move = [data.length, data[999_999], from])),
+        );
         await first.run(async (to) => {
             await window.room.send("only you", { to });
-            await window.room.topic("moves").send(new Uint8Array(1_000_000).fill(7), { to: window.room.peers.map(({ id }) => id) });
+            await window.room
+                .topic("moves")
+                .send(new Uint8Array(1_000_000).fill(7), { to: window.room.peers.map(({ id }) => id) });
             await window.room.send({ all: true });
         }, second.id);
-        await second.untilEqual(() => window.events.message, [["only you", first.id], [{ all: true }, first.id]]);
-        await third.untilEqual(() => [window.events.message, window.move], [[[{ all: true }, first.id]], [1_000_000, 7, first.id]]);
+        await second.untilEqual(
+            () => window.events.message,
+            [
+                ["only you", first.id],
+                [{ all: true }, first.id],
+            ],
+        );
+        await third.untilEqual(
+            () => [window.events.message, window.move],
+            [[[{ all: true }, first.id]], [1_000_000, 7, first.id]],
+        );
         assert.equal(await first.run(() => window.codeOf(() => window.room.send(1, { to: "n1" }))), "no-route");
 
-        await third.run(() => void window.room.state.watch("score", (score) => (window.scores ??= []).push(score ?? "none")));
+        await third.run(
+            () => void window.room.state.watch("score", (score) => (window.scores ??= []).push(score ?? "none")),
+        );
         await first.run(() => window.room.state.assign({ score: 1, ["__proto__"]: { polluted: true } }));
         await third.untilEqual(() => window.scores, ["none", 1]);
         await second.until(() => window.room.state.has("score"));
         await second.run(() => window.room.state.delete("score"));
-        await third.untilEqual(() => [window.scores, window.room.state.keys(), !window.room.state.value.polluted], [["none", 1, "none"], ["__proto__"], true]);
+        await third.untilEqual(
+            () => [window.scores, window.room.state.keys(), !window.room.state.value.polluted],
+            [["none", 1, "none"], ["__proto__"], true],
+        );
 
         await eventually(first, () => window.room.dht.put("key", [1], { ttl: 3_600_000 }));
         assert.deepEqual(await eventually(second, () => window.room.dht.get("key")), [1]);
@@ -56,7 +90,9 @@ export const tests = {
 
         await first.run(() => window.room.raft.create());
         await eventually(second, () => window.room.raft.set("lock", "free"));
-        const swaps = await Promise.all(tabs.map((tab) => eventually(tab, () => window.room.raft.compareAndSwap("lock", "free", window.room.id))));
+        const swaps = await Promise.all(
+            tabs.map((tab) => eventually(tab, () => window.room.raft.compareAndSwap("lock", "free", window.room.id))),
+        );
         const holder = await eventually(third, () => window.room.raft.get("lock"));
         assert.ok(tabs.some(({ id }) => id === holder));
         assert.ok(tabs.every(({ id }, index) => !swaps[index] || id === holder));

@@ -15,7 +15,10 @@ export class Address {
      */
     constructor(host, channel, names = [], crdts = new Map()) {
         checkName(channel, "the name of a channel");
-        checkArgument(channel && toUTF8(channel).length <= NAME_LIMIT, `the name of a channel must have 1 to ${NAME_LIMIT} bytes`);
+        checkArgument(
+            channel && toUTF8(channel).length <= NAME_LIMIT,
+            `the name of a channel must have 1 to ${NAME_LIMIT} bytes`,
+        );
         this.host = host;
         this.channel = channel;
         this.names = names;
@@ -34,7 +37,8 @@ export class Address {
         checkName(name, this.names.length > 0 ? "a key" : `the name of a ${kind}`);
         const names = [...this.names, name];
         const key = JSON.stringify([kind, names]);
-        if (!this.#crdts.has(key)) this.#crdts.set(key, new Type(new Address(this.host, this.channel, names, this.#crdts)));
+        if (!this.#crdts.has(key))
+            this.#crdts.set(key, new Type(new Address(this.host, this.channel, names, this.#crdts)));
         return this.#crdts.get(key);
     }
 
@@ -52,10 +56,12 @@ export class Address {
      * @param {(error: Error) => void} fail
      */
     watch(type, receive, fail) {
-        this.host.watch((call) => ["call", call, "channel.watch", this.describe(type)], receive).catch((error) => {
-            fail(error);
-            this.host.report(error);
-        });
+        this.host
+            .watch((call) => ["call", call, "channel.watch", this.describe(type)], receive)
+            .catch((error) => {
+                fail(error);
+                this.host.report(error);
+            });
     }
 
     /**

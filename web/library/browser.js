@@ -13,11 +13,19 @@ const SLOTS_KEY = "mesh.slots";
  */
 export async function joinInBrowser(link, options, { wasm, hasMedia }, makeRoom) {
     if (!globalThis.isSecureContext) {
-        throw new MeshError("insecure-context",
-            `${globalThis.origin} is not a secure context, so the browser withholds WebCrypto; open the page over HTTPS or on localhost`);
+        throw new MeshError(
+            "insecure-context",
+            `${globalThis.origin} is not a secure context, so the browser withholds WebCrypto; ` +
+                "open the page over HTTPS or on localhost",
+        );
     }
     checkOptions(link, options);
-    const platform = { port: startWorker(), module: compile(options.wasm ?? wasm), formerSlots: editSlots((slots) => slots), hasMedia };
+    const platform = {
+        port: startWorker(),
+        module: compile(options.wasm ?? wasm),
+        formerSlots: editSlots((slots) => slots),
+        hasMedia,
+    };
     return startSession(link, options, platform, (session) => {
         followPage(session);
         return makeRoom(session);
@@ -29,7 +37,8 @@ async function compile(url) {
     try {
         const response = await fetch(url);
         if (!response.ok) throw new Error(`HTTP status ${response.status}`);
-        if (response.headers.get("content-type") === "application/wasm") return await WebAssembly.compileStreaming(response);
+        if (response.headers.get("content-type") === "application/wasm")
+            return await WebAssembly.compileStreaming(response);
         return await WebAssembly.compile(await response.arrayBuffer());
     } catch (error) {
         throw new MeshError("load-failed", `cannot load ${url}: ${messageOf(error)}`);
@@ -42,10 +51,8 @@ function startWorker() {
     return {
         start(receive) {
             worker.onmessage = ({ data }) => receive(data);
-            worker.onerror = ({ message }) => receive([["stopped", {
-                code: "load-failed",
-                message: `the worker failed: ${message ?? "worker.js is missing, or a Content-Security-Policy forbids it"}`,
-            }]]);
+            worker.onerror = ({ message = "worker.js is missing, or the page's security policy forbids it" }) =>
+                receive([["stopped", { code: "load-failed", message: `the worker failed: ${message}` }]]);
         },
         post: (items) => worker.postMessage(items),
         close: () => worker.terminate(),
@@ -87,11 +94,15 @@ function followPage({ host, connections }) {
     host.handle("stopped", () => following.abort());
     addEventListener("online", () => host.post(["retry"]), { signal });
     addEventListener("pageshow", resume, { signal });
-    addEventListener("pagehide", (event) => {
-        editSlots((slots) => (slot ? [...slots, slot] : slots));
-        if (!/** @type {PageTransitionEvent} */ (event).persisted) host.post(["stop"]);
-        connections.abort("the page was closed");
-    }, { signal });
+    addEventListener(
+        "pagehide",
+        (event) => {
+            editSlots((slots) => (slot ? [...slots, slot] : slots));
+            if (!(/** @type {PageTransitionEvent} */ (event).persisted)) host.post(["stop"]);
+            connections.abort("the page was closed");
+        },
+        { signal },
+    );
 }
 
 /**

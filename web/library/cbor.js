@@ -80,13 +80,20 @@ export function decode(bytes) {
         const small = first & 31;
         const number = small < 24 ? small : take(2 ** (small - 24)).reduce((sum, byte) => sum * 256 + byte, 0);
         switch (first >> 5) {
-            case UNSIGNED: return number;
-            case NEGATIVE: return -1 - number;
-            case BYTES: return take(number).slice();
-            case TEXT: return fromUTF8(take(number));
-            case ARRAY: return Array.from({ length: number }, read);
-            case MAP: return Object.fromEntries(Array.from({ length: number }, () => [read(), read()]));
-            case SIMPLE: if (small >= FALSE && small <= NULL) return [false, true, null][small - FALSE];
+            case UNSIGNED:
+                return number;
+            case NEGATIVE:
+                return -1 - number;
+            case BYTES:
+                return take(number).slice();
+            case TEXT:
+                return fromUTF8(take(number));
+            case ARRAY:
+                return Array.from({ length: number }, read);
+            case MAP:
+                return Object.fromEntries(Array.from({ length: number }, () => [read(), read()]));
+            case SIMPLE:
+                if (small >= FALSE && small <= NULL) return [false, true, null][small - FALSE];
         }
         throw new RangeError(`the core's output has the unknown CBOR item ${first}`);
     }

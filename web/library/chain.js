@@ -115,7 +115,8 @@ export class Chain {
                     const [old, fields] = [before, new Map(Object.entries(isPlainObject(value) ? value : {}))];
                     before = fields;
                     for (const key of new Set([...old.keys(), ...fields.keys()])) {
-                        if (JSON.stringify(old.get(key)) !== JSON.stringify(fields.get(key))) listener(fields.get(key), key);
+                        if (JSON.stringify(old.get(key)) !== JSON.stringify(fields.get(key)))
+                            listener(fields.get(key), key);
                     }
                 });
             },
@@ -123,7 +124,7 @@ export class Chain {
     }
 
     /**
-     * Returns this chain with properties in place of `get`: `root.proxy().users.ada.put(…)`. Methods keep their names.
+     * Returns this chain with properties in place of `get`, as in `root.proxy().users.ada.put(…)`.
      * @returns {any}
      */
     proxy() {
@@ -141,7 +142,10 @@ export class Chain {
      * @param {boolean} merges
      */
     async #write(value, merges) {
-        checkArgument(this.path.length > 0 || value === undefined || isPlainObject(value), "the root of a chain must be an object");
+        checkArgument(
+            this.path.length > 0 || value === undefined || isPlainObject(value),
+            "the root of a chain must be an object",
+        );
         await this.#map.ready;
         await this.#map.assign(assignments(this.#map, this.path, value, merges));
         return this;

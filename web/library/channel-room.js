@@ -19,9 +19,14 @@ import { fromUTF8, toHex } from "./values.js";
 /**
  * The arguments of each event. `message`, `stream` and `streamend` need the whole library.
  * @typedef {{
- *     join: [peer: Peer], leave: [peer: Peer, cause: MeshError], peers: [peers: readonly Peer[]], status: [status: Status],
- *     error: [error: MeshError, peer: string | undefined], message: [data: import("./values.js").Value, from: string],
- *     stream: [stream: MediaStream, from: string], streamend: [stream: MediaStream, from: string],
+ *     join: [peer: Peer],
+ *     leave: [peer: Peer, cause: MeshError],
+ *     peers: [peers: readonly Peer[]],
+ *     status: [status: Status],
+ *     error: [error: MeshError, peer: string | undefined],
+ *     message: [data: import("./values.js").Value, from: string],
+ *     stream: [stream: MediaStream, from: string],
+ *     streamend: [stream: MediaStream, from: string],
  * }} RoomEvents
  */
 
@@ -87,11 +92,18 @@ export class ChannelRoom extends Emitter {
             this.#joined.delete(event.peer);
             if (peer) this.emit("leave", peer, toError(event));
         });
-        host.handle("hub", ({ online, message }) => this.#update({
-            hub: online ? "connected" : "offline", problem: online ? undefined : new MeshError("hub-unreachable", message),
-        }));
+        host.handle("hub", ({ online, message }) =>
+            this.#update({
+                hub: online ? "connected" : "offline",
+                problem: online ? undefined : new MeshError("hub-unreachable", message),
+            }),
+        );
         host.handle("leader", (leader) => this.#update({ leader: leader ?? undefined }));
-        host.handle("problem", (problem) => this.#report(toError(problem), problem.peer ?? undefined));
+        host.handle("problem", (problem) => {
+            // The end of a link is ordinary. It shows as the cause of `leave`, or as the peer's `problem`.
+            if (problem.peer && ["closed", "timeout"].includes(problem.code)) return;
+            this.#report(toError(problem), problem.peer ?? undefined);
+        });
         host.handle("stopped", (error) => {
             this.#setPeers([]);
             this.#joined.clear();
@@ -126,15 +138,23 @@ export class ChannelRoom extends Emitter {
 
     /**
      * Returns a link that expires, and grants no more than this node's own.
-     * @param {{ role?: "reader" | "writer", lifetime?: number }} options `lifetime` is in milliseconds; the default is a day.
+     * @param {{ role?: "reader" | "writer", lifetime?: number }} options `lifetime` is in ms; the default is a day.
      * @returns {Promise<string>}
      */
     async invite({ role = this.role, lifetime = DEFAULT_LIFETIME } = {}) {
         checkArgument(role === "reader" || role === "writer", 'the role of an invitation is "reader" or "writer"');
-        checkArgument(lifetime > 0 && lifetime <= Number.MAX_SAFE_INTEGER, "a lifetime is a positive number of milliseconds");
+        checkArgument(
+            lifetime > 0 && lifetime <= Number.MAX_SAFE_INTEGER,
+            "a lifetime is a positive number of milliseconds",
+        );
         const secret = randomBytes(32);
         const { publicKey } = await importKeyPair("Ed25519", secret);
-        const link = await this.#host.call("invite", { secret, key: publicKey, role, lifetime: Math.ceil(lifetime / 1000) });
+        const link = await this.#host.call("invite", {
+            secret,
+            key: publicKey,
+            role,
+            lifetime: Math.ceil(lifetime / 1000),
+        });
         return typeof link === "string" ? link : fromUTF8(link);
     }
 
@@ -179,6 +199,7 @@ export class ChannelRoom extends Emitter {
      * @param {string | undefined} peer
      */
     #report(error, peer) {
-        if (!this.emit("error", error, peer)) console.warn(`Mesh: ${peer ? `${peer}: ` : ""}${error.message} (${error.code})`);
+        if (!this.emit("error", error, peer))
+            console.warn(`Mesh: ${peer ? `${peer}: ` : ""}${error.message} (${error.code})`);
     }
 }

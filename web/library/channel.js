@@ -46,31 +46,53 @@ export class Channel extends Emitter {
             if (asText(channel) !== name) return;
             for (const [stream, kind] of edits) {
                 const local = author === ownId;
-                this.emit("operation", { author, sequence, stream: asText(stream), kind, time, clock: Object.fromEntries(clock), local });
+                this.emit("operation", {
+                    author,
+                    sequence,
+                    stream: asText(stream),
+                    kind,
+                    time,
+                    clock: Object.fromEntries(clock),
+                    local,
+                });
             }
         });
     }
 
     /** @param {string} name */
-    register(name) { return this.#address.child(Register, "register", name); }
+    register(name) {
+        return this.#address.child(Register, "register", name);
+    }
 
     /** @param {string} name */
-    counter(name) { return this.#address.child(Counter, "counter", name); }
+    counter(name) {
+        return this.#address.child(Counter, "counter", name);
+    }
 
     /** @param {string} name */
-    set(name) { return this.#address.child(SharedSet, "set", name); }
+    set(name) {
+        return this.#address.child(SharedSet, "set", name);
+    }
 
     /** @param {string} name */
-    log(name) { return this.#address.child(Log, "log", name); }
+    log(name) {
+        return this.#address.child(Log, "log", name);
+    }
 
     /** @param {string} name */
-    list(name) { return this.#address.child(List, "list", name); }
+    list(name) {
+        return this.#address.child(List, "list", name);
+    }
 
     /** @param {string} name */
-    text(name) { return this.#address.child(SharedText, "text", name); }
+    text(name) {
+        return this.#address.child(SharedText, "text", name);
+    }
 
     /** @param {string} name */
-    map(name) { return this.#address.child(SharedMap, "map", name); }
+    map(name) {
+        return this.#address.child(SharedMap, "map", name);
+    }
 
     /** @protected */
     listenerAdded() {

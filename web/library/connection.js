@@ -29,7 +29,8 @@ export class Connection {
         for (const channel of this.#channels) {
             channel.binaryType = "arraybuffer";
             channel.onopen = () => this.#open().catch((error) => this.fail(messageOf(error)));
-            channel.onmessage = ({ data }) => typeof data === "string" || this.#report("rtc.received", new Uint8Array(data));
+            channel.onmessage = ({ data }) =>
+                typeof data === "string" || this.#report("rtc.received", new Uint8Array(data));
             channel.onclose = () => this.fail("the peer closed the connection");
         }
         // In order, so that no candidate overtakes its description.
@@ -38,7 +39,9 @@ export class Connection {
         };
         rtc.onconnectionstatechange = () => {
             if (rtc.connectionState !== "failed") return;
-            this.fail(this.#isOpen ? "the network path was lost" : "ICE found no pair of addresses that reach each other");
+            this.fail(
+                this.#isOpen ? "the network path was lost" : "ICE found no pair of addresses that reach each other",
+            );
         };
     }
 
@@ -106,7 +109,9 @@ export class Connection {
 
     /** @param {() => Promise<void>} action */
     #enqueue(action) {
-        this.#actions = this.#actions.then(() => (this.#isClosed ? undefined : action())).catch((error) => this.fail(messageOf(error)));
+        this.#actions = this.#actions
+            .then(() => (this.#isClosed ? undefined : action()))
+            .catch((error) => this.fail(messageOf(error)));
     }
 
     /** @param {RTCSessionDescriptionInit} description */
@@ -139,7 +144,8 @@ export function soleFingerprint(description, algorithm = "") {
     const lines = description?.sdp.toLowerCase().match(new RegExp(`fingerprint\\s*:\\s*${algorithm}.*`, "g"));
     const distinct = [...new Set(lines?.map((line) => line.trim()))];
     const digits = distinct[0]?.match(/^fingerprint:sha-256 ((?:[0-9a-f]{2}:){31}[0-9a-f]{2})$/)?.[1];
-    if (distinct.length !== 1 || !digits) throw new Error("a session description must have exactly one SHA-256 fingerprint");
+    if (distinct.length !== 1 || !digits)
+        throw new Error("a session description must have exactly one SHA-256 fingerprint");
     return fromHex(digits.replaceAll(":", ""));
 }
 
@@ -152,7 +158,8 @@ async function isRelayed(rtc) {
     const reports = new Map();
     (await rtc.getStats?.())?.forEach((report) => reports.set(report.id, report));
     const all = [...reports.values()];
-    const pair = reports.get(all.find((report) => report.selectedCandidatePairId)?.selectedCandidatePairId)
-        ?? all.find((report) => report.type === "candidate-pair" && report.selected);
+    const pair =
+        reports.get(all.find((report) => report.selectedCandidatePairId)?.selectedCandidatePairId) ??
+        all.find((report) => report.type === "candidate-pair" && report.selected);
     return [pair?.localCandidateId, pair?.remoteCandidateId].some((id) => reports.get(id)?.candidateType === "relay");
 }

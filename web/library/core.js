@@ -12,8 +12,8 @@ export class Core {
     /** @param {WebAssembly.Instance} instance */
     constructor(instance) {
         /**
-         * @type {{ memory: WebAssembly.Memory, room_input(length: number): number, room_step(): number,
-         *     room_output(): number, _initialize?(): void }}
+         * @type {{ memory: WebAssembly.Memory, room_input(length: number): number, room_step?(): number,
+         *     channels_step(): number, room_output(): number, _initialize?(): void }}
          */
         this.#exports = /** @type {any} */ (instance.exports);
         this.#exports._initialize?.();
@@ -30,7 +30,7 @@ export class Core {
         // A call may grow the memory, which detaches its buffer.
         const inputAddress = core.room_input(input.length) >>> 0;
         new Uint8Array(core.memory.buffer).set(input, inputAddress);
-        const length = core.room_step();
+        const length = (core.room_step ?? core.channels_step)();
         const outputAddress = core.room_output() >>> 0;
         const [deadline, outputs] = decode(new Uint8Array(core.memory.buffer, outputAddress, length));
         return { outputs, delay: deadline === null ? undefined : Math.max(0, deadline / 1000 - performance.now()) };

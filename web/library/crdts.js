@@ -19,11 +19,15 @@ export class Register extends Watchable {
     constructor(address) {
         super(undefined);
         this.#address = address;
-        address.watch("register", (values) => {
-            this.#values = values.map(decodeValue);
-            this.publish(this.#values.at(-1));
-            this.markLoaded();
-        }, (error) => this.markFailed(error));
+        address.watch(
+            "register",
+            (values) => {
+                this.#values = values.map(decodeValue);
+                this.publish(this.#values.at(-1));
+                this.markLoaded();
+            },
+            (error) => this.markFailed(error),
+        );
     }
 
     /** All values that were written concurrently. The last one is `value`. */
@@ -52,10 +56,14 @@ export class Counter extends Watchable {
     constructor(address) {
         super(0);
         this.#address = address;
-        address.watch("counter", (value) => {
-            this.publish(value);
-            this.markLoaded();
-        }, (error) => this.markFailed(error));
+        address.watch(
+            "counter",
+            (value) => {
+                this.publish(value);
+                this.markLoaded();
+            },
+            (error) => this.markFailed(error),
+        );
     }
 
     async add(amount = 1) {
@@ -82,11 +90,15 @@ export class SharedSet extends Watchable {
     constructor(address) {
         super([]);
         this.#address = address;
-        address.watch("set", (elements) => {
-            this.#elements = elements;
-            this.publish(elements.map(decodeValue));
-            this.markLoaded();
-        }, (error) => this.markFailed(error));
+        address.watch(
+            "set",
+            (elements) => {
+                this.#elements = elements;
+                this.publish(elements.map(decodeValue));
+                this.markLoaded();
+            },
+            (error) => this.markFailed(error),
+        );
     }
 
     /** @param {Value} value */
@@ -125,10 +137,18 @@ export class Log extends Watchable {
     constructor(address) {
         super([]);
         this.#address = address;
-        address.watch("log", (/** @type {{ from: number, entries: LogEntry[] }} */ { from, entries }) => {
-            this.publish(this.value.slice(0, from).concat(entries.map((entry) => ({ ...entry, value: decodeValue(entry.value) }))));
-            this.markLoaded();
-        }, (error) => this.markFailed(error));
+        address.watch(
+            "log",
+            (/** @type {{ from: number, entries: LogEntry[] }} */ { from, entries }) => {
+                this.publish(
+                    this.value
+                        .slice(0, from)
+                        .concat(entries.map((entry) => ({ ...entry, value: decodeValue(entry.value) }))),
+                );
+                this.markLoaded();
+            },
+            (error) => this.markFailed(error),
+        );
     }
 
     /** @param {Value} value */

@@ -36,7 +36,9 @@ export class Cryptography {
      */
     async verify(key, signature, message) {
         try {
-            return (await crypto.subtle.verify("Ed25519", await this.#publicKey(key), signature, message)) ? new Uint8Array() : null;
+            return (await crypto.subtle.verify("Ed25519", await this.#publicKey(key), signature, message))
+                ? new Uint8Array()
+                : null;
         } catch (error) {
             return rejection(error);
         }
@@ -58,7 +60,13 @@ export class Cryptography {
      * @param {Uint8Array} key
      */
     decrypt(data, additionalData, key) {
-        return aesGCM("decrypt", key, data.subarray(0, NONCE_LENGTH), additionalData, data.subarray(NONCE_LENGTH)).catch(rejection);
+        return aesGCM(
+            "decrypt",
+            key,
+            data.subarray(0, NONCE_LENGTH),
+            additionalData,
+            data.subarray(NONCE_LENGTH),
+        ).catch(rejection);
     }
 
     /**
@@ -86,7 +94,8 @@ export class Cryptography {
     /** @param {Uint8Array} key */
     #publicKey(key) {
         const name = toHex(key);
-        const imported = this.#publicKeys.get(name) ?? crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
+        const imported =
+            this.#publicKeys.get(name) ?? crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
         if (this.#publicKeys.size >= CACHED_KEY_LIMIT) this.#publicKeys.clear();
         this.#publicKeys.set(name, imported);
         return imported;

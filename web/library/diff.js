@@ -6,16 +6,18 @@ const DISTANCE_LIMIT = 500;
  * @template {string | string[]} Sequence
  * @param {Sequence} before
  * @param {Sequence} after
- * @param {number} [caret] Where the change ends in `after`, if that is known. It tells which of two equal letters is new.
+ * @param {number} [caret] Where the change ends in `after`. It tells which of two equal letters is new.
  * @returns {{ index: number, removed: number, inserted: Sequence }}
  */
 export function differingRange(before, after, caret) {
     const shorter = Math.min(before.length, after.length);
-    const prefixLimit = caret === undefined ? shorter : Math.min(shorter, caret - Math.max(0, after.length - before.length));
+    const prefixLimit =
+        caret === undefined ? shorter : Math.min(shorter, caret - Math.max(0, after.length - before.length));
     let [prefix, suffix] = [0, 0];
     while (prefix < prefixLimit && before[prefix] === after[prefix]) prefix += 1;
     if (splitsCharacter(before, prefix) || splitsCharacter(after, prefix)) prefix -= 1;
-    while (suffix < shorter - prefix && before[before.length - 1 - suffix] === after[after.length - 1 - suffix]) suffix += 1;
+    while (suffix < shorter - prefix && before[before.length - 1 - suffix] === after[after.length - 1 - suffix])
+        suffix += 1;
     if (splitsCharacter(before, before.length - suffix)) suffix -= 1;
     const inserted = /** @type {Sequence} */ (after.slice(prefix, after.length - suffix));
     return { index: prefix, removed: before.length - prefix - suffix, inserted };
@@ -39,17 +41,21 @@ export function splitsCharacter(sequence, index) {
 export function diff(before, after) {
     const { index, removed, inserted } = differingRange(before, after);
     if (removed === 0 && inserted.length === 0) return [];
-    const script = removed > 0 && inserted.length > 0 && shortestScript([...before.slice(index, index + removed)], [...inserted]);
+    const script =
+        removed > 0 && inserted.length > 0 && shortestScript([...before.slice(index, index + removed)], [...inserted]);
     /** @type {import("./operations.js").Operation} */
-    const steps = !script ? [inserted, -removed] : script.map(([sign, item]) => {
-        if (typeof before === "string") return sign === 0 ? item : sign * item.length;
-        return sign === 0 ? [item] : sign;
-    });
+    const steps = !script
+        ? [inserted, -removed]
+        : script.map(([sign, item]) => {
+              if (typeof before === "string") return sign === 0 ? item : sign * item.length;
+              return sign === 0 ? [item] : sign;
+          });
     /** @type {import("./operations.js").Operation} */
     const operation = [];
     for (const step of [index, ...steps]) {
         const last = operation.at(-1);
-        if (typeof step === "number" && typeof last === "number" && step * last > 0) operation[operation.length - 1] = last + step;
+        if (typeof step === "number" && typeof last === "number" && step * last > 0)
+            operation[operation.length - 1] = last + step;
         else if (typeof step === "number" ? step !== 0 : step.length > 0) operation.push(step);
     }
     return operation;
@@ -84,7 +90,8 @@ function shortestScript(before, after) {
             for (let /** @type {Path | undefined} */ path = longer.at(-1); path; path = path.previous) {
                 const start = path.previous ? path.previous.x + Number(path.isDeletion) : 0;
                 for (let kept = path.x - 1; kept >= start; kept--) script.push([1, before[kept]]);
-                if (path.previous) script.push(path.isDeletion ? [-1, before[path.previous.x]] : [0, after[path.previous.y]]);
+                if (path.previous)
+                    script.push(path.isDeletion ? [-1, before[path.previous.x]] : [0, after[path.previous.y]]);
             }
             return script.reverse();
         }

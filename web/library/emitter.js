@@ -112,7 +112,10 @@ export class Emitter {
      * @param {boolean} isOnce
      */
     #add(type, listener, isOnce) {
-        checkArgument(this.#types.includes(type), `there is no event "${String(type)}"; use one of ${this.#types.join(", ")}`);
+        checkArgument(
+            this.#types.includes(type),
+            `there is no event "${String(type)}"; use one of ${this.#types.join(", ")}`,
+        );
         checkArgument(typeof listener === "function", "a listener must be a function");
         const entry = { listener, isOnce };
         this.#listeners.set(type, [...(this.#listeners.get(type) ?? []), entry]);

@@ -32,7 +32,13 @@ const BROWSERS = [
 export function environment() {
     const isNode = typeof document === "undefined" && Boolean(globalThis.process?.versions?.node);
     return {
-        platform: isNode ? "node" : typeof document === "object" ? "browser" : "importScripts" in globalThis ? "worker" : "unknown",
+        platform: isNode
+            ? "node"
+            : typeof document === "object"
+              ? "browser"
+              : "importScripts" in globalThis
+                ? "worker"
+                : "unknown",
         ...(isNode ? { name: "Node.js", version: process.versions.node.split(".")[0], engine: "V8" } : browser()),
         isSecureContext: isNode || Boolean(globalThis.isSecureContext),
         hasWebRTC: "RTCPeerConnection" in globalThis,

@@ -77,7 +77,8 @@ async function write(folder, name, content) {
 async function read(path) {
     const bytes = await fs.readFile(path);
     const content = new Uint8Array(bytes.subarray(CHECKSUM_LENGTH));
-    if (!checksum(content).equals(bytes.subarray(0, CHECKSUM_LENGTH))) throw damaged(path, "does not match its checksum");
+    if (!checksum(content).equals(bytes.subarray(0, CHECKSUM_LENGTH)))
+        throw damaged(path, "does not match its checksum");
     return content;
 }
 

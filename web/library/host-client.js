@@ -56,7 +56,8 @@ export class HostClient {
 
     /** @param {Item} item */
     post(item) {
-        if (!this.#ending && this.#outbox.push(item) === 1) queueMicrotask(() => this.#port.post(this.#outbox.splice(0)));
+        if (!this.#ending && this.#outbox.push(item) === 1)
+            queueMicrotask(() => this.#port.post(this.#outbox.splice(0)));
     }
 
     /**
@@ -118,10 +119,14 @@ export class HostClient {
             case "error":
                 this.#calls.delete(args[0]);
                 return call?.reject(new MeshError(args[1], args[2]));
-            case "value": return this.#watches.get(args[0])?.(args[1]);
-            case "event": return this.#dispatch(args[0], [args[1]]);
-            case "stopped": return this.#end(args[0] && toError(args[0]));
-            default: return this.#dispatch(name, args);
+            case "value":
+                return this.#watches.get(args[0])?.(args[1]);
+            case "event":
+                return this.#dispatch(args[0], [args[1]]);
+            case "stopped":
+                return this.#end(args[0] && toError(args[0]));
+            default:
+                return this.#dispatch(name, args);
         }
     }
 

@@ -74,13 +74,18 @@ export class Host {
         const [[name, first, second]] = core.step([["link", link]]).outputs;
         if (name === "failed") throw new MeshError(first, second);
         const secret = await importKeyPair("Ed25519", first);
-        const opening = persist ? this.#platform.openStore(toHex(second ?? secret.publicKey), formerSlots) : openMemoryStore();
+        const opening = persist
+            ? this.#platform.openStore(toHex(second ?? secret.publicKey), formerSlots)
+            : openMemoryStore();
         const store = await opening.catch((error) => Promise.reject(toStoreError(error)));
         if (this.#isStopped) return store.close();
         this.#node = { core, store, cryptography: new Cryptography(store.identity, secret.privateKey) };
         const [key, stored] = [store.identity.signing.publicKey, store.records.splice(0)];
         this.#toPage.push(["identity", key, store.slot]);
-        this.#enqueue(["start", { link, secretKey: secret.publicKey, key, seed: randomBytes(8), stored, about, media, record }]);
+        this.#enqueue([
+            "start",
+            { link, secretKey: secret.publicKey, key, seed: randomBytes(8), stored, about, media, record },
+        ]);
     }
 
     /**
@@ -135,7 +140,7 @@ export class Host {
         if (delay !== undefined) this.#timer = setTimeout(() => this.#run(() => this.#step()), Math.ceil(delay));
         for (const [name, call, value] of outputs) {
             if (name !== "value" || !this.#bridges.has(call)) continue;
-            this.#bridges.get(call)?.update(value.text ?? value);
+            this.#bridges.get(call)?.update(value);
             changed.add(call);
         }
         for (const watch of changed) this.#toPage.push(["value", watch, this.#bridges.get(watch)?.synchronize()]);
@@ -154,22 +159,40 @@ export class Host {
         switch (name) {
             case "commit":
                 this.#commit = store.commit(first, second).then(
-                    () => this.#enqueue(["committed"]), (error) => void this.#stop(toStoreError(error)));
+                    () => this.#enqueue(["committed"]),
+                    (error) => void this.#stop(toStoreError(error)),
+                );
                 return;
-            case "sign": case "verify": case "encrypt": case "decrypt": case "seal": case "unseal": case "random":
+            case "sign":
+            case "verify":
+            case "encrypt":
+            case "decrypt":
+            case "seal":
+            case "unseal":
+            case "random":
                 cryptography[name](second, /** @type {never} */ (third), fourth).then(
                     (answer) => this.#enqueue(["answer", first, answer]),
                     (error) => {
-                        const problem = { peer: null, code: "cryptography-failed", message: `cannot ${name}: ${messageOf(error)}` };
+                        const problem = {
+                            peer: null,
+                            code: "cryptography-failed",
+                            message: `cannot ${name}: ${messageOf(error)}`,
+                        };
                         this.#toPage.push(["event", "problem", problem]);
                         this.#enqueue(["answer", first, false]);
-                    });
+                    },
+                );
                 return;
-            case "hub.open": return this.#sockets.open(first, second);
-            case "hub.write": return this.#sockets.write(first, second);
-            case "hub.close": return this.#sockets.close(first);
-            case "failed": throw new MeshError(first, second);
-            default: this.#toPage.push(output);
+            case "hub.open":
+                return this.#sockets.open(first, second);
+            case "hub.write":
+                return this.#sockets.write(first, second);
+            case "hub.close":
+                return this.#sockets.close(first);
+            case "failed":
+                throw new MeshError(first, second);
+            default:
+                this.#toPage.push(output);
         }
     }
 

@@ -20,7 +20,11 @@ const PRIME = 2n ** 255n - 19n;
 export async function seal(plaintext, additionalData, signingKey) {
     const recipient = toMontgomery(signingKey);
     const ephemeral = await importKeyPair("X25519", randomBytes(32));
-    const { key, nonce } = await schedule(ephemeral.privateKey, recipient, concatenate([ephemeral.publicKey, recipient]));
+    const { key, nonce } = await schedule(
+        ephemeral.privateKey,
+        recipient,
+        concatenate([ephemeral.publicKey, recipient]),
+    );
     return concatenate([ephemeral.publicKey, await aesGCM("encrypt", key, nonce, additionalData, plaintext)]);
 }
 
@@ -31,7 +35,11 @@ export async function seal(plaintext, additionalData, signingKey) {
  */
 export async function open(sealed, additionalData, recipient) {
     const encapsulated = sealed.subarray(0, 32);
-    const { key, nonce } = await schedule(recipient.privateKey, encapsulated, concatenate([encapsulated, recipient.publicKey]));
+    const { key, nonce } = await schedule(
+        recipient.privateKey,
+        encapsulated,
+        concatenate([encapsulated, recipient.publicKey]),
+    );
     return aesGCM("decrypt", key, nonce, additionalData, sealed.subarray(32));
 }
 
@@ -43,10 +51,23 @@ export async function open(sealed, additionalData, recipient) {
 async function schedule(privateKey, publicKey, kemContext) {
     const peer = await crypto.subtle.importKey("raw", publicKey, "X25519", false, []);
     const agreed = new Uint8Array(await crypto.subtle.deriveBits({ name: "X25519", public: peer }, privateKey, 256));
-    const shared = await expand(KEM_SUITE, await extract(KEM_SUITE, "eae_prk", agreed), "shared_secret", kemContext, 32);
-    const context = concatenate([Uint8Array.of(0), await extract(SUITE, "psk_id_hash", EMPTY), await extract(SUITE, "info_hash", INFO)]);
+    const shared = await expand(
+        KEM_SUITE,
+        await extract(KEM_SUITE, "eae_prk", agreed),
+        "shared_secret",
+        kemContext,
+        32,
+    );
+    const context = concatenate([
+        Uint8Array.of(0),
+        await extract(SUITE, "psk_id_hash", EMPTY),
+        await extract(SUITE, "info_hash", INFO),
+    ]);
     const secret = await extract(SUITE, "secret", EMPTY, shared);
-    return { key: await expand(SUITE, secret, "key", context, 16), nonce: await expand(SUITE, secret, "base_nonce", context, 12) };
+    return {
+        key: await expand(SUITE, secret, "key", context, 16),
+        nonce: await expand(SUITE, secret, "base_nonce", context, 12),
+    };
 }
 
 /**
@@ -67,7 +88,10 @@ function extract(suite, label, material, salt = new Uint8Array(32)) {
  * @param {number} count At most 32, which is one block.
  */
 async function expand(suite, key, label, info, count) {
-    return (await hmac(key, [Uint8Array.of(0, count), VERSION, suite, toUTF8(label), info, Uint8Array.of(1)])).subarray(0, count);
+    return (await hmac(key, [Uint8Array.of(0, count), VERSION, suite, toUTF8(label), info, Uint8Array.of(1)])).subarray(
+        0,
+        count,
+    );
 }
 
 /**
@@ -87,7 +111,8 @@ function toMontgomery(key) {
     const y = BigInt(`0x0${toHex(key.slice().reverse())}`) % 2n ** 255n;
     const u = ((1n + y) * power(2n * PRIME + 1n - y, PRIME - 2n)) % PRIME;
     const isOnCurve = power(((u + 486662n) * u + 1n) * u, (PRIME - 1n) / 2n) === 1n;
-    if (key.length !== 32 || y >= PRIME || !isOnCurve) throw new DOMException("the key is not a point of the curve", "DataError");
+    if (key.length !== 32 || y >= PRIME || !isOnCurve)
+        throw new DOMException("the key is not a point of the curve", "DataError");
     return fromHex(u.toString(16).padStart(64, "0")).reverse();
 }
 

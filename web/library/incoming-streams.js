@@ -28,7 +28,8 @@ export class IncomingStreams {
      */
     #add({ track, streams: [stream] }, rtc, from) {
         if (!stream) return;
-        const endIfEmpty = () => stream.getTracks().every(({ readyState }) => readyState === "ended") && this.#end(stream);
+        const endIfEmpty = () =>
+            stream.getTracks().every(({ readyState }) => readyState === "ended") && this.#end(stream);
         track.addEventListener("ended", endIfEmpty);
         if (this.#streams.has(stream)) return;
         stream.addEventListener("removetrack", endIfEmpty);

@@ -20,19 +20,22 @@ export async function openIndexedDBStore(room, formerSlots) {
         const database = await resultOf(opening);
         const reading = database.transaction(["identity", "records"]);
         const [stored, records] = await Promise.all([
-            resultOf(reading.objectStore("identity").get("own")), resultOf(reading.objectStore("records").getAll()),
+            resultOf(reading.objectStore("identity").get("own")),
+            resultOf(reading.objectStore("records").getAll()),
         ]);
-        if (!stored && records.length > 0) throw new Error(`the database ${slot} has records, but its key is unreadable`);
+        if (!stored && records.length > 0)
+            throw new Error(`the database ${slot} has records, but its key is unreadable`);
         const identity = stored ?? (await deriveIdentity(randomBytes(32)));
         if (!stored) await write(database, "identity", (store) => store.add(identity, "own"));
         return {
             slot,
             identity,
             records,
-            commit: (record, replaces) => write(database, "records", (store) => {
-                if (replaces) store.clear();
-                store.add(record);
-            }),
+            commit: (record, replaces) =>
+                write(database, "records", (store) => {
+                    if (replaces) store.clear();
+                    store.add(record);
+                }),
             close: async () => {
                 database.close();
                 await release();

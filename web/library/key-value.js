@@ -65,10 +65,12 @@ export class KeyValue extends Watchable {
      * @param {Record<string, Value>} values
      */
     async assign(values) {
-        await this.#apply(Object.entries(values).map(([key, value]) => {
-            checkName(key, "a key");
-            return [key, value === undefined ? null : encodeValue(value)];
-        }));
+        await this.#apply(
+            Object.entries(values).map(([key, value]) => {
+                checkName(key, "a key");
+                return [key, value === undefined ? null : encodeValue(value)];
+            }),
+        );
     }
 
     /**

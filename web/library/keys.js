@@ -31,10 +31,14 @@ export async function importKeyPair(name, seed) {
     const encoded = concatenate([fromHex(PKCS8_PREFIXES[name]), seed]);
     /** @param {boolean} isExtractable */
     const load = (isExtractable) =>
-        crypto.subtle.importKey("pkcs8", encoded, { name }, isExtractable, [name === "Ed25519" ? "sign" : "deriveBits"]);
+        crypto.subtle.importKey("pkcs8", encoded, { name }, isExtractable, [
+            name === "Ed25519" ? "sign" : "deriveBits",
+        ]);
     try {
         const { x = "" } = await crypto.subtle.exportKey("jwk", await load(true));
-        const publicKey = Uint8Array.from(atob(x.replaceAll("-", "+").replaceAll("_", "/")), (byte) => byte.charCodeAt(0));
+        const publicKey = Uint8Array.from(atob(x.replaceAll("-", "+").replaceAll("_", "/")), (byte) =>
+            byte.charCodeAt(0),
+        );
         return { publicKey, privateKey: await load(false) };
     } catch (error) {
         throw new MeshError("unsupported", `this browser has no ${name} in WebCrypto; update it (${messageOf(error)})`);
@@ -48,6 +52,9 @@ export async function importKeyPair(name, seed) {
  */
 export async function deriveIdentity(seed) {
     const digest = new Uint8Array(await crypto.subtle.digest("SHA-512", seed));
-    const [signing, agreement] = await Promise.all([importKeyPair("Ed25519", seed), importKeyPair("X25519", digest.subarray(0, 32))]);
+    const [signing, agreement] = await Promise.all([
+        importKeyPair("Ed25519", seed),
+        importKeyPair("X25519", digest.subarray(0, 32)),
+    ]);
     return { signing, agreement };
 }

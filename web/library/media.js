@@ -70,10 +70,15 @@ export class Media {
     async start({ to, ...constraints } = {}) {
         const receivers = to === undefined ? undefined : toIds(to);
         const wanted = "audio" in constraints || "video" in constraints ? constraints : { audio: true, video: true };
-        const stream = await mediaDevices().getUserMedia(wanted).catch((error) => {
-            const [code, message] = DEVICE_ERRORS[error.name] ?? ["media-failed", "cannot open the camera or microphone"];
-            throw new MeshError(code, `${message} (${messageOf(error)})`);
-        });
+        const stream = await mediaDevices()
+            .getUserMedia(wanted)
+            .catch((error) => {
+                const [code, message] = DEVICE_ERRORS[error.name] ?? [
+                    "media-failed",
+                    "cannot open the camera or microphone",
+                ];
+                throw new MeshError(code, `${message} (${messageOf(error)})`);
+            });
         if (this.#host.isStopped) stream.getTracks().forEach((track) => track.stop());
         this.#add(stream, receivers, true);
         return stream;
@@ -177,15 +182,26 @@ export class Media {
         /** @type {Set<string>} */
         const unreachable = new Set();
         for (const [stream, share] of this.#shares) {
-            const receivers = this.#room.peers.filter(({ id, hasMedia }) => hasMedia && !this.#blocked.has(id) && (share.to?.includes(id) ?? true));
-            this.#send(stream, share, receivers.map(({ id }) => id));
+            const receivers = this.#room.peers.filter(
+                ({ id, hasMedia }) => hasMedia && !this.#blocked.has(id) && (share.to?.includes(id) ?? true),
+            );
+            this.#send(
+                stream,
+                share,
+                receivers.map(({ id }) => id),
+            );
             for (const { id, link, problem } of receivers) if (link === "forwarded" && problem) unreachable.add(id);
         }
         const reported = this.#unreachable;
         this.#unreachable = unreachable;
         for (const id of unreachable) {
             if (reported.has(id)) continue;
-            this.#host.report(new MeshError("no-route", `media cannot reach ${id}, which has no link of its own; a TURN server would help`));
+            this.#host.report(
+                new MeshError(
+                    "no-route",
+                    `media cannot reach ${id}, which has no link of its own; a TURN server would help`,
+                ),
+            );
         }
     }
 
@@ -208,7 +224,8 @@ export class Media {
                 transceivers.delete(track);
             }
             for (const track of tracks) {
-                if (!transceivers.has(track)) transceivers.set(track, rtc.addTransceiver(track, { direction: "sendonly", streams: [stream] }));
+                if (!transceivers.has(track))
+                    transceivers.set(track, rtc.addTransceiver(track, { direction: "sendonly", streams: [stream] }));
             }
             if (transceivers.size > 0) sent.set(rtc, transceivers);
             else sent.delete(rtc);
@@ -223,6 +240,7 @@ function liveTracks(stream) {
 
 function mediaDevices() {
     const devices = globalThis.navigator?.mediaDevices;
-    if (!devices) throw new MeshError("unsupported", "cameras and microphones are available only to pages in a browser");
+    if (!devices)
+        throw new MeshError("unsupported", "cameras and microphones are available only to pages in a browser");
     return devices;
 }

@@ -43,7 +43,10 @@ export class Topic {
      * @param {SendOptions} [options]
      */
     async send(data, options = {}) {
-        checkArgument(typeof options === "object" && !Array.isArray(options), "name the receivers as send(data, { to })");
+        checkArgument(
+            typeof options === "object" && !Array.isArray(options),
+            "name the receivers as send(data, { to })",
+        );
         const receivers = options.to === undefined ? [null] : toIds(options.to);
         const body = encodeValue(data);
         const message = this.#name || hasTopic(body) ? concatenate([this.#header, body]) : body;
@@ -69,7 +72,10 @@ export class Topic {
  */
 export function toIds(ids) {
     const list = [ids].flat();
-    checkArgument(list.every((id) => typeof id === "string"), "name peers by their ids, such as peer.id");
+    checkArgument(
+        list.every((id) => typeof id === "string"),
+        "name peers by their ids, such as peer.id",
+    );
     return [...new Set(list)];
 }
 

@@ -20,16 +20,43 @@ globalThis.crypto ??= /** @type {any} */ (webcrypto);
  */
 export async function join(link, options = {}) {
     checkOptions(link, options);
-    const { folder = "", persist = true, WebSocket = globalThis.WebSocket, wasm = new URL("./room.wasm", import.meta.url) } = options;
-    checkArgument(!persist || (typeof folder === "string" && folder), "in Node.js, join() needs a folder for the data, or persist: false");
-    if (!WebSocket) throw new MeshError("no-websocket", "this Node.js has no WebSocket; pass that of the package ws as the option WebSocket");
+    const {
+        folder = "",
+        persist = true,
+        WebSocket = globalThis.WebSocket,
+        wasm = new URL("./room.wasm", import.meta.url),
+    } = options;
+    checkArgument(
+        !persist || (typeof folder === "string" && folder),
+        "in Node.js, join() needs a folder for the data, or persist: false",
+    );
+    if (!WebSocket)
+        throw new MeshError(
+            "no-websocket",
+            "this Node.js has no WebSocket; pass that of the package ws as the option WebSocket",
+        );
     /** @type {(items: import("./core.js").Item[]) => void} */
     let toPage = () => {};
-    const host = new Host({ post: (items) => setImmediate(toPage, items), openStore: (room) => openFileStore(folder, room), WebSocket });
-    /** @type {import("./host-client.js").Port} */
-    const port = { start: (receive) => (toPage = receive), post: (items) => setImmediate(() => host.receive(items)), close: () => {} };
-    const module = readFile(wasm).then((bytes) => WebAssembly.compile(bytes)).catch((error) => {
-        throw new MeshError("load-failed", `cannot load ${wasm}: ${messageOf(error)}`);
+    const host = new Host({
+        post: (items) => setImmediate(toPage, items),
+        openStore: (room) => openFileStore(folder, room),
+        WebSocket,
     });
-    return startSession(link, options, { port, module, formerSlots: [], hasMedia: false }, (session) => new Room(session));
+    /** @type {import("./host-client.js").Port} */
+    const port = {
+        start: (receive) => (toPage = receive),
+        post: (items) => setImmediate(() => host.receive(items)),
+        close: () => {},
+    };
+    const module = readFile(wasm)
+        .then((bytes) => WebAssembly.compile(bytes))
+        .catch((error) => {
+            throw new MeshError("load-failed", `cannot load ${wasm}: ${messageOf(error)}`);
+        });
+    return startSession(
+        link,
+        options,
+        { port, module, formerSlots: [], hasMedia: false },
+        (session) => new Room(session),
+    );
 }

@@ -35,7 +35,8 @@ export function toSplices(operation) {
             continue;
         }
         let last = splices.at(-1);
-        if (!last || last.index + last.inserted.length !== index) splices.push((last = { index, removed: 0, inserted: "" }));
+        if (!last || last.index + last.inserted.length !== index)
+            splices.push((last = { index, removed: 0, inserted: "" }));
         if (typeof step === "number") {
             last.removed -= step;
         } else {

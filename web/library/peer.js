@@ -12,7 +12,7 @@ import { decodeValue, toHex } from "./values.js";
  * @property {boolean} hasMedia Whether it can receive audio and video.
  * @property {"reader" | "writer" | "member"} role
  * @property {number | undefined} expiry When its pass expires, in milliseconds since 1970.
- * @property {"direct" | "relayed" | "forwarded"} link A link of its own, one through TURN, or a route through other peers.
+ * @property {"direct" | "relayed" | "forwarded"} link `relayed` is through TURN, `forwarded` through other peers.
  * @property {string | undefined} via The peer that forwards.
  * @property {number | undefined} roundTrip In milliseconds.
  * @property {import("./errors.js").MeshError | undefined} problem Why it has no link of its own.
@@ -38,7 +38,10 @@ export function toPeer({ id, key, role, expiry, about, link, via, roundTrip, pro
         via: via ?? undefined,
         roundTrip: typeof roundTrip === "number" ? roundTrip / 1000 : undefined,
         problem: problem ? toError(problem) : undefined,
-        neighbours: neighbours.map((/** @type {[string, boolean]} */ [id, isRelayed]) => ({ id, link: isRelayed ? "relayed" : "direct" })),
+        neighbours: neighbours.map((/** @type {[string, boolean]} */ [id, isRelayed]) => ({
+            id,
+            link: isRelayed ? "relayed" : "direct",
+        })),
     };
 }
 

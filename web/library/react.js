@@ -13,7 +13,8 @@ const NO_PEERS = [];
  * @param {string | undefined} link
  * @param {import("./session.js").JoinOptions} [options]
  * @returns {{ room: Room | undefined, error: import("./errors.js").MeshError | undefined,
- *     peers: readonly import("./peer.js").Peer[], status: import("./channel-room.js").Status | undefined, isLeader: boolean }}
+ *     peers: readonly import("./peer.js").Peer[], status: import("./channel-room.js").Status | undefined,
+ *     isLeader: boolean }}
  */
 export function useRoom(link, options) {
     const [result, setResult] = useState(/** @type {{ link?: string, room?: Room, error?: any }} */ ({}));
@@ -23,17 +24,29 @@ export function useRoom(link, options) {
         if (link === undefined) return undefined;
         let isMounted = true;
         const joining = previous.current.then(() => (isMounted ? join(link, options) : undefined));
-        joining.then((room) => isMounted && setResult({ link, room }), (error) => isMounted && setResult({ link, error }));
+        joining.then(
+            (room) => isMounted && setResult({ link, room }),
+            (error) => isMounted && setResult({ link, error }),
+        );
         return () => {
             isMounted = false;
             setResult({});
-            previous.current = joining.then((room) => room?.leave(), () => {});
+            previous.current = joining.then(
+                (room) => room?.leave(),
+                () => {},
+            );
         };
     }, [link]);
     const { room, error } = result.link === link ? result : { room: undefined, error: undefined };
     const status = useEvent(room, "status", () => room?.status);
     const isLeader = room !== undefined && status?.leader === room.id;
-    return { room, error: error ?? (status?.closed ? status.problem : undefined), peers: usePeers(room), status, isLeader };
+    return {
+        room,
+        error: error ?? (status?.closed ? status.problem : undefined),
+        peers: usePeers(room),
+        status,
+        isLeader,
+    };
 }
 
 /** @param {import("./channel-room.js").ChannelRoom | undefined} room */
@@ -62,10 +75,13 @@ export function useValue(source) {
 export function useSharedState(room, key, initial) {
     const fallback = useRef(initial).current;
     const read = () => (room?.state.has(key) ? room.state.get(key) : fallback);
-    const set = useCallback(async (/** @type {Value} */ next) => {
-        if (!room) throw new MeshError("closed", "the room has not been joined yet");
-        await room.state.set(key, typeof next === "function" ? next(read()) : next);
-    }, [room, key]);
+    const set = useCallback(
+        async (/** @type {Value} */ next) => {
+            if (!room) throw new MeshError("closed", "the room has not been joined yet");
+            await room.state.set(key, typeof next === "function" ? next(read()) : next);
+        },
+        [room, key],
+    );
     return [useWatched(room?.state, read), set];
 }
 
@@ -86,9 +102,12 @@ function useWatched(source, read) {
  * @param {() => Snapshot} read
  */
 function useEvent(room, type, read) {
-    const subscribe = useCallback((/** @type {() => void} */ render) => {
-        room?.on(type, render);
-        return () => void room?.off(type, render);
-    }, [room, type]);
+    const subscribe = useCallback(
+        (/** @type {() => void} */ render) => {
+            room?.on(type, render);
+            return () => void room?.off(type, render);
+        },
+        [room, type],
+    );
     return useSyncExternalStore(subscribe, read, read);
 }

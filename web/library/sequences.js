@@ -40,16 +40,21 @@ export class Sequence extends Watchable {
         this.#host = address.host;
         this.#empty = empty;
         this.#decode = decode;
-        this.#host.watch((call) => ["sequence.watch", (this.#watch = call), address.describe(type)], (message) => {
-            const splices = this.#queue.receive(message);
-            if (message.operation) this.#host.post(["sequence.edit", this.#watch, this.#queue.send()]);
-            this.#apply(splices, false);
-            this.#isLoaded = true;
-            this.markLoaded();
-        }).catch((error) => {
-            this.markFailed(error);
-            this.#host.report(error);
-        });
+        this.#host
+            .watch(
+                (call) => ["sequence.watch", (this.#watch = call), address.describe(type)],
+                (message) => {
+                    const splices = this.#queue.receive(message);
+                    if (message.operation) this.#host.post(["sequence.edit", this.#watch, this.#queue.send()]);
+                    this.#apply(splices, false);
+                    this.#isLoaded = true;
+                    this.markLoaded();
+                },
+            )
+            .catch((error) => {
+                this.markFailed(error);
+                this.#host.report(error);
+            });
     }
 
     /**
@@ -68,23 +73,36 @@ export class Sequence extends Watchable {
      */
     async edit(make) {
         if (!this.#isLoaded) return this.#host.track(this.ready.then(() => this.edit(make)));
-        await Promise.all(make().map((splice) => {
-            this.#check(splice);
-            const operation = fromSplice(splice);
-            if (splice.removed === 0 && splice.inserted.length === 0) return undefined;
-            const message = this.#queue.send(operation);
-            const write = this.#host.track(this.#host.request((call) => ["sequence.edit", this.#watch, message, call]));
-            if (!this.#host.isStopped) this.#apply([splice], true);
-            return write;
-        }));
+        await Promise.all(
+            make().map((splice) => {
+                this.#check(splice);
+                const operation = fromSplice(splice);
+                if (splice.removed === 0 && splice.inserted.length === 0) return undefined;
+                const message = this.#queue.send(operation);
+                const write = this.#host.track(
+                    this.#host.request((call) => ["sequence.edit", this.#watch, message, call]),
+                );
+                if (!this.#host.isStopped) this.#apply([splice], true);
+                return write;
+            }),
+        );
     }
 
     /** @param {import("./operations.js").Splice} splice */
     #check({ index, removed }) {
         const items = /** @type {string | Value[]} */ (this.value);
-        checkArgument(Number.isInteger(index) && Number.isInteger(removed) && index >= 0 && removed >= 0
-            && index + removed <= items.length, `${removed} items at index ${index} are not within the length ${items.length}`);
-        checkArgument(!splitsCharacter(items, index) && !splitsCharacter(items, index + removed), "an index is inside a character");
+        checkArgument(
+            Number.isInteger(index) &&
+                Number.isInteger(removed) &&
+                index >= 0 &&
+                removed >= 0 &&
+                index + removed <= items.length,
+            `${removed} items at index ${index} are not within the length ${items.length}`,
+        );
+        checkArgument(
+            !splitsCharacter(items, index) && !splitsCharacter(items, index + removed),
+            "an index is inside a character",
+        );
     }
 
     /**
@@ -94,11 +112,18 @@ export class Sequence extends Watchable {
     #apply(splices, local) {
         /** @type {any} */
         let items = this.value;
-        this.publishAll(splices.map(({ index, removed, inserted }) => {
-            const change = { index, removed, inserted: inserted.length > 0 ? this.#decode(inserted) : this.#empty, local };
-            items = applySplices(items, [change]);
-            return [items, change];
-        }));
+        this.publishAll(
+            splices.map(({ index, removed, inserted }) => {
+                const change = {
+                    index,
+                    removed,
+                    inserted: inserted.length > 0 ? this.#decode(inserted) : this.#empty,
+                    local,
+                };
+                items = applySplices(items, [change]);
+                return [items, change];
+            }),
+        );
     }
 }
 
@@ -109,7 +134,9 @@ export class Sequence extends Watchable {
 export class List extends Sequence {
     /** @param {Address} address */
     constructor(address) {
-        super(address, "list", [], (/** @type {string[]} */ elements) => elements.map((hex) => decodeValue(fromHex(hex))));
+        super(address, "list", [], (/** @type {string[]} */ elements) =>
+            elements.map((hex) => decodeValue(fromHex(hex))),
+        );
     }
 
     /**
@@ -160,7 +187,10 @@ export class SharedText extends Sequence {
         await this.edit(() => {
             const { index, removed, inserted } = differingRange(this.value, text, caret);
             if (inserted.length <= REPLACEMENT_LIMIT) return [{ index, removed, inserted }];
-            return [{ index, removed, inserted: "" }, { index, removed: 0, inserted }];
+            return [
+                { index, removed, inserted: "" },
+                { index, removed: 0, inserted },
+            ];
         });
     }
 
@@ -177,7 +207,11 @@ export class SharedText extends Sequence {
         const wasReadOnly = field.readOnly;
         let isTyping = false;
         const onInput = () => {
-            const { index, removed, inserted } = differingRange(displayed(this.value), field.value, field.selectionEnd ?? undefined);
+            const { index, removed, inserted } = differingRange(
+                displayed(this.value),
+                field.value,
+                field.selectionEnd ?? undefined,
+            );
             const text = this.value.slice(0, index) + inserted + this.value.slice(index + removed);
             isTyping = true;
             this.set(text, index + inserted.length).catch((error) => {

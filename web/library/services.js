@@ -10,12 +10,17 @@ import { checkName, decodeValue, encodeValue, fromHex, fromUTF8 } from "./values
 export class SharedState extends KeyValue {
     /** @param {HostClient} host */
     constructor(host) {
-        super((assignments) => host.track(Promise.all(assignments.map(([key, value]) => host.call("state.set", { key, value })))));
+        super((assignments) =>
+            host.track(Promise.all(assignments.map(([key, value]) => host.call("state.set", { key, value })))),
+        );
         /** @type {import("./key-value.js").Assignment[]} */
         const received = [];
         // Those that arrive together are one change.
         const flush = () => this.confirm(received.splice(0), false);
-        host.handle("state", ({ key, value }) => received.push([fromUTF8(key), value ?? null]) === 1 && queueMicrotask(flush));
+        host.handle(
+            "state",
+            ({ key, value }) => received.push([fromUTF8(key), value ?? null]) === 1 && queueMicrotask(flush),
+        );
         host.handle("ready", () => {
             flush();
             this.markLoaded();
@@ -38,7 +43,10 @@ export class DHT {
      * @param {{ ttl?: number }} options `ttl` is in milliseconds. By default the value does not expire.
      */
     async put(key, value, { ttl } = {}) {
-        checkArgument(ttl === undefined || (Number.isSafeInteger(ttl) && ttl > 0), "ttl is a positive integer of milliseconds");
+        checkArgument(
+            ttl === undefined || (Number.isSafeInteger(ttl) && ttl > 0),
+            "ttl is a positive integer of milliseconds",
+        );
         await this.#host.call("dht.put", { key: checked(key), value: encodeValue(value), ttl });
     }
 
@@ -56,7 +64,7 @@ export class DHT {
     }
 }
 
-/** Stores values encrypted on other nodes. Each owner has its own names; `owner` is a peer's `key`, by default this node's. */
+/** Stores values encrypted on other nodes. An `owner` is a peer's `key`; the default is this node. */
 export class Vault {
     #host;
 

@@ -30,7 +30,17 @@ import { toUTF8 } from "./values.js";
  * @property {boolean} hasMedia
  */
 
-const OPTIONS = ["name", "iceServers", "iceTransportPolicy", "persist", "record", "wasm", "folder", "WebSocket", "RTCPeerConnection"];
+const OPTIONS = [
+    "name",
+    "iceServers",
+    "iceTransportPolicy",
+    "persist",
+    "record",
+    "wasm",
+    "folder",
+    "WebSocket",
+    "RTCPeerConnection",
+];
 const NAME_LIMIT = 100;
 
 /**
@@ -38,17 +48,24 @@ const NAME_LIMIT = 100;
  * @param {JoinOptions} options
  */
 export function checkOptions(link, options) {
-    if (typeof link !== "string" && !(link instanceof URL)) throw new MeshError("bad-link", "join() takes a link, as `mesh hub` prints it");
+    if (typeof link !== "string" && !(link instanceof URL))
+        throw new MeshError("bad-link", "join() takes a link, as `mesh hub` prints it");
     checkArgument(typeof options === "object" && options !== null, "the options of join() must be an object");
     for (const key of Object.keys(options)) {
         checkArgument(OPTIONS.includes(key), `join() has no option "${key}"; it has ${OPTIONS.join(", ")}`);
     }
     const { name = "", iceServers = [] } = options;
-    checkArgument(typeof name === "string" && name.length <= NAME_LIMIT, `a name is a string of at most ${NAME_LIMIT} characters`);
+    checkArgument(
+        typeof name === "string" && name.length <= NAME_LIMIT,
+        `a name is a string of at most ${NAME_LIMIT} characters`,
+    );
     checkArgument(Array.isArray(iceServers), "iceServers must be an array");
     if (!(options.RTCPeerConnection ?? globalThis.RTCPeerConnection)) {
-        throw new MeshError("no-webrtc", "there is no RTCPeerConnection here. In a browser, join from a page and allow WebRTC; "
-            + "in Node.js, pass an implementation as the option RTCPeerConnection");
+        throw new MeshError(
+            "no-webrtc",
+            "there is no RTCPeerConnection here. In a browser, join from a page and allow WebRTC; " +
+                "in Node.js, pass an implementation as the option RTCPeerConnection",
+        );
     }
 }
 

@@ -11,16 +11,25 @@ export class SharedMap extends KeyValue {
 
     /** @param {import("./address.js").Address} address */
     constructor(address) {
-        super((assignments) => address.edit(assignments.map(([key, bytes]) => (bytes ? [[key], "write", bytes] : [[], "clear", key]))));
+        super((assignments) =>
+            address.edit(assignments.map(([key, bytes]) => (bytes ? [[key], "write", bytes] : [[], "clear", key]))),
+        );
         this.#address = address;
-        address.watch("map", (/** @type {[Uint8Array, Uint8Array | null][]} */ entries) => {
-            const before = { value: this.value, keys: JSON.stringify(this.#keysWithoutValue) };
-            this.#keysWithoutValue = entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key));
-            const hasOtherKeys = JSON.stringify(this.#keysWithoutValue) !== before.keys;
-            this.confirm(entries.map(([key, bytes]) => [fromUTF8(key), bytes]), true);
-            if (hasOtherKeys && this.value === before.value) this.publish({ ...this.value });
-            this.markLoaded();
-        }, (error) => this.markFailed(error));
+        address.watch(
+            "map",
+            (/** @type {[Uint8Array, Uint8Array | null][]} */ entries) => {
+                const before = { value: this.value, keys: JSON.stringify(this.#keysWithoutValue) };
+                this.#keysWithoutValue = entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key));
+                const hasOtherKeys = JSON.stringify(this.#keysWithoutValue) !== before.keys;
+                this.confirm(
+                    entries.map(([key, bytes]) => [fromUTF8(key), bytes]),
+                    true,
+                );
+                if (hasOtherKeys && this.value === before.value) this.publish({ ...this.value });
+                this.markLoaded();
+            },
+            (error) => this.markFailed(error),
+        );
     }
 
     /** The keys that have a value or hold another CRDT. */
@@ -29,29 +38,43 @@ export class SharedMap extends KeyValue {
     }
 
     /** @param {string} key */
-    register(key) { return this.#address.child(Register, "register", key); }
+    register(key) {
+        return this.#address.child(Register, "register", key);
+    }
 
     /** @param {string} key */
-    counter(key) { return this.#address.child(Counter, "counter", key); }
+    counter(key) {
+        return this.#address.child(Counter, "counter", key);
+    }
 
     /**
      * The set under a key. The name `set` is taken by the method that writes a value.
      * @param {string} key
      */
-    setAt(key) { return this.#address.child(SharedSet, "set", key); }
+    setAt(key) {
+        return this.#address.child(SharedSet, "set", key);
+    }
 
     /** @param {string} key */
-    log(key) { return this.#address.child(Log, "log", key); }
+    log(key) {
+        return this.#address.child(Log, "log", key);
+    }
 
     /** @param {string} key */
-    list(key) { return this.#address.child(List, "list", key); }
+    list(key) {
+        return this.#address.child(List, "list", key);
+    }
 
     /** @param {string} key */
-    text(key) { return this.#address.child(SharedText, "text", key); }
+    text(key) {
+        return this.#address.child(SharedText, "text", key);
+    }
 
     /**
      * @param {string} key
      * @returns {SharedMap}
      */
-    map(key) { return this.#address.child(SharedMap, "map", key); }
+    map(key) {
+        return this.#address.child(SharedMap, "map", key);
+    }
 }

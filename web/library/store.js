@@ -24,8 +24,13 @@ export async function openMemoryStore() {
 export function toStoreError(error) {
     if (error instanceof MeshError) return error;
     if (error?.name === "QuotaExceededError" || ["ENOSPC", "EDQUOT", "EFBIG"].includes(error?.code)) {
-        return new MeshError("store-full",
-            "the storage is full, so the last changes were not saved; earlier ones are intact. Free some space and join again");
+        return new MeshError(
+            "store-full",
+            "the storage is full, so only earlier changes were saved; free some space and join again",
+        );
     }
-    return new MeshError("store-failed", `the storage failed: ${messageOf(error)}. With persist: false, a room needs none`);
+    return new MeshError(
+        "store-failed",
+        `the storage failed: ${messageOf(error)}. With persist: false, a room needs none`,
+    );
 }

@@ -54,7 +54,9 @@ function toTree(values) {
  * @param {string} name
  */
 export function field(parent, name) {
-    return (isPlainObject(parent) || Array.isArray(parent)) && Object.hasOwn(parent, name) ? /** @type {Value} */ (parent)[name] : undefined;
+    return (isPlainObject(parent) || Array.isArray(parent)) && Object.hasOwn(parent, name)
+        ? /** @type {Value} */ (parent)[name]
+        : undefined;
 }
 
 /**
@@ -82,7 +84,8 @@ export function assignments(map, path, value, merges) {
     const visit = (path, value) => {
         const key = toKey(path);
         if (!merges || !isPlainObject(value)) {
-            for (const other of keys) if (path.length === 0 || other.startsWith(`${key}/`)) result.set(other, undefined);
+            for (const other of keys)
+                if (path.length === 0 || other.startsWith(`${key}/`)) result.set(other, undefined);
         }
         if (path.length > 0) result.set(key, isPlainObject(value) ? {} : value);
         if (isPlainObject(value)) for (const [name, inner] of Object.entries(value)) visit([...path, name], inner);

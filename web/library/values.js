@@ -87,7 +87,9 @@ export function areEqual(first, second) {
  * @returns {value is Record<string, Value>}
  */
 export function isPlainObject(value) {
-    return typeof value === "object" && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value));
+    return (
+        typeof value === "object" && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value))
+    );
 }
 
 /**

@@ -12,7 +12,7 @@ export class Watchable {
     #watchers = new Set();
     /** @type {Set<() => void>} */
     #newWatchers = new Set();
-    /** @type {{ value: Current, detail: Detail | undefined, watchers: ((value: Current, detail?: Detail) => void)[] }[]} */
+    /** @type {{ value: Current, detail?: Detail, watchers: ((value: Current, detail?: Detail) => void)[] }[]} */
     #unreported = [];
     #resolveReady = () => {};
     /** @type {(error: Error) => void} */

@@ -2,7 +2,9 @@
 window.load = (name) => import(name);
 
 window.uncaught = [];
-addEventListener("error", (event) => window.uncaught.push(event.error?.stack ? `${event.message} ${event.error.stack}` : event.message));
+addEventListener("error", (event) =>
+    window.uncaught.push(event.error?.stack ? `${event.message} ${event.error.stack}` : event.message),
+);
 addEventListener("unhandledrejection", ({ reason }) => window.uncaught.push(`${reason?.message} ${reason?.stack}`));
 
 /** Joins as `window.room`, and lists its events in `window.events`. */

@@ -43,10 +43,13 @@ class Connection {
 class Tab {
     /** Runs a function in the page. Its arguments and its result travel as JSON; what it throws is thrown here. */
     async run(script, ...args) {
-        const reply = JSON.parse(await this.evaluate(`(async () => (${script})(...${JSON.stringify(args)}))().then(
+        const reply = JSON.parse(
+            await this.evaluate(`(async () => (${script})(...${JSON.stringify(args)}))().then(
             (value) => JSON.stringify({ value }),
-            (error) => JSON.stringify({ error: { message: error.message + "\\n" + error.stack, code: error.code } }))`));
-        if (reply.error) throw Object.assign(new Error(`in ${this.browser}: ${reply.error.message}`), { code: reply.error.code });
+            (error) => JSON.stringify({ error: { message: error.message + "\\n" + error.stack, code: error.code } }))`),
+        );
+        if (reply.error)
+            throw Object.assign(new Error(`in ${this.browser}: ${reply.error.message}`), { code: reply.error.code });
         return reply.value;
     }
 
@@ -62,7 +65,10 @@ class Tab {
     async load(url) {
         await this.run(() => void (window.isStale = true));
         await this.navigate(url);
-        await until(() => this.run(() => !window.isStale && document.readyState === "complete").catch(() => false), url);
+        await until(
+            () => this.run(() => !window.isStale && document.readyState === "complete").catch(() => false),
+            url,
+        );
         return this;
     }
 }
@@ -75,9 +81,13 @@ class ChromiumTab extends Tab {
         Object.assign(this, { connection, targetId, sessionId });
     }
 
-    call(method, params) { return this.connection.call(method, params, this.sessionId); }
+    call(method, params) {
+        return this.connection.call(method, params, this.sessionId);
+    }
 
-    navigate(url) { return url ? this.call("Page.navigate", { url }) : this.call("Page.reload"); }
+    navigate(url) {
+        return url ? this.call("Page.navigate", { url }) : this.call("Page.reload");
+    }
 
     async evaluate(expression) {
         const { result, exceptionDetails } = await this.call("Runtime.evaluate", { expression, awaitPromise: true });
@@ -85,9 +95,13 @@ class ChromiumTab extends Tab {
         return result.value;
     }
 
-    show() { return this.call("Page.bringToFront"); }
+    show() {
+        return this.call("Page.bringToFront");
+    }
 
-    close() { return this.connection.call("Target.closeTarget", { targetId: this.targetId }); }
+    close() {
+        return this.connection.call("Target.closeTarget", { targetId: this.targetId });
+    }
 }
 
 class FirefoxTab extends Tab {
@@ -98,9 +112,13 @@ class FirefoxTab extends Tab {
         Object.assign(this, { connection, context });
     }
 
-    call(method, params) { return this.connection.call(`browsingContext.${method}`, { context: this.context, ...params }); }
+    call(method, params) {
+        return this.connection.call(`browsingContext.${method}`, { context: this.context, ...params });
+    }
 
-    navigate(url) { return this.call(url ? "navigate" : "reload", { url, wait: "complete" }); }
+    navigate(url) {
+        return this.call(url ? "navigate" : "reload", { url, wait: "complete" });
+    }
 
     async evaluate(expression) {
         const target = { context: this.context };
@@ -109,17 +127,33 @@ class FirefoxTab extends Tab {
         return reply.result.value;
     }
 
-    show() { return this.call("activate"); }
+    show() {
+        return this.call("activate");
+    }
 
-    close() { return this.call("close"); }
+    close() {
+        return this.call("close");
+    }
 }
 
 export async function startChromium(...flags) {
     const child = new Child(process.env.CHROMIUM ?? "chromium", [
-        "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking",
-        "--disable-component-update", "--disable-extensions", "--disable-dev-shm-usage", "--no-proxy-server",
-        "--remote-debugging-port=0", "--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream",
-        "--autoplay-policy=no-user-gesture-required", `--user-data-dir=${temporaryFolder()}`, ...flags, "about:blank",
+        "--headless=new",
+        "--no-sandbox",
+        "--disable-gpu",
+        "--no-first-run",
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--disable-extensions",
+        "--disable-dev-shm-usage",
+        "--no-proxy-server",
+        "--remote-debugging-port=0",
+        "--use-fake-device-for-media-stream",
+        "--use-fake-ui-for-media-stream",
+        "--autoplay-policy=no-user-gesture-required",
+        `--user-data-dir=${temporaryFolder()}`,
+        ...flags,
+        "about:blank",
     ]);
     const connection = await Connection.open(await child.prints(/DevTools listening on (\S+)\n/));
     return {
@@ -141,11 +175,17 @@ export async function startFirefox() {
         "network.proxy.type": 0,
         "dom.ipc.processPrelaunch.enabled": false,
     };
-    writeFileSync(join(profile, "user.js"),
-        Object.entries(preferences).map(([name, value]) => `user_pref("${name}", ${value});\n`).join(""));
-    const child = new Child(process.env.FIREFOX ?? "firefox-esr",
+    writeFileSync(
+        join(profile, "user.js"),
+        Object.entries(preferences)
+            .map(([name, value]) => `user_pref("${name}", ${value});\n`)
+            .join(""),
+    );
+    const child = new Child(
+        process.env.FIREFOX ?? "firefox-esr",
         ["--headless", "--no-remote", "--remote-debugging-port", "0", "--profile", profile],
-        { env: { ...process.env, HOME: profile } });
+        { env: { ...process.env, HOME: profile } },
+    );
     const connection = await Connection.open(`${await child.prints(/BiDi listening on (\S+)\n/)}/session`);
     await connection.call("session.new", { capabilities: {} });
     return {

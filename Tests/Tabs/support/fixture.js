@@ -53,7 +53,8 @@ export class Fixture {
     /** Opens a page in "chromium" or "firefox". */
     async page(browser, url) {
         // The name stands for a page that is neither on localhost nor encrypted.
-        browsers[browser] ??= browser === "firefox" ? startFirefox() : startChromium("--host-resolver-rules=MAP insecure.test 127.0.0.1");
+        browsers[browser] ??=
+            browser === "firefox" ? startFirefox() : startChromium("--host-resolver-rules=MAP insecure.test 127.0.0.1");
         const tab = await (await browsers[browser]).open(url ?? (await this.site()).url);
         this.#tabs.add(tab);
         return tab;
@@ -70,7 +71,8 @@ export class Fixture {
     /** Opens tabs in the given browsers, and waits until each has a link to all others. */
     async linkedTabs(names, link, options = {}) {
         const tabs = [];
-        for (const browser of names) tabs.push(await this.tab(browser, link, { name: `tab ${tabs.length}`, ...options }));
+        for (const browser of names)
+            tabs.push(await this.tab(browser, link, { name: `tab ${tabs.length}`, ...options }));
         for (const tab of tabs) await tab.until((count) => window.room.status.links >= count, tabs.length - 1);
         return tabs;
     }
@@ -81,19 +83,23 @@ export class Fixture {
     }
 
     async checkPages() {
-        for (const tab of this.#tabs) assert.deepEqual(await tab.run(() => window.uncaught ?? []), [], `errors in ${tab.browser}`);
+        for (const tab of this.#tabs)
+            assert.deepEqual(await tab.run(() => window.uncaught ?? []), [], `errors in ${tab.browser}`);
     }
 
     /** The state of the tabs, for the report of a failure. */
     async describe() {
-        const lines = await Promise.all([...this.#tabs].map(async (tab) => {
-            const state = tab.run(() => {
-                const { room, events, uncaught } = window;
-                const peers = room?.peers.map(({ id, link, problem }) => [id, link, problem?.message]);
-                return { id: room?.id, status: room?.status, peers, errors: events?.error.slice(-5), uncaught };
-            });
-            return `        ${tab.browser}: ${JSON.stringify(await Promise.race([state.catch(String), sleep(5000, "no answer")]))}`;
-        }));
+        const lines = await Promise.all(
+            [...this.#tabs].map(async (tab) => {
+                const state = tab.run(() => {
+                    const { room, events, uncaught } = window;
+                    const peers = room?.peers.map(({ id, link, problem }) => [id, link, problem?.message]);
+                    return { id: room?.id, status: room?.status, peers, errors: events?.error.slice(-5), uncaught };
+                });
+                const answer = await Promise.race([state.catch(String), sleep(5000, "no answer")]);
+                return `        ${tab.browser}: ${JSON.stringify(answer)}`;
+            }),
+        );
         return lines.join("\n");
     }
 

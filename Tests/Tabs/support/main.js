@@ -10,7 +10,9 @@ const isLong = process.argv.includes("--long");
 const folder = new URL("..", import.meta.url);
 let [count, failed] = [0, 0];
 
-for (const file of readdirSync(folder).filter((name) => name.endsWith(".test.js")).sort()) {
+for (const file of readdirSync(folder)
+    .filter((name) => name.endsWith(".test.js"))
+    .sort()) {
     const { tests = {}, longTests = {} } = await import(new URL(file, folder));
     for (const [title, test] of Object.entries(isLong ? longTests : tests)) {
         const name = `${file.replace(".test.js", "")}: ${title}`;

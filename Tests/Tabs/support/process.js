@@ -28,15 +28,19 @@ export class Child {
         this.name = program;
         this.process = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], detached: true, ...options });
         this.process.on("error", (error) => (this.output += error.message));
-        for (const stream of [this.process.stdout, this.process.stderr]) stream.on("data", (text) => (this.output += text));
+        for (const stream of [this.process.stdout, this.process.stderr])
+            stream.on("data", (text) => (this.output += text));
         running.add(this);
-        this.ended = once(this.process, "exit").catch(() => {}).then(() => running.delete(this));
+        this.ended = once(this.process, "exit")
+            .catch(() => {})
+            .then(() => running.delete(this));
     }
 
     /** Waits for output that matches, and returns the first group. */
     async prints(pattern) {
         const match = await until(() => {
-            if (!running.has(this) && !pattern.test(this.output)) throw new Error(`${this.name} ended:\n${this.output}`);
+            if (!running.has(this) && !pattern.test(this.output))
+                throw new Error(`${this.name} ended:\n${this.output}`);
             return this.output.match(pattern);
         }, `${this.name} prints ${pattern}`);
         return match[1];

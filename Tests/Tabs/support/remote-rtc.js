@@ -12,11 +12,13 @@ function perform(url) {
         if (method === "create") {
             const rtc = new RTCPeerConnection(...args);
             rtc.onicecandidate = ({ candidate }) => tell(id, {}, "onicecandidate", { candidate });
-            rtc.onconnectionstatechange = () => tell(id, { connectionState: rtc.connectionState }, "onconnectionstatechange");
+            rtc.onconnectionstatechange = () =>
+                tell(id, { connectionState: rtc.connectionState }, "onconnectionstatechange");
             objects.set(id, rtc);
         } else if (method === "createDataChannel") {
             const channel = Object.assign(objects.get(id).createDataChannel(...args), { binaryType: "arraybuffer" });
-            for (const name of ["onopen", "onclose"]) channel[name] = () => tell(reply, { readyState: channel.readyState }, name);
+            for (const name of ["onopen", "onclose"])
+                channel[name] = () => tell(reply, { readyState: channel.readyState }, name);
             channel.onmessage = ({ data }) => tell(reply, {}, "onmessage", { data: [...new Uint8Array(data)] });
             objects.set(reply, channel);
         } else if (method === "send") {
@@ -43,7 +45,8 @@ export async function remoteRTCPeerConnection(t) {
     const objects = [];
     const register = (object) => objects.push(object) - 1;
     const tell = (...message) => socket.send(JSON.stringify(message), () => {});
-    const call = (id, method, ...args) => new Promise((resolve, reject) => tell(id, method, args, register({ resolve, reject })));
+    const call = (id, method, ...args) =>
+        new Promise((resolve, reject) => tell(id, method, args, register({ resolve, reject })));
     socket.on("message", (text) => {
         const [id, fields, handler, event] = JSON.parse(text);
         Object.assign(objects[id], fields)[handler]?.(event);
@@ -52,25 +55,43 @@ export async function remoteRTCPeerConnection(t) {
     return class {
         id = register(this);
 
-        constructor(configuration) { tell(this.id, "create", [configuration]); }
+        constructor(configuration) {
+            tell(this.id, "create", [configuration]);
+        }
 
         createDataChannel(...args) {
-            const channel = { readyState: "connecting", send: (bytes) => tell(id, "send", [...bytes]), close: () => call(id, "close") };
+            const channel = {
+                readyState: "connecting",
+                send: (bytes) => tell(id, "send", [...bytes]),
+                close: () => call(id, "close"),
+            };
             const id = register(channel);
             tell(this.id, "createDataChannel", args, id);
             return channel;
         }
 
-        createOffer() { return call(this.id, "createOffer"); }
+        createOffer() {
+            return call(this.id, "createOffer");
+        }
 
-        createAnswer() { return call(this.id, "createAnswer"); }
+        createAnswer() {
+            return call(this.id, "createAnswer");
+        }
 
-        setLocalDescription(description) { return call(this.id, "setLocalDescription", (this.localDescription = description)); }
+        setLocalDescription(description) {
+            return call(this.id, "setLocalDescription", (this.localDescription = description));
+        }
 
-        setRemoteDescription(description) { return call(this.id, "setRemoteDescription", (this.remoteDescription = description)); }
+        setRemoteDescription(description) {
+            return call(this.id, "setRemoteDescription", (this.remoteDescription = description));
+        }
 
-        addIceCandidate(candidate) { return call(this.id, "addIceCandidate", candidate); }
+        addIceCandidate(candidate) {
+            return call(this.id, "addIceCandidate", candidate);
+        }
 
-        close() { call(this.id, "close"); }
+        close() {
+            call(this.id, "close");
+        }
     };
 }

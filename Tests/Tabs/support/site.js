@@ -22,7 +22,11 @@ export async function serve(page, locate) {
         });
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
-    return { url: `http://localhost:${server.address().port}/`, requests, close: () => server.close().closeAllConnections() };
+    return {
+        url: `http://localhost:${server.address().port}/`,
+        requests,
+        close: () => server.close().closeAllConnections(),
+    };
 }
 
 let application;
@@ -32,8 +36,11 @@ export function installLibrary() {
     if (application) return application;
     application = temporaryFolder();
     writeFileSync(join(application, "package.json"), '{ "type": "module" }');
-    execFileSync("npm", ["install", "--offline", "--no-audit", "--no-fund", "--cache", temporaryFolder(), process.env.MESH_TARBALL],
-        { cwd: application, stdio: "pipe" });
+    execFileSync(
+        "npm",
+        ["install", "--offline", "--no-audit", "--no-fund", "--cache", temporaryFolder(), process.env.MESH_TARBALL],
+        { cwd: application, stdio: "pipe" },
+    );
     return application;
 }
 

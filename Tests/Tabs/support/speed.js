@@ -25,7 +25,11 @@ const mesh = {
         room.state.watch((values) => Object.values(values).forEach((value) => received("state", value)));
         const log = room.channel("speed").log("log");
         log.watch((entries) => entries.forEach(({ value }) => received("channel", value)));
-        return { broadcast: (value) => room.send(value), state: (value) => room.state.set(value, value), channel: (value) => log.append(value) };
+        return {
+            broadcast: (value) => room.send(value),
+            state: (value) => room.state.set(value, value),
+            channel: (value) => log.append(value),
+        };
     },
 };
 
@@ -68,21 +72,34 @@ async function measure(subject, count, result) {
     let ways;
     for (const [index, tab] of tabs.entries()) {
         ways = await tab.run(joinInPage(subject, address));
-        if (index > 0) result.links.push((await settle(() => tab.run(() => window.firstLink), Boolean, PATIENCE)) ?? Infinity);
+        if (index > 0)
+            result.links.push((await settle(() => tab.run(() => window.firstLink), Boolean, PATIENCE)) ?? Infinity);
         await sleep(500);
     }
-    await settle(() => all(() => window.links), () => false, QUIET);
+    await settle(
+        () => all(() => window.links),
+        () => false,
+        QUIET,
+    );
     for (const way of ways) {
         for (let number = 0; number < MESSAGES; number++) {
-            await tabs[number % count].run((way, number) => {
-                const value = `${window.now()} ${way} ${number}`;
-                (window.sent ??= new Set()).add(value);
-                window.senders[way](value);
-            }, way, number);
+            await tabs[number % count].run(
+                (way, number) => {
+                    const value = `${window.now()} ${way} ${number}`;
+                    (window.sent ??= new Set()).add(value);
+                    window.senders[way](value);
+                },
+                way,
+                number,
+            );
             await sleep(INTERVAL);
         }
         const due = MESSAGES * (count - 1);
-        const delays = await settle(async () => (await all((way) => window.delays[way] ?? [], way)).flat(), ({ length }) => length === due, QUIET);
+        const delays = await settle(
+            async () => (await all((way) => window.delays[way] ?? [], way)).flat(),
+            ({ length }) => length === due,
+            QUIET,
+        );
         result.ways[way] ??= { due: 0, delays: [] };
         result.ways[way].due += due;
         result.ways[way].delays.push(...delays);
@@ -97,7 +114,9 @@ function summary(values) {
     return `median ${at(0.5)} ms, 95th percentile ${at(0.95)} ms, worst ${at(1)} ms`;
 }
 
-const { values } = parseArgs({ options: { tabs: { type: "string" }, rounds: { type: "string" }, beside: { type: "string" } } });
+const { values } = parseArgs({
+    options: { tabs: { type: "string" }, rounds: { type: "string" }, beside: { type: "string" } },
+});
 const subjects = [mesh, ...(values.beside ? (await import(resolve(values.beside))).subjects : [])];
 for (const count of (values.tabs ?? "5,15").split(",").map(Number)) {
     const results = subjects.map(() => ({ links: [], ways: {} }));
@@ -109,8 +128,11 @@ for (const count of (values.tabs ?? "5,15").split(",").map(Number)) {
     }
     for (const [index, { links, ways }] of results.entries()) {
         console.log(`${subjects[index].name}, ${count} tabs`);
-        console.log(`    first link: ${summary(links)}; ${links.filter(Number.isFinite).length} of ${links.length} linked`);
-        for (const [way, { due, delays }] of Object.entries(ways)) console.log(`    ${way}: ${summary(delays)}; ${delays.length} of ${due} delivered`);
+        console.log(
+            `    first link: ${summary(links)}; ${links.filter(Number.isFinite).length} of ${links.length} linked`,
+        );
+        for (const [way, { due, delays }] of Object.entries(ways))
+            console.log(`    ${way}: ${summary(delays)}; ${delays.length} of ${due} delivered`);
     }
 }
 process.exit();

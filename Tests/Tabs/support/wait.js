@@ -21,6 +21,9 @@ export function until(read, what = read) {
 
 /** Waits until `read` returns `expected`. */
 export function untilEqual(read, expected, what = read) {
-    return poll(read, (value) => isDeepStrictEqual(value, expected),
-        (value) => `${what}\nis ${value}\nand not ${inspect(expected, { depth: 5 })}`);
+    return poll(
+        read,
+        (value) => isDeepStrictEqual(value, expected),
+        (value) => `${what}\nis ${value}\nand not ${inspect(expected, { depth: 5 })}`,
+    );
 }
