@@ -4,7 +4,7 @@ enum ModuleGraph {
     static let pure: [String] = [
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
-        "MeshSignalling", "MeshRoom",
+        "MeshSignalling", "MeshPortable", "MeshRoom",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
@@ -15,6 +15,7 @@ enum ModuleGraph {
         "HistoryCheckers": ["MeshCore", "Simulator"],
         "Scenarios": ["MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers"],
         "MeshCryptography": ["MeshCore"],
+        "MeshPortable": ["MeshCore", "MeshCryptography"],
         "MeshOverlay": ["MeshCore", "MeshCryptography"],
         "MeshDHT": ["MeshCore", "MeshCryptography"],
         "MeshVault": ["MeshCore", "MeshCryptography"],
