@@ -9,10 +9,13 @@ public struct Conflict: Hashable, Sendable, CustomStringConvertible {
     public let column: String?
     /// The losing value, or the values of the deleted row in column order.
     public let lost: [SQLValue]
+    /// What happened to the row, if it was not deleted.
+    package var explanation: String?
 
     public var description: String {
         let row = "\(table) \(key.map { $0.description }.joined(separator: ", "))"
         let value = lost.map { $0.description }.joined(separator: ", ")
+        if let explanation { return "\(row): \(explanation)\(lost.isEmpty ? "" : "; it held \(value)")" }
         return column.map { "\(row): \($0) was also \(value)" } ?? "\(row): deleted, but changed to \(value)"
     }
 }

@@ -92,6 +92,6 @@ extension SharedDatabase {
     /// Writes a copy of the database to a new file, from which another replica can start.
     public func copy(to path: String) throws(TablesError) {
         try flushBookkeeping()
-        try connection.run("VACUUM INTO ?", [SQLValue(path)])
+        try connection.backUp(to: path)
     }
 }

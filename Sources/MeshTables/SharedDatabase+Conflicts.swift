@@ -10,8 +10,11 @@ extension SharedDatabase {
     }
 
     /// Replaces the winning value with the losing one, or inserts a deleted row again.
+    ///
+    /// A conflict without a value is only dismissed.
     @_optimize(none)
     public func restore(_ conflict: Conflict) throws {
+        guard !conflict.lost.isEmpty else { return try dismiss(conflict) }
         let found = try withCurrentState { sharedTable(named: conflict.table)?.layout }
         guard let layout = found else { throw TablesError.noTable(conflict.table) }
         try write { database in
@@ -68,6 +71,9 @@ extension SharedDatabase {
                 guard table.columns[column].presence == .present else { continue }
                 let (name, lost) = (table.columns[column].names.current, try value(of: loser, in: row.state))
                 open.append(Conflict(id: id, table: table.name, key: key, column: name, lost: [lost]))
+            } else if found[4] == .null {
+                open.append(
+                    Conflict(id: id, table: table.name, key: key, column: nil, lost: [], explanation: found[3].string))
             } else if let insertion = row.state.insertion, insertion.rank == .write,
                 insertion.version.stamp > version.stamp
             {
@@ -82,7 +88,9 @@ extension SharedDatabase {
                             values[field.id] ?? fallback, origin: values[Self.originOffset + field.id], field))
                 }
                 for (index, value) in zip(layout.key, key) { lost[index] = value }
-                open.append(Conflict(id: id, table: table.name, key: key, column: nil, lost: lost))
+                open.append(
+                    Conflict(id: id, table: table.name, key: key, column: nil, lost: lost, explanation: found[3].string)
+                )
             }
         }
         return (open, resolved)
@@ -170,6 +178,20 @@ extension SharedDatabase {
     func recordLostRow(_ values: [SQLValue?], _ row: Row, state: RowState = RowState(), isReplaced: Bool = false)
         throws(TablesError)
     {
+        let now = WriteVersion(stamp: isReplaced ? Self.never : transaction.latest, author: author)
+        try recordConflict(row, column: .null, lost: .blob(Self.encodeLostRow(values, state: state)), now)
+    }
+
+    /// The timestamp of a conflict that no later insertion resolves.
+    private static var never: HybridLogicalClock.Stamp { HybridLogicalClock.Stamp(.max >> 1) }
+
+    /// Records a conflict of a row that was not deleted; the explanation takes the place of the column.
+    func recordConflict(_ row: Row, explanation: String, lost: Bytes? = nil) throws(TablesError) {
+        let version = WriteVersion(stamp: Self.never, author: author)
+        try recordConflict(row, column: SQLValue(explanation), lost: lost.map { .blob($0) } ?? .null, version)
+    }
+
+    static func encodeLostRow(_ values: [SQLValue?], state: RowState = RowState()) -> Bytes {
         var writer = WireWriter()
         for id in values.indices {
             guard let origin = state.winner(.value, id)?.tag, origin != 0 else { continue }
@@ -181,9 +203,7 @@ extension SharedDatabase {
             writer.number(id)
             value.encode(into: &writer)
         }
-        let now = WriteVersion(
-            stamp: isReplaced ? HybridLogicalClock.Stamp(.max >> 1) : transaction.latest, author: author)
-        try recordConflict(row, column: .null, lost: .blob(Bytes(writer.take())), now)
+        return Bytes(writer.take())
     }
 
     private func recordConflict(_ row: Row, column: SQLValue, lost: SQLValue, _ version: WriteVersion)

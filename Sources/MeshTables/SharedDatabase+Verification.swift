@@ -144,7 +144,7 @@ extension SharedDatabase {
         }
         let names = layout.fields.map { $0.name } + generated
         let order = names.indices.sorted { names[$0].folded < names[$1].folded }
-        try connection.rows("SELECT \(names.quotedList) \(source)") { row in
+        try connection.rows("SELECT \(layout.definition.selection(names)) \(source)") { row in
             let values = row.row
             guard !layout.key.contains(where: { values[$0] == .null }) else { return }
             var digest = Digest()

@@ -50,6 +50,31 @@ extension ChangeCollector {
         }
     }
 
+    /// Gives their origins back to the deleted rows that were inserted again with their ids, as an undo does.
+    func identifyReinsertedRows(of table: Table) throws(TablesError) {
+        guard let rows = touched[table.id], let layout = table.layout,
+            case let indices = rows.touches.indices.filter({
+                rows.touches[$0].insertion != nil && rows.touches[$0].origin == nil && rows.touches[$0].formerKey == nil
+            }), !indices.isEmpty, try database.hasOrigins(table)
+        else { return }
+        for index in indices {
+            let key = rows.touches[index].key
+            let deleted = try database.rows(firstNumbered: key[0], of: table).filter { !$0.state.isAlive }
+            guard !deleted.isEmpty, try database.shownRow(key, of: table) == nil,
+                let values = try database.connection.row(key, layout)
+            else { continue }
+            for row in deleted where row.shownKey == nil && !row.wasDuplicate {
+                guard try database.key(of: row) == key else { continue }
+                let cells = layout.cells.filter { values[$0] != .null }
+                let equal = cells.count { row[shown: layout.fields[$0].id] == .some(values[$0]) }
+                guard equal > 0, equal * 2 >= cells.count, let origin = try row.id.parts(count: 1).origins.first else {
+                    continue
+                }
+                rows.setOrigin(origin, at: index)
+            }
+        }
+    }
+
     /// Adds origins to this database's references to the tables that are shared later than their children.
     @_optimize(none)
     func identifyParents(of table: Table, _ layout: TableLayout) throws(TablesError) {

@@ -16,6 +16,8 @@ final class ChangeCollector {
         var convertedColumns: [Int] = []
         /// The record that the table had under another primary key.
         var former: Table?
+        /// The version of the changes without a note, if the original of this file may have sent them too.
+        var unnotedVersion: WriteVersion?
     }
 
     let database: SharedDatabase
@@ -28,6 +30,8 @@ final class ChangeCollector {
     private(set) var currentRow: (table: Table, values: [SQLValue])?
     /// Whether that row was changed by a rebuild, which may have copied it before remote changes arrived.
     private var isRebuilt: Bool = false
+    /// Whether triggers have noted all that happened to that row.
+    private var isFullyNoted: Bool = true
     /// By table ID: whether all rows were touched; `nil` until it is needed.
     private var isWhollyTouched: [Int64: Bool] = [:]
     private var tablesWithDeletions: Set<Int64> = []
@@ -53,6 +57,7 @@ final class ChangeCollector {
     func collect() throws(TablesError) {
         for table in database.tables where table.layout?.hasAutomaticIDs == true {
             try identifyMovedRows(of: table)
+            try identifyReinsertedRows(of: table)
             try identifyReusedIDs(of: table)
         }
         for table in database.tables {
@@ -113,9 +118,23 @@ final class ChangeCollector {
 
     /// Prepares for the entries of one row.
     func begin(_ touch: TouchedRows.Touch, of table: Table) {
-        version = database.version(isInherited: touch.isInherited)
+        let migration = migrations[table.id]
+        let unnotedVersion = touch.isNoted ? nil : migration?.unnotedVersion
+        version = unnotedVersion ?? database.version(isInherited: touch.isInherited)
+        isFullyNoted = touch.isNoted && migration?.hasLostTriggers != true
         inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
         isRebuilt = !touch.isNoted && migrations[table.id]?.wasUnshared == false && !database.transaction.isUpgrade
+    }
+
+    /// Adds the entries of an inserted or updated row to the next batch.
+    private func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey?) throws(TablesError) {
+        if version.author != database.author {
+            try database.recordInherited(entries, of: row, version: version)
+        }
+        if !isFullyNoted, entries.contains(where: { $0.rank == .write }) {
+            database.transaction.hasUnnotedChanges = true
+        }
+        try database.write(entries, to: row, predecessor: predecessor)
     }
 
     private func collect(
@@ -125,7 +144,7 @@ final class ChangeCollector {
         begin(touch, of: table)
         let (shown, unshown) = stored
         guard let values else {
-            guard let shown else { return }
+            guard let shown else { return try database.recordUndoneInsertion(touch, of: table) }
             try delete(shown)
             return try deleteParkedCopies(of: shown)
         }
@@ -183,6 +202,7 @@ final class ChangeCollector {
         {
             try database.recordLostRow(row.shown, row)
         }
+        if !row.table.isAppendOnly { try LateRename.listHiddenWrites(of: row, in: database) }
         row.shownKey = nil
         if row.table.isAppendOnly {
             try revert(row, key)
@@ -245,7 +265,7 @@ final class ChangeCollector {
             try database.recordLostRow(try database.values(of: row.state, row.table), row, isReplaced: true)
         }
         let isConcurrent = isKnown && (row.state.isAlive || isPreexisting)
-        try database.write(entries, to: row, predecessor: predecessor)
+        try write(entries, to: row, predecessor: predecessor)
         if isConcurrent { database.transaction.markChanged(row) }
         if isPreexisting { try database.deleteIfDeletedBefore(row) }
         try database.save(row)
@@ -261,7 +281,11 @@ final class ChangeCollector {
             let (field, new) = (layout.fields[index], values[index])
             let old = row[shown: field.id]
             if let fill = migration?.newColumns[field.id] {
+                // The first values of a column count once anyway, and a late rename looks for them by their author.
+                let rowVersion = version
+                if version == migration?.unnotedVersion, !isFullyNoted { version = database.version() }
                 try addFill(new, fill, field, row, to: &entries)
+                version = rowVersion
             } else if old == .some(new) {
                 if migration?.convertedColumns.contains(field.id) == true {
                     try settleType(of: new, field, row, &entries)
@@ -287,7 +311,7 @@ final class ChangeCollector {
             isChanged = true
         }
         let predecessor = predecessor == row.id ? nil : predecessor
-        if !entries.isEmpty || predecessor != nil { try database.write(entries, to: row, predecessor: predecessor) }
+        if !entries.isEmpty || predecessor != nil { try write(entries, to: row, predecessor: predecessor) }
         if isReverted { try database.recordLostRow(row.shown, row) }
         if isChanged { try database.save(row) }
     }

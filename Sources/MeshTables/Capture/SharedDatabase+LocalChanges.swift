@@ -24,14 +24,11 @@ extension SharedDatabase {
             try collector.followConvertedKeys(of: table)
             let migration = migrations[table.id] ?? ChangeCollector.Migration()
             let hasOtherColumns = !migration.newColumns.isEmpty || !migration.convertedColumns.isEmpty
-            let notedCount = touched.touches.count
             for key in try differingKeys(of: table, includesAll: hasOtherColumns) { touched.add(key) }
-            if transaction.inheritance != nil, migration.hasLostTriggers, !migration.isFirstShare,
-                touched.touches.count > notedCount
-            {
-                notify(
-                    "\(table.name) was rebuilt in this copied or restored file; "
-                        + "changes after the rebuild count twice if the original has sent them too")
+            // A note from after the restore shows that the table lost its triggers only then.
+            let version = try takeUnnotedVersion(of: table)
+            if !migration.isFirstShare, !touched.touches.contains(where: { $0.isNoted && !$0.isInherited }) {
+                collector.migrations[table.id]?.unnotedVersion = version
             }
         }
         try collector.collect()

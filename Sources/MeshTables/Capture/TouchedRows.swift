@@ -8,6 +8,8 @@ final class TouchedRows {
         var origin: UInt64?
         /// Identifies the insertion that gave a row this key; `nil` if none was noted.
         var insertion: UInt64?
+        /// Whether that insertion was noted before this file was copied or restored.
+        var isInsertionInherited: Bool = false
         var wasDeleted: Bool = false
         /// Whether only its values suggest that the row has replaced another with its id.
         var isPresumedReplaced: Bool = false
@@ -86,6 +88,7 @@ final class TouchedRows {
             // An application that saves a new row again, as `REPLACE` does, has not chosen its id.
             touches[index].origin = origin ?? touches[index].origin
             (touches[index].insertion, touches[index].formerKey) = (tag, nil)
+            touches[index].isInsertionInherited = isInherited
         case .keyChange:
             let formerKey = self[lastUpdatedKey].flatMap { $0.formerKey ?? ($0.insertion == nil ? $0.key : nil) }
             (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (nil, tag, formerKey)

@@ -20,6 +20,8 @@ struct ParentChange {
     var orphan: Row.Reference?
     /// Whether the row was parked or has returned, which only concerns tables that were never shared.
     var isParking: Bool = false
+    /// The shared row whose change this is, or has caused this one.
+    var row: Row?
 
     init(_ table: TableDefinition, old: [SQLValue], new: [SQLValue]?, context: SyncProgress?) {
         (self.table, self.old, self.new, self.context) = (table, old, new, context)
@@ -221,8 +223,11 @@ extension SharedDatabase {
             }
             if refused.count == pending.count {
                 for (action, reason) in refused {
-                    notify(
-                        "the row \(action.locator.listed) of \(child.name) could not follow \(key.parent): \(reason)")
+                    let name = "the row \(action.locator.listed) of \(child.name)"
+                    notify("\(name) could not follow \(key.parent): \(reason)")
+                    guard let parent = action.cause.row, action.cause.new != nil else { continue }
+                    let old = action.cause.table.key.map { action.cause.old[$0] }.listed
+                    try recordConflict(parent, explanation: "\(name) still refers to \(old): \(reason)")
                 }
                 break
             }
@@ -241,7 +246,7 @@ extension SharedDatabase {
         }
         var change = ParentChange(child, old: action.values, new: new, context: action.cause.context)
         (change.isRenumbering, change.isLocal) = (action.cause.isRenumbering, action.cause.isLocal || shared != nil)
-        change.isParking = action.cause.isParking
+        (change.isParking, change.row) = (action.cause.isParking, action.cause.row)
         guard let shared, let layout = shared.layout else { return change }
         let childKey = layout.key(of: action.values)
         // The statement may have run without the capture triggers.

@@ -182,6 +182,7 @@ extension SharedDatabase {
         try join(entries, into: row)
         if row.remoteContext == nil || entries.first?.kind == .deletion { row.remoteContext = context }
         transaction.markChanged(row)
+        try confirmInherited(entries, of: row)
         guard entries.first?.rank == .preexisting else { return }
         // The sender, or the database that gave it a snapshot, may have freed the deletion.
         if entries[0].kind == .insertion, !row.state.isAlive { try write(row.state.entries, to: row) }

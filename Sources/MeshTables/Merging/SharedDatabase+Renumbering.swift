@@ -108,7 +108,14 @@ extension SharedDatabase {
         var claims: [(row: Row, version: WriteVersion)] = []
         for row in rows {
             let claim = row.state.winner(.number, Entry.wholeRow) ?? row.state.insertion
-            claims.append((row, try row.id.parts(count: 1).origins.isEmpty ? .none : claim?.version ?? .none))
+            var version = claim?.version ?? .none
+            // A restored file may have sent its copy of a row in the name of the original, whose row keeps the id.
+            let isCopy = rows.contains { other in
+                guard claim?.isUnnotedInsertion == true, let rival = other.state.insertion else { return false }
+                return rival.isUnnotedInsertion && rival.version.author == version.author && rival.version > version
+            }
+            if isCopy { version.stamp = .limit }
+            claims.append((row, try row.id.parts(count: 1).origins.isEmpty ? .none : version))
         }
         return claims.sorted {
             $0.version == $1.version ? $0.row.id.value.precedes($1.row.id.value) : $0.version < $1.version

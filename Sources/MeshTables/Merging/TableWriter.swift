@@ -342,6 +342,7 @@ final class TableWriter {
         guard isParent else { return }
         let old = shownValues(of: row)
         var change = ParentChange(layout.definition, old: old, new: values, context: row.remoteContext)
+        change.row = row
         change.isRenumbering = values.map { layout.key(of: $0) != row.shownKey } == true && !successors.contains(row.id)
         if layout.hasAutomaticIDs, values == nil { change.origin = try row.id.parts(count: 1).origins.first ?? 0 }
         parentChanges.append(change)

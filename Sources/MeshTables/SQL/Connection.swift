@@ -151,6 +151,22 @@ import MeshCore
         if used > 8 << 20 { _ = unsafe sqlite3_db_release_memory(handle) }
     }
 
+    /// Copies the database page by page to a new file.
+    ///
+    /// `VACUUM INTO` of SQLite 3.40 damages unique indices of a table without a rowid that has a descending key.
+    func backUp(to path: String) throws(TablesError) {
+        let (target, statement) = (try Connection(path), "copy to \(path)")
+        guard try target.integer("PRAGMA page_count") == 0 else {
+            throw .sqlite(code: SQLITE_ERROR, "output file already exists", statement: statement)
+        }
+        guard let backup = unsafe sqlite3_backup_init(target.handle, "main", handle, "main") else {
+            throw unsafe TablesError(sqlite3_errcode(target.handle), target.handle, statement)
+        }
+        let code = unsafe sqlite3_backup_step(backup, -1)
+        _ = unsafe sqlite3_backup_finish(backup)
+        guard code == SQLITE_DONE else { throw unsafe TablesError(code, target.handle, statement) }
+    }
+
     /// Rolls back the open transaction, if any.
     func rollBack() { if !isIdle { try? run("ROLLBACK") } }
 }

@@ -35,6 +35,29 @@ struct LateRename {
 
     // MARK: - Columns
 
+    /// Lists the writes that a deleted row has never shown, if only because a renamed column may count as new.
+    static func listHiddenWrites(of row: Row, in database: SharedDatabase) throws(TablesError) {
+        let table = row.table
+        for entry in row.state.entries where entry.kind == .value && entry.isLive && entry.rank == .write {
+            guard [.dropped, .awaited].contains(table.columns[entry.column].presence), entry.value != .null,
+                row[shown: entry.column] != .some(entry.value)
+            else { continue }
+            var unconfirmed: [Int] = []
+            for id in table.presentColumns where try LateRename(id, of: table, in: database) != nil {
+                unconfirmed.append(id)
+            }
+            let position = table.records[entry.column].position
+            guard let id = unconfirmed.first(where: { table.records[$0].position == position }) ?? unconfirmed.first
+            else { return }
+            var values = try database.values(of: row.state, table)
+            values[id] = .some(try database.value(of: entry, in: row.state))
+            let (name, former) = (table.columns[id].names.current, table.columns[entry.column].names.current)
+            try database.recordConflict(
+                row, explanation: "deleted without having shown \(former), which may be \(name) renamed",
+                lost: SharedDatabase.encodeLostRow(values))
+        }
+    }
+
     /// Returns the entries that turn the first value of a cell into a change of what it held before.
     ///
     /// - Parameters:

@@ -161,7 +161,6 @@ extension SharedDatabase {
                     }
                 let id = known ?? table.add(TableDescription.Column(names: names, presence: .present))
                 ids[index] = id
-                try storeDefault(of: column, in: definition)
                 if table.wasCaptured { migration.newColumns[id] = try fill(of: column, in: definition) }
                 if table.wasCaptured { table.records[id].addTime = HybridLogicalClock.Stamp(wall: wallClock()) }
                 if table.wasCaptured, known != nil { table.isBehind = true }
@@ -179,34 +178,13 @@ extension SharedDatabase {
         return migration
     }
 
-    /// Stores the default of a text column in the older rows that SQLite misreads, as any write to them would.
-    ///
-    /// SQLite 3.40 reads a default of `TRUE` or `FALSE` as an integer there, which fails its own `integrity_check` and
-    /// which no statement could store in another database.
-    @_optimize(none)
-    private func storeDefault(of column: TableDefinition.Column, in table: TableDefinition) throws(TablesError) {
-        guard column.affinity == .text, let sql = column.defaultValue?.folded,
-            sql.includes("true") || sql.includes("false")
-        else { return }
-        let name = quoted(column.name)
-        let update = RowStatement(
-            "UPDATE", "main.\(quoted(table.name)) SET \(name) = \(name) WHERE typeof(\(name)) = 'integer'")
-        do throws(TablesError) {
-            guard try runSilently(update, []) else { return }
-            notify("\(table.name).\(column.name): stored the default as text in the rows where SQLite read an integer")
-        } catch {
-            guard let reason = error.rejection else { throw error }
-            notify("\(table.name).\(column.name): SQLite may read the default as an integer, unlike peers: \(reason)")
-        }
-    }
-
     private func newToken() -> UInt64 { .random(in: 0..<(1 << 28)) }
 
     private func fill(
         of column: TableDefinition.Column, in table: TableDefinition
     ) throws(TablesError) -> (declared: SQLValue, frequent: SQLValue) {
         let query = """
-            SELECT value FROM (SELECT \(quoted(column.name)) COLLATE BINARY AS value
+            SELECT value FROM (SELECT \(column.selection) COLLATE BINARY AS value
                 FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1000)
             GROUP BY 1 ORDER BY count(*) DESC LIMIT 1
             """

@@ -45,6 +45,18 @@ struct TableDefinition {
         let isNotNull: Bool
         /// The default value as SQL.
         let defaultValue: String?
+
+        /// The SQL that reads the column.
+        ///
+        /// In rows that are older than a text column, SQLite 3.40 reads a default of `TRUE` or `FALSE` as an integer.
+        /// No statement could store that in another database, and any update of the row turns it into text.
+        var selection: String {
+            guard affinity == .text, let sql = defaultValue?.folded, sql.includes("true") || sql.includes("false")
+            else {
+                return quoted(name)
+            }
+            return "iif(typeof(\(quoted(name))) = 'integer', CAST(\(quoted(name)) AS TEXT), \(quoted(name)))"
+        }
     }
 
     let name: String
@@ -124,6 +136,11 @@ struct TableDefinition {
     }
 
     var keyNames: [String] { key.map { columns[$0].name } }
+
+    /// Returns the SQL that reads some columns.
+    func selection(_ names: [String]) -> String {
+        names.map { name in columns.first { $0.name == name }?.selection ?? quoted(name) }.joined(separator: ", ")
+    }
 
     /// An SQL condition that compares the key with parameters.
     var keyCondition: String { condition(on: keyNames, comparedAs: key) }

@@ -50,7 +50,7 @@ final class TableLayout {
         self.cells = names.indices.filter { !definition.key.contains($0) }
         self.quotedName = "main.\(quoted(definition.name))"
         self.keyCondition = definition.keyCondition
-        self.selectAll = "SELECT \(names.quotedList) FROM \(quotedName)"
+        self.selectAll = "SELECT \(definition.selection(names)) FROM \(quotedName)"
         self.selectRow = "\(selectAll) WHERE \(keyCondition)"
         self.insertion = "INTO \(quotedName) (\(names.quotedList)) VALUES (\(placeholders(names.count)))"
     }
@@ -72,7 +72,7 @@ final class TableLayout {
 
     /// The query for some columns of all rows in key order, in which each database appends to its indices.
     func select(_ names: [String]) -> String {
-        "SELECT \(names.quotedList) FROM \(quotedName) ORDER BY \(definition.keyNames.quotedList)"
+        "SELECT \(definition.selection(names)) FROM \(quotedName) ORDER BY \(definition.keyNames.quotedList)"
     }
 
     func key(of values: [SQLValue]) -> [SQLValue] { key.map { values[$0] } }

@@ -56,6 +56,32 @@ extension SharedDatabase {
         try storedRows(at: key, of: table).shown
     }
 
+    /// Whether a table with automatic ids has stored any row with an origin.
+    func hasOrigins(_ table: Table) throws(TablesError) -> Bool {
+        for case let source? in [connection, overlay]
+        where try source.hasRows("SELECT 1 FROM mesh_rows WHERE t = ? AND k > x'' LIMIT 1", [table.sqlID]) {
+            return true
+        }
+        return false
+    }
+
+    /// Returns the rows with an origin for which SQLite chose an id.
+    func rows(firstNumbered id: SQLValue, of table: Table) throws(TablesError) -> [Row] {
+        var writer = WireWriter()
+        id.encode(into: &writer)
+        let start = writer.take()
+        let bounds = [start, start + repeatElement(0xff, count: 11)].map { SQLValue.blob(Bytes($0)) }
+        var rows: [Row] = []
+        for case let source? in [connection, overlay] {
+            for found in try source.all(
+                "SELECT k FROM mesh_rows WHERE t = ? AND k > ? AND k < ?", [table.sqlID] + bounds)
+            {
+                rows.append(try row(EncodedKey(found[0]), of: table))
+            }
+        }
+        return rows
+    }
+
     /// Visits the stored rows of a table; the closure must not save any.
     func forEachRow(of table: Table, _ body: (Row) throws(TablesError) -> Void) throws(TablesError) {
         let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ?"

@@ -55,6 +55,7 @@ extension SharedDatabase {
             do throws(TablesError) {
                 try catchUp(peer: peer)
                 let result = try body()
+                try reviewInheritedRows()
                 try project()
                 try publish()
                 try saveRowCounts()
@@ -93,6 +94,7 @@ extension SharedDatabase {
         try loadProgress()
         if try !isOriginal(peer: peer) { try renewAuthor() }
         try collectLocalChanges(after: isLoaded ? [:] : try followMigrations())
+        try deferInheritance()
         transaction.earlierProgress = transaction.progress
         try applyBuffered()
         try project()
@@ -103,7 +105,8 @@ extension SharedDatabase {
         try journal?.commit()
         // Notes have the time of the system clock. A file that replaces this one cannot have older ones of its own.
         let time = max(transaction.lastNoteTime ?? 0, Self.systemTime().nanoseconds / 1_000_000 - 1)
-        sidecar.advance(to: transaction.progress[author], noteTime: time)
+        sidecar.advance(
+            to: transaction.progress[author], noteTime: time, hasUnnotedChanges: transaction.hasUnnotedChanges)
         notices = Array((notices + transaction.notices).suffix(Self.noticeLimit))
         transaction.notices = []
     }

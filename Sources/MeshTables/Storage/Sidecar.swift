@@ -14,6 +14,8 @@ struct Sidecar {
         var stamp: HybridLogicalClock.Stamp = .zero
         /// The Unix time in milliseconds up to which notes were collected here.
         var noteTime: Int64 = 0
+        /// The timestamp of the last batch with changes that a migration made without notes.
+        var unnotedStamp: HybridLogicalClock.Stamp = .zero
     }
 
     /// The absolute path of the database; empty if it has no file.
@@ -68,11 +70,13 @@ struct Sidecar {
         guard numbers.count >= 4 else { return }
         content?.stamp = HybridLogicalClock.Stamp(numbers[2])
         content?.noteTime = Int64(truncatingIfNeeded: numbers[3])
+        content?.unnotedStamp = HybridLogicalClock.Stamp(numbers[numbers.count > 4 ? 4 : 2])
     }
 
-    mutating func advance(to stamp: HybridLogicalClock.Stamp, noteTime: Int64) {
+    mutating func advance(to stamp: HybridLogicalClock.Stamp, noteTime: Int64, hasUnnotedChanges: Bool) {
         guard var new = content else { return }
         (new.stamp, new.noteTime) = (stamp, noteTime)
+        if hasUnnotedChanges { new.unnotedStamp = stamp }
         if new != content { save(new) }
     }
 
@@ -80,8 +84,9 @@ struct Sidecar {
     mutating func save(_ new: Content) {
         content = new
         guard !database.isEmpty else { return }
-        var text = Array("\(new.token) \(new.inode) \(new.stamp.rawValue) \(new.noteTime)".utf8)
-        text += repeatElement(UInt8(ascii: " "), count: 84 - text.count)
+        let numbers = "\(new.token) \(new.inode) \(new.stamp.rawValue) \(new.noteTime) \(new.unnotedStamp.rawValue)"
+        var text = Array(numbers.utf8)
+        text += repeatElement(UInt8(ascii: " "), count: 105 - text.count)
         let file = unsafe open(database + "-mesh", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         isStale = unsafe file < 0 || write(file, text, text.count) != text.count
         if file >= 0 { _ = close(file) }
@@ -101,10 +106,15 @@ extension SharedDatabase {
 
     func renewAuthor() throws(TablesError) {
         let former = author
+        // A sidecar file that is ahead of its database tells what the original did after the backup.
+        var original = try connection.setting("opening").integer == sidecar.content?.token ? sidecar.content : nil
+        if let stamp = original?.stamp, stamp <= transaction.progress[former] { original = nil }
         try takeNewAuthor()
         if former.rawValue > 0 {
             let stamp = HybridLogicalClock.Stamp(transaction.latest.rawValue + 1)
-            transaction.inheritance = (sidecar.inheritedUntil, WriteVersion(stamp: stamp, author: former))
+            transaction.inheritance = Transaction.Inheritance(
+                until: sidecar.inheritedUntil, version: WriteVersion(stamp: stamp, author: former),
+                includesUnnoted: original?.unnotedStamp ?? .limit > transaction.progress[former])
             notify("the file was copied, moved or restored, and now writes as \(author) instead of \(former)")
         }
     }

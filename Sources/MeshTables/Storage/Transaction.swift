@@ -2,6 +2,16 @@ import MeshCore
 
 /// What a ``SharedDatabase`` knows and has yet to do within one transaction.
 final class Transaction {
+    /// What a copy or a backup knows about the changes that it has in common with its original.
+    struct Inheritance {
+        /// The Unix time in milliseconds up to which the notes are the original's.
+        let until: Int64
+        /// The version that their changes get.
+        let version: WriteVersion
+        /// Whether the original may also have sent changes that have no notes.
+        let includesUnnoted: Bool
+    }
+
     /// Whether the transaction only reads the file, and writes its bookkeeping to the ``Journal``.
     var isDeferred: Bool = false
     /// Whether a deferred transaction has met work that needs the write lock.
@@ -19,9 +29,16 @@ final class Transaction {
     /// The next batch and its version.
     var draft: ChangeWriter = ChangeWriter()
     var version: WriteVersion?
-    /// If the file turned out to be a copy or a backup: the Unix time in milliseconds up to which its notes are the
-    /// original's, and the version that their changes get.
-    var inheritance: (until: Int64, version: WriteVersion)?
+    /// Set if the file turned out to be a copy or a backup.
+    var inheritance: Inheritance?
+    /// Whether inherited changes wait for their confirmation; `nil` until it is needed.
+    var hasInheritedRows: Bool?
+    /// Whether one of them was added.
+    var reviewsInheritedRows: Bool = false
+    /// The origins of inherited rows that were duplicates, and of the rows that have taken their place.
+    var replacedOrigins: [UInt64: UInt64] = [:]
+    /// Whether the batch has changes that a migration made without notes.
+    var hasUnnotedChanges: Bool = false
     /// The Unix time in milliseconds of the last collected note.
     var lastNoteTime: Int64?
 

@@ -146,11 +146,18 @@ import Testing
         try computers.expect("SELECT count(*), count(p.id) FROM t LEFT JOIN t AS p ON p.id = t.parent", "2|0")
     }
 
-    @Test func `A text column whose default is TRUE has equal values in old and new rows`() throws {
+    @Test func `A text column whose default is TRUE is shared without rewriting its older rows`() throws {
         let computers = try Computers("CREATE TABLE t (id PRIMARY KEY)", ["t"])
         try computers.run("a", "INSERT INTO t VALUES (1)")
         for name in ["a", "b"] { try computers.run(name, "ALTER TABLE t ADD done TEXT DEFAULT TRUE") }
-        try computers.expect("SELECT quote(done), (SELECT * FROM pragma_integrity_check) FROM t", "'1'|ok")
+        let before = computers.text("a", "SELECT quote(done) FROM t")
+        try computers.expect("SELECT done FROM t", "1")
+        #expect(computers.text("a", "SELECT quote(done) FROM t") == before)
+        #expect(try computers["a"].digests().tables == computers["b"].digests().tables)
+        computers.advanceClock(by: .seconds(120))
+        try computers.run("b", "ALTER TABLE t ADD other; UPDATE t SET done = 'no'")
+        try computers.expect("SELECT done FROM t", "no")
+        #expect(try computers["a"].conflicts.isEmpty)
     }
 
     @Test(arguments: ["new.id", "old.id"])
@@ -176,6 +183,25 @@ import Testing
             try computers.run(name, "INSERT INTO t (name) VALUES (''); REPLACE INTO t VALUES (1, '\(name)')")
         }
         try computers.expect("SELECT name FROM t ORDER BY 1", "a b")
+    }
+
+    @Test func `A row that is deleted and inserted again stays apart from that of another computer`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, name)", ["t"])
+        for name in ["a", "b"] {
+            try computers.commit(name, "INSERT INTO t (name) VALUES ('\(name)')")
+            try computers.commit(name, "DELETE FROM t")
+            try computers.commit(name, "INSERT INTO t VALUES (1, '\(name)')")
+        }
+        try computers.expect("SELECT name FROM t ORDER BY 1", "a b")
+    }
+
+    @Test func `A row of an unshared table that cannot follow a renumbering is listed`() throws {
+        let pals = "CREATE TABLE pal (x REFERENCES t, y REFERENCES t, CHECK (x < y))"
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, name); \(pals)", ["t"])
+        try computers.commit("a", "INSERT INTO t (name) VALUES ('ann')")
+        try computers.commit("b", "INSERT INTO t (name) VALUES ('bob'), ('cy'); INSERT INTO pal VALUES (1, 2)")
+        try computers.sync()
+        #expect(try computers["b"].conflicts.contains { $0.description.contains("row 1 of pal still refers to 1") })
     }
 
     @Test func `A trigger that needs a function of the application is skipped and named`() throws {

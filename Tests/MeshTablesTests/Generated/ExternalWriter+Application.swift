@@ -55,13 +55,61 @@ extension ExternalWriter {
     /// The contents of the tables that have an id, by that id.
     func contents(ids: [String: Int]) throws -> [Int: TableContents] {
         var tables: [Int: TableContents] = [:]
-        for name in try tableNames() {
-            guard let id = ids[name] else { continue }
-            let (columns, rows) = try read("SELECT * FROM \(name.quotedIdentifier)")
+        let query = "SELECT name, instr(sql, 'TRUE') FROM sqlite_schema WHERE type = 'table'"
+        for found in try read(query).rows {
+            guard let name = found[0].string, let id = ids[name] else { continue }
+            var (columns, rows) = try read("SELECT * FROM \(name.quotedIdentifier)")
+            for column in found[1] != 0 ? try misreadColumns(of: name) : [] {
+                guard let index = columns.firstIndex(of: column) else { continue }
+                for row in rows.indices where rows[row][index] == 1 { rows[row][index] = "1" }
+            }
             tables[id] = TableContents(
                 name: name, columns: columns, columnIDs: columns.map { ids[$0] }, rows: Set(rows))
         }
         return tables
+    }
+
+    /// The text columns in whose older rows SQLite 3.40 reads the default `'1'` as an integer, until they are updated.
+    func misreadColumns(of table: String) throws -> [String] {
+        let query = """
+            SELECT name FROM pragma_table_info(?)
+            WHERE dflt_value = 'TRUE' AND (type = 'TEXT' OR type LIKE '%CHAR%' OR type = 'CLOB')
+            """
+        return self.query(query, [SQLValue(table)])?.rows.compactMap { $0[0].string } ?? []
+    }
+
+    func integrityErrors() throws -> Set<String> {
+        Set(try read("PRAGMA integrity_check(10000)").rows.compactMap { $0[0].string }).subtracting(["ok"])
+    }
+
+    /// What `integrity_check` reports for a new database, into which plain SQLite has accepted the rows of this one.
+    ///
+    /// SQLite 3.40 checks the types of the wrong column in some tables without a rowid.
+    func falseIntegrityErrors() throws -> Set<String> {
+        guard let plain = ExternalWriter(":memory:") else { throw SyncFailure(.application, "no database in memory") }
+        var errors: Set<String> = []
+        for table in try tableNames() {
+            errors.formUnion(try misreadColumns(of: table).map { "NUMERIC value in \(table).\($0)" })
+            let definition = query("SELECT sql FROM sqlite_schema WHERE name = ?", [SQLValue(table)])?.rows[0][0].string
+            guard let definition, definition.contains("WITHOUT ROWID"), plain.run(definition) else { continue }
+            let names = query("SELECT name FROM pragma_table_info(?)", [SQLValue(table)])?.rows ?? []
+            let list = names.compactMap { $0[0].string?.quotedIdentifier }.joined(separator: ", ")
+            let parameters = names.map { _ in "?" }.joined(separator: ", ")
+            for row in try read("SELECT \(list) FROM \(table.quotedIdentifier)").rows
+            where plain.query("INSERT OR ABORT INTO \(table.quotedIdentifier) VALUES (\(parameters))", row) == nil {
+                throw SyncFailure(.integrity, "plain SQLite refuses \(row): \(plain.lastError)")
+            }
+        }
+        return errors.union(try plain.integrityErrors().filter { $0.contains(" value in ") })
+    }
+
+    /// Whether `VACUUM` damages a plain copy, as SQLite 3.40 does to unique indices of tables with a descending key.
+    func isDamagedByVacuum() throws -> Bool {
+        let query = "SELECT 1 FROM sqlite_schema WHERE instr(sql, 'WITHOUT ROWID') AND instr(sql, ' DESC')"
+        guard try !read(query).rows.isEmpty else { return false }
+        let copy = try plainCopy()
+        let before = try copy.integrityErrors()
+        return try !copy.run("VACUUM") || !copy.integrityErrors().isSubset(of: before)
     }
 
     func tableNames() throws -> [String] {

@@ -113,7 +113,7 @@ final class Replica {
     func backUp(to target: String, by method: SyncScenario.BackupMethod) throws {
         let application = try application()
         var isDone = true
-        switch method {
+        switch try method == .vacuumInto && application.isDamagedByVacuum() ? .backupAPI : method {
         case .backupAPI: isDone = ExternalWriter(target).map(application.backUp) ?? false
         case .vacuumInto: isDone = application.run("VACUUM INTO '\(target.replacingOccurrences(of: "'", with: "''"))'")
         case .copy:

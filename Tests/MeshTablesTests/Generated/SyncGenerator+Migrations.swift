@@ -159,7 +159,7 @@ extension SyncGenerator {
     }
 
     /// Copies a table's rows into its new definition, in either order of <https://sqlite.org/lang_altertable.html>.
-    private func rebuild(_ table: Table, filling filled: [(column: Int, value: String)] = []) -> [String] {
+    func rebuild(_ table: Table, filling filled: [(column: Int, value: String)] = []) -> [String] {
         let name = model.names[table.id]
         let columns = table.columns.filter { $0.role != .generated && keeps($0) }.map { $0.id }
         let values = columns.map { id in filled.first { $0.column == id }?.value ?? model.names[id] }

@@ -168,6 +168,32 @@ final class SyncGenerator {
             }
             scenario.steps += steps.filter { _ in keeps(part(.step)) }
         }
+        if features.contains(.restores), !scenario.hasSingleWriter, chance(50) {
+            scenario.steps += unsentBackupSteps(versions, replica: anyReplica()).filter { _ in keeps(part(.step)) }
+        }
+    }
+
+    /// Restores a backup with unsent changes, mostly of a rebuilt table, after the original and a peer have gone on.
+    private func unsentBackupSteps(_ versions: [SchemaModel], replica: Int) -> [SyncScenario.Step] {
+        model = versions[versions.count - 1]
+        func write(_ replica: Int, _ percent: Int) -> [SyncScenario.Step] {
+            let step = SyncScenario.Step.write(replica: replica, transaction())
+            return chance(percent) ? [step] : []
+        }
+        let peer = (replica + 1) % scenario.replicaCount
+        var steps = [replica, peer].map { SyncScenario.Step.migrate(replica: $0, version: scenario.migrations.count) }
+        steps += [.sync, .detach(replica: replica)]
+        if chance(75) {
+            let table = pick(model.tables)
+            let statements = rebuild(table)
+            scenario.migrations.append(Migration(statements: keeps(table.id) ? statements : []))
+            steps.append(.migrate(replica: replica, version: scenario.migrations.count))
+        }
+        steps += write(replica, 100) + write(replica, 50)
+        steps.append(.backUp(replica: replica, pick(SyncScenario.BackupMethod.allCases), isCollected: false))
+        steps += write(replica, 40) + [.sync] + write(peer, 60) + [.sync]
+        if has(.compaction, 50) { steps.append(.compact(replica: peer, ignoring: nil)) }
+        return steps + [.restore(replica: replica, pick([.copy, .move, .backupAPI]))] + write(replica, 50)
     }
 
     private func operatorSteps(replica: Int, writer: Int, other: Int) -> [SyncScenario.Step] {

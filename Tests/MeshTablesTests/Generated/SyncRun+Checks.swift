@@ -46,24 +46,8 @@ extension SyncRun {
     }
 
     private func checkIntegrity(of replica: Replica) throws {
-        // SQLite 3.40 looks at the wrong column in some tables without a rowid, so its findings are checked.
-        var columns: [SQLValue] = []
-        for table in try replica.contents().values {
-            for (index, name) in table.columns.enumerated() {
-                let kinds = table.rows.map { row -> String in
-                    switch row[index] {
-                    case .null: "NULL"
-                    case .text: "TEXT"
-                    case .integer, .real: "NUMERIC"
-                    case .blob: "BLOB"
-                    }
-                }
-                columns += ["NULL", "TEXT", "NUMERIC"].filter { !kinds.contains($0) }
-                    .map { SQLValue("\($0) value in \(table.name).\(name)") }
-            }
-        }
-        let result = try replica.application().read("PRAGMA integrity_check(10000)").rows.map { $0[0] }
-            .filter { $0 != "ok" && !columns.contains($0) }
+        var result = try replica.application().integrityErrors()
+        if !result.isEmpty { result.subtract(try replica.application().falseIntegrityErrors()) }
         guard result.isEmpty else { throw SyncFailure(.integrity, "at \(replica.name): \(result)") }
     }
 

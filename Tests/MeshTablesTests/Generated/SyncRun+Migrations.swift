@@ -12,9 +12,9 @@ extension SyncRun {
             let migration = scenario.migrations[version - 1]
             let isWriter = reference.map { replica.index == writer && $0.version < version } ?? true
             var statements = migration.statements + (isWriter ? migration.backfill : [])
-            var plain = try application.plainCopy()
+            var plain = statements.isEmpty ? application : try application.plainCopy()
             let before = try replica.contents()
-            if try plain.migrate(statements, to: version, isAtomic: true) != nil {
+            if try !statements.isEmpty && plain.migrate(statements, to: version, isAtomic: true) != nil {
                 guard isWriter || isDue else { return }
                 // The cleanup makes a second replica write.
                 if !isWriter { reference = nil }
@@ -24,7 +24,7 @@ extension SyncRun {
                     throw SyncFailure(.invalidScenario, error)
                 }
             }
-            let after = statements.isEmpty ? before : try plain.contents(ids: scenario.ids)
+            let after = statements.isEmpty || scenario.hasSingleWriter ? before : try plain.contents(ids: scenario.ids)
             if !statements.isEmpty {
                 let notes = (migration.isAtomic ? "" : ", not atomic") + (replica.attached == nil ? ", detached" : "")
                 log(replica, statements.joined(separator: "; ") + " -- migration\(notes)")
@@ -32,11 +32,11 @@ extension SyncRun {
                 noteChange(at: replica)
             }
             try run(statements, of: migration, version: version, at: replica)
-            if isWriter { try repairReference() }
             if isWriter, let error = try reference?.migrate(statements, to: version, isAtomic: true) {
                 throw SyncFailure(.application, "only \(replica.name) can migrate: \(error)")
             }
             if !statements.isEmpty {
+                if replica.hasInheritedChanges { tracker.recordUncertainChanges() }
                 replica.hasUnseenMigration = true
                 if !scenario.hasSingleWriter { tracker.record(from: before, to: after, at: replica.index) }
             }

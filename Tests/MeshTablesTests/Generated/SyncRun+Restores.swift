@@ -14,6 +14,8 @@ extension SyncRun {
         var source: Int?
         /// Whether the original has collected the backup's changes as they are, and all of them have notes.
         var isRecognizable: Bool = false
+        /// Whether the backup may have changes that bypassed capture, which count again after a restore.
+        var hasMissedChanges: Bool = false
     }
 
     func backUp(_ replica: Replica, by method: SyncScenario.BackupMethod, isCollected: Bool) throws {
@@ -23,7 +25,7 @@ extension SyncRun {
         if isCollected { try collect(at: replica) }
         backup = Backup(
             path: "\(folder)/backup-\(transcript.count).db", isCollected: isCollected, replica: replica.index,
-            source: replica.index)
+            source: replica.index, hasMissedChanges: hasBypassedCapture)
         try replica.backUp(to: backup?.path ?? "", by: method)
         guard !isCollected, hasNotes, scenario.hasSingleWriter || transcript.count % 3 != 0 else { return }
         log(replica, "-- collect changes")
@@ -63,7 +65,11 @@ extension SyncRun {
         if hasChanges { noteChange(at: replica) }
         tracker.recordRestore(of: replica.index, leaving: try replicas.map { try $0.contents() })
         replica.hasInheritedChanges = hasChanges && replica.attached == nil
-        if hasChanges, !knowsTime || backup?.isRecognizable == false { tracker.recordRepeatedChanges() }
+        if hasChanges, !knowsTime || backup?.hasMissedChanges == true {
+            tracker.recordRepeatedChanges()
+        } else if hasChanges, backup?.isRecognizable == false {
+            tracker.recordUncertainChanges()
+        }
         guard isWriter, reference != nil else { return }
         // A migration is a write, before which a replica that was set back with its sidecar must hear from a peer.
         if replica.isRolledBack { try sync() }

@@ -126,29 +126,7 @@ final class SyncRun {
     }
 
     func referenceContents() throws -> [Int: TableContents]? {
-        try repairReference()
-        return try reference.map { try cache.contents(of: $0, ids: scenario.ids) }
-    }
-
-    /// Stores the defaults that SQLite 3.40 misreads in the reference too, once the writer has reported doing so.
-    ///
-    /// Until then the reference has integers in a text column, and fails `integrity_check`.
-    func repairReference() throws {
-        guard let reference, replicas[writer].notices.contains(where: { $0.contains("stored the default as text") })
-        else { return }
-        let query = """
-            SELECT t.name, c.name FROM sqlite_schema AS t, pragma_table_info(t.name) AS c
-            WHERE t.type = 'table' AND c.dflt_value = 'TRUE' AND (c.type = 'TEXT' OR c.type LIKE 'VARCHAR%')
-            """
-        reference.enableTriggers(false)
-        defer { reference.enableTriggers(true) }
-        for names in try reference.read(query).rows.map({ $0.compactMap { $0.string?.quotedIdentifier } }) {
-            let condition = "WHERE typeof(\(names[1])) = 'integer'"
-            guard try replicas[writer].application().text("SELECT 1 FROM \(names[0]) \(condition)").isEmpty else {
-                continue
-            }
-            reference.run("UPDATE \(names[0]) SET \(names[1]) = \(names[1]) \(condition)")
-        }
+        try reference.map { try cache.contents(of: $0, ids: scenario.ids) }
     }
 
     func resetReference() throws {
@@ -181,6 +159,7 @@ final class SyncRun {
         case .restore(let index, let method): try restore(replicas[index], by: method)
         case .moveFile(let index): try moveFile(of: replicas[index])
         case .vacuum(let index):
+            if try replicas[index].application().isDamagedByVacuum() { return }
             log(replicas[index], "VACUUM")
             for case let connection? in [try replicas[index].application(), index == writer ? reference : nil] {
                 if let error = connection.error(running: "VACUUM") { throw SyncFailure(.application, error) }
@@ -222,7 +201,7 @@ final class SyncRun {
         }
         // The library may also return parked rows, so only a copy shows the effect of its transaction alone.
         let application = try replica.application()
-        if replica.hasInheritedChanges { tracker.recordRepeatedChanges() }
+        if replica.hasInheritedChanges { tracker.recordUncertainChanges() }
         let plain = try reference ?? (transaction.route == .library ? application.plainCopy() : application)
         let before = reference == nil ? try replica.contents() : [:]
         let expected = plain.run(transaction)

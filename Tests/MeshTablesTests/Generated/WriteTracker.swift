@@ -19,6 +19,8 @@ struct WriteTracker {
         var mayReturn: Bool = false
         /// Whether a replica has listed the value in a lost row, or as a conflict that it may since have resolved.
         var isListed: Bool = false
+        /// Whether a restored backup may bring the value back, provided that it lists this.
+        var mayReturnIfListed: Bool = false
         var isPreexisting: Bool = false
     }
 
@@ -40,6 +42,13 @@ struct WriteTracker {
     private var restored: Set<Int> = []
     /// Whether the library has had the chance to see how each id was chosen.
     private var checksIdentity: Bool = true
+
+    /// Whether a restored file may have changes that cannot be told from those of its original.
+    private var hasUncertainChanges: Bool = false
+    /// Whether a replica has listed such a change.
+    private var hasListedUncertainty: Bool = false
+    /// Whether no value that marks a row can have been inserted twice.
+    private var checksDuplicates: Bool = true
 
     init(_ scenario: SyncScenario) { self.scenario = scenario }
 
@@ -90,6 +99,7 @@ struct WriteTracker {
     mutating func record(_ conflicts: [Conflict], at replica: Int) throws {
         openConflicts[replica] = conflicts.flatMap { $0.lost.compactMap(Self.uniqueValue) }
         for conflict in conflicts {
+            if conflict.explanation?.contains("restored") == true { hasListedUncertainty = true }
             // A later insertion on any replica resolves the conflict of a lost row.
             for value in conflict.lost.compactMap(Self.uniqueValue) where conflict.column == nil {
                 writes[value]?.isListed = true
@@ -119,11 +129,20 @@ struct WriteTracker {
         increments.durable &= replicas.reduce(0) { $0 | tally(in: $1) }
     }
 
+    /// Records that a restored backup has changes which its original may have sent in another form, or not at all.
+    ///
+    /// They must count once. Values may return and increments may be lost only if a conflict is listed.
+    mutating func recordUncertainChanges() {
+        hasUncertainChanges = true
+        checksIdentity = false
+        for value in writes.keys { writes[value]?.mayReturnIfListed = true }
+    }
+
     /// Records that a restored backup will send changes again which the original file has already sent.
     mutating func recordRepeatedChanges() {
         for value in writes.keys { writes[value]?.mayReturn = true }
         increments = (all: -1, durable: 0)
-        checksIdentity = false
+        (checksIdentity, checksDuplicates) = (false, false)
     }
 
     /// Records that a replica writes under an author ID of which it lacks batches, so that its writes replace them.
@@ -142,7 +161,9 @@ struct WriteTracker {
         for (value, write) in writes.sorted(by: { $0.key < $1.key }) where columns.contains(write.column) {
             if let column = present[value] {
                 guard column == write.column else { throw SyncFailure(.misplacedValue, "\(value) has moved") }
-                guard write.overwriters.isEmpty || write.mayReturn else {
+                // A restored file that undoes an unsent change looks like a backup from before that change.
+                let isReported = isListed(value) || !write.overwriters.isDisjoint(with: restored)
+                guard write.overwriters.isEmpty || write.mayReturn || write.mayReturnIfListed && isReported else {
                     throw SyncFailure(.staleValue, "\(value) was overwritten or deleted, and is in the tables")
                 }
             } else if write.overwriters.isEmpty, !write.mayBeLost, !isListed(value), !parkedValues.contains(value) {
@@ -152,10 +173,16 @@ struct WriteTracker {
         if checksIdentity, let mismatch = mismatches(in: tables).subtracting(localMismatches).first {
             throw SyncFailure(.rowIdentity, "a child of the row \(mismatch.chosen) belongs to \(mismatch.joined)")
         }
-        let total = tally(in: tables)
-        guard columns.contains(scenario.tally), total & ~increments.all != 0 || ~total & increments.durable != 0 else {
-            return
+        for marker in scenario.markers where checksDuplicates {
+            let values = tables.values.flatMap { $0.values(of: marker) }.compactMap(Self.uniqueValue).sorted()
+            for (value, next) in zip(values, values.dropFirst()) where value == next && !isListed(value) {
+                guard writes[value]?.isPreexisting == false, writes[value]?.mayReturn == false else { continue }
+                throw SyncFailure(.rowIdentity, "the row \(value) exists twice")
+            }
         }
+        let total = tally(in: tables)
+        let durable = hasUncertainChanges && hasListedUncertainty ? 0 : increments.durable
+        guard columns.contains(scenario.tally), total & ~increments.all != 0 || ~total & durable != 0 else { return }
         throw SyncFailure(.counter, "the total is \(total), and the increments add up to \(increments.all)")
     }
 

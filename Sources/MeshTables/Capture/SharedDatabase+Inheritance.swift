@@ -1,0 +1,237 @@
+import MeshCore
+
+/// Accounting for the changes that a restored or copied file has sent in the name of its original.
+///
+/// Such a change occupies the entries of the original's own, and so counts once. But the original may have changed the
+/// row further or never sent it, and without triggers a change may as well be from after the restore. Whatever the
+/// original's batches do not confirm is therefore listed as a conflict.
+extension SharedDatabase {
+    private static let explanation: String =
+        "the restored or copied file had a change that its original does not confirm"
+    /// The days for which a listed change can still be confirmed.
+    private static let confirmationDays: Int64 = 7
+    private static let originalPrefix: String = "inherited from "
+
+    private func settings(startingWith prefix: String) throws(TablesError) -> [[SQLValue]] {
+        try connection.all(
+            "SELECT name, value FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(prefix)])
+    }
+
+    /// Whether any inherited change waits for its confirmation.
+    private var hasInheritedRows: Bool {
+        get throws(TablesError) {
+            if transaction.hasInheritedRows == nil {
+                transaction.hasInheritedRows = try !settings(startingWith: Self.originalPrefix).isEmpty
+            }
+            return transaction.hasInheritedRows == true
+        }
+    }
+
+    // MARK: - Sending
+
+    /// Remembers the original for the tables whose rows are only compared later, such as unshared ones.
+    func deferInheritance() throws(TablesError) {
+        guard let inheritance = transaction.inheritance, inheritance.includesUnnoted else { return }
+        for table in tables where table.wasCaptured && table.layout == nil {
+            guard try connection.setting("inherits \(table.id)") == .null else { continue }
+            var writer = WireWriter()
+            inheritance.version.encode(into: &writer)
+            try connection.set("inherits \(table.id)", to: .blob(Bytes(writer.take())))
+        }
+    }
+
+    /// Returns the version for the changes without a note in a migrated table, if the original may have sent them.
+    func takeUnnotedVersion(of table: Table) throws(TablesError) -> WriteVersion? {
+        guard case .blob(let bytes) = try connection.setting("inherits \(table.id)") else {
+            return transaction.inheritance?.includesUnnoted == true ? transaction.inheritance?.version : nil
+        }
+        try connection.run("DELETE FROM mesh_state WHERE name = ?", [SQLValue("inherits \(table.id)")])
+        var reader = WireReader(bytes)
+        return try decoded { () throws(WireError) in try WriteVersion(from: &reader) }
+    }
+
+    /// Records entries that are about to be written in the name of the original.
+    @_optimize(none)
+    func recordInherited(_ entries: [Entry], of row: Row, version: WriteVersion) throws(TablesError) {
+        let own = entries.filter { $0.version == version && $0.isLive && $0.rank == .write }
+        guard !own.isEmpty else { return }
+        var inherited = InheritedRow(
+            table: row.table.id, id: row.id, version: version, entries: own, values: Self.encodeLostRow(row.shown))
+        if transaction.progress[version.author] > version.stamp {
+            inherited.confirm(by: row.state.entries)
+            transaction.markChanged(row)
+        }
+        guard !inherited.entries.isEmpty else { return }
+        if !transaction.reviewsInheritedRows {
+            notify(
+                "sending changes that the original of this file may have sent or undone, starting in \(row.table.name)")
+        }
+        try add(inherited, for: row)
+    }
+
+    /// Records that a row was inserted before the backup and deleted after the restore, in case the original sent it.
+    func recordUndoneInsertion(_ touch: TouchedRows.Touch, of table: Table) throws(TablesError) {
+        guard touch.isInsertionInherited, !touch.isInherited, let tag = touch.insertion else { return }
+        let (row, version) = (Row(table, EncodedKey(touch.key)), version(isInherited: true))
+        let deletion = Entry(kind: .deletion, version: version, tag: tag)
+        try add(
+            InheritedRow(
+                table: table.id, id: row.id, version: version, entries: [deletion], values: Bytes(),
+                listingDay: max(1, today)),
+            for: row)
+    }
+
+    private func add(_ inherited: InheritedRow, for row: Row) throws(TablesError) {
+        let version = inherited.version
+        try connection.set(try InheritedRow.name(of: row), to: inherited.encoded)
+        try connection.set(
+            Self.originalPrefix + "\(version.author.rawValue)", to: SQLValue(unsigned: version.author.rawValue))
+        (transaction.hasInheritedRows, transaction.reviewsInheritedRows) = (true, true)
+    }
+
+    // MARK: - Receiving
+
+    /// Compares the entries that have arrived for a row with its inherited change, if it has one.
+    func confirmInherited(_ entries: [Entry], of row: Row) throws(TablesError) {
+        guard try hasInheritedRows, case let name = try InheritedRow.name(of: row),
+            case let stored = try connection.setting(name), stored != .null
+        else { return }
+        var inherited = try InheritedRow(stored: stored)
+        if let undone = inherited.entries.first, undone.kind == .deletion {
+            guard let insertion = row.state.insertion, insertion.tag == undone.tag,
+                insertion.version.author == undone.version.author
+            else { return }
+            // Later changes of the row are concurrent with its deletion.
+            try write(row.state.deletion { $0.version == insertion.version }, to: row)
+            return try forget(inherited, name)
+        }
+        if inherited.id != row.id {
+            let isSentByOriginal = entries.contains {
+                $0.isUnnotedInsertion && $0.version.author == inherited.version.author && $0.version > inherited.version
+            }
+            guard isSentByOriginal, row.state.isAlive, inherited.entries.contains(where: { $0.isUnnotedInsertion }),
+                try replace(try self.row(inherited.id, of: row.table), by: row)
+            else { return }
+            return try forget(inherited, name)
+        }
+        inherited.confirm(by: entries)
+        guard !inherited.entries.isEmpty else { return try forget(inherited, name) }
+        try connection.set(name, to: inherited.encoded)
+    }
+
+    private func forget(_ inherited: InheritedRow, _ name: String) throws(TablesError) {
+        try connection.run("DELETE FROM mesh_state WHERE name = ?", [SQLValue(name)])
+        guard inherited.listingDay > 0 else { return }
+        try connection.run(
+            "DELETE FROM mesh_conflicts WHERE t = ? AND k = ? AND c = ?",
+            [.integer(inherited.table), inherited.id.value, SQLValue(Self.explanation)])
+    }
+
+    /// Deletes a new row if it is the one that the original has sent with the same id but partly other values.
+    ///
+    /// The cells that the original has left at their default keep the values of the copy.
+    @_optimize(none)
+    private func replace(_ copy: Row, by row: Row) throws(TablesError) -> Bool {
+        guard let layout = row.table.layout, copy.state.isAlive else { return false }
+        let (ours, theirs) = (try values(of: copy.state, row.table), try values(of: row.state, row.table))
+        var (balance, filled): (Int, [Int]) = (0, [])
+        for field in layout.cells.map({ layout.fields[$0] }) {
+            let fill = try connection.evaluate(default: field.defaultValue)
+            guard let own = ours[field.id], own != .null, !own.isEquivalent(to: fill) else { continue }
+            if let other = theirs[field.id], other != .null, !other.isEquivalent(to: fill) {
+                if field.rule != .counter { balance += other.isEquivalent(to: own) ? 1 : -1 }
+            } else if field.rule == .lastWriterWins {
+                filled.append(field.id)
+            }
+        }
+        // Rows that only differ in the origin of a parent are equal too.
+        guard balance > 0 || ours == theirs else { return false }
+        for column in filled {
+            if let entry = copy.state.winner(.value, column) { try rewrite(entry, in: row) }
+        }
+        if ours != theirs { try recordConflict(row, explanation: Self.explanation, lost: Self.encodeLostRow(ours)) }
+        var deletion = copy.state.deletion()
+        for index in deletion.indices { deletion[index].value = Entry.duplicate }
+        try write(deletion, to: copy)
+        transaction.markChanged(copy)
+        if layout.hasAutomaticIDs, let origin = try copy.id.parts(count: 1).origins.first {
+            transaction.replacedOrigins[origin] = try row.id.parts(count: 1).origins.first ?? 0
+        }
+        return true
+    }
+
+    /// Writes a value over all others of its cell.
+    private func rewrite(_ entry: Entry, in row: Row) throws(TablesError) {
+        var entry = entry
+        (entry.version, entry.rank) = (version(), .write)
+        let seen = row.state[entry.column].filter { $0.kind == .value && $0.isLive && $0.version.author != author }
+        try write(seen.map { $0.overwritten } + [entry], to: row)
+        transaction.markChanged(row)
+    }
+
+    // MARK: - Listing
+
+    /// Lists the inherited changes that their original should have confirmed by now.
+    @_optimize(none)
+    func reviewInheritedRows() throws(TablesError) {
+        guard transaction.reviewsInheritedRows || transaction.progress != transaction.earlierProgress,
+            try hasInheritedRows
+        else { return }
+        try redirectReplacedOrigins()
+        let originals = try settings(startingWith: Self.originalPrefix).map { NodeID($0[1].unsigned) }
+        let hasNews = originals.contains { transaction.progress[$0] > transaction.earlierProgress[$0] }
+        guard hasNews || transaction.reviewsInheritedRows else { return }
+        transaction.reviewsInheritedRows = false
+        var (waiting, count): (Set<NodeID>, Int) = ([], 0)
+        for found in try settings(startingWith: InheritedRow.prefix) {
+            var inherited = try InheritedRow(stored: found[1])
+            let (name, original) = (found[0].string ?? "", inherited.version.author)
+            if inherited.listingDay == 0, transaction.progress[original] > inherited.version.stamp,
+                let table = table(inherited.table)
+            {
+                try recordConflict(Row(table, inherited.id), explanation: Self.explanation, lost: inherited.values)
+                inherited.listingDay = max(1, today)
+                try connection.set(name, to: inherited.encoded)
+                count += 1
+            }
+            if inherited.listingDay > 0, inherited.listingDay + Self.confirmationDays < today {
+                try connection.run("DELETE FROM mesh_state WHERE name = ?", [found[0]])
+            } else {
+                waiting.insert(original)
+            }
+        }
+        for original in originals where !waiting.contains(original) {
+            let name = SQLValue(Self.originalPrefix + "\(original.rawValue)")
+            try connection.run("DELETE FROM mesh_state WHERE name = ?", [name])
+        }
+        guard count > 0 else { return }
+        notify("\(count) rows of this restored or copied file differ from what its original sent; see the conflicts")
+    }
+
+    /// Makes the references to replaced rows name the rows that have taken their place.
+    @_optimize(none)
+    private func redirectReplacedOrigins() throws(TablesError) {
+        let origins = transaction.replacedOrigins
+        transaction.replacedOrigins = [:]
+        for table in tables where !origins.isEmpty {
+            let columns =
+                table.layout?.fields.filter { $0.idSource != nil && !table.key.contains($0.id) }.map { $0.id } ?? []
+            guard !columns.isEmpty else { continue }
+            var rows: [Row] = []
+            try forEachRow(of: table) { row in
+                if row.state.entries.contains(where: { $0.kind == .value && origins[$0.tag] != nil }) {
+                    rows.append(row)
+                }
+            }
+            for row in rows where row.state.isAlive {
+                for column in columns {
+                    guard var entry = row.state.winner(.value, column), let origin = origins[entry.tag] else {
+                        continue
+                    }
+                    entry.tag = origin
+                    try rewrite(entry, in: row)
+                }
+            }
+        }
+    }
+}
