@@ -3,15 +3,10 @@ import MeshCryptography
 import MeshRuntime
 import Testing
 
-/// The folder with `test-vectors.json` of RFC 9180 and `sign.input` of Ed25519, which are not in the repository.
-private let vectorFolder: String =
-    ProcessInfo.processInfo.environment["MESH_VECTORS"] ?? "../shared/vectors/cryptography"
+/// The folder of the Python package `cryptography_vectors`, which `scripts/test --only hpke` installs.
+private let vectorFolder: String = ProcessInfo.processInfo.environment["MESH_VECTORS"] ?? ""
 
-@Suite(
-    "The published vectors of HPKE and Ed25519",
-    .enabled(
-        if: ProcessInfo.processInfo.environment["MESH_VECTORS"] != nil
-            || FileManager.default.fileExists(atPath: vectorFolder), "set MESH_VECTORS to their folder"))
+@Suite("The published vectors of HPKE and Ed25519", .enabled(if: !vectorFolder.isEmpty, "run scripts/test --only hpke"))
 struct PublishedVectorTests {
     private struct Vector: Decodable {
         struct Encryption: Decodable { let aad, ct, nonce, pt: String }
@@ -34,7 +29,7 @@ struct PublishedVectorTests {
     func hpke() throws {
         let decoder = JSONDecoder()
         decoder.keyDecodingStrategy = .convertFromSnakeCase
-        let data = try Data(contentsOf: URL(fileURLWithPath: vectorFolder + "/test-vectors.json"))
+        let data = try Data(contentsOf: URL(fileURLWithPath: vectorFolder + "/HPKE/test-vectors.json"))
         let vectors = try decoder.decode([Vector].self, from: data).filter { $0.kemId == 0x20 }
         // The modes 2 and 3 authenticate the sender, which changes the KEM.
         let encapsulations = vectors.filter { $0.mode < 2 }
@@ -66,7 +61,7 @@ struct PublishedVectorTests {
 
     @Test("All 1,024 vectors of Ed25519's authors pass, of which RFC 8032 prints four")
     func ed25519() throws {
-        let data = try Data(contentsOf: URL(fileURLWithPath: vectorFolder + "/sign.input"))
+        let data = try Data(contentsOf: URL(fileURLWithPath: vectorFolder + "/asymmetric/Ed25519/sign.input"))
         let lines = String(decoding: data, as: UTF8.self).components(separatedBy: "\n").filter { !$0.isEmpty }
         #expect(lines.count == 1_024)
         let folder = try TemporaryFolder()
