@@ -143,7 +143,7 @@ struct ClosedChannelCommandTests {
         #expect(try run(nodes, "channel append b plans s late --creator a", status: 2).contains("was removed"))
         #expect(try run(nodes, "channel read c plans s --creator a") == "top-secret-1\nseen\ntop-secret-2\n")
         #expect(files(nodes, "b", with: "top-secret-2") == [])
-        #expect(try run(nodes, "channel leave b plans --creator a", status: 2).contains("may be withdrawn"))
+        #expect(try run(nodes, "channel leave b plans --creator a", status: 1).contains("may be withdrawn"))
         try run(nodes, "channel delete b plans --creator a")
         #expect(files(nodes, "b", with: "top-secret-1") == [])
     }
