@@ -37,7 +37,7 @@ package final class BackupFile {
     package func commit(_ summary: Backup) throws -> Backup {
         var summary = summary
         summary.path = try Self.holdsBackup(path) && !summary.isComplete ? path + ".unconfirmed" : path
-        if try Self.holdsBackup(summary.path) { try Self.keepPreviousIfNeeded(&summary) }
+        if try Self.holdsBackup(summary.path) { try keepPreviousIfNeeded(&summary) }
         guard fsync(descriptor) == 0, unsafe rename(temporaryPath, summary.path) == 0 else {
             throw Self.failure(FileError(errno, at: summary.path), summary.path)
         }
@@ -46,10 +46,12 @@ package final class BackupFile {
     }
 
     /// Gives the backup that is about to be replaced a second name, if it has something that the new one lacks.
-    private static func keepPreviousIfNeeded(_ summary: inout Backup) throws {
+    private func keepPreviousIfNeeded(_ summary: inout Backup) throws {
         let path = summary.path
         do {
-            summary.keptReason = summary.shortfall(against: try Backup.verify(path))
+            summary.keptReason =
+                try summary.shortfall(against: Backup.verify(path))
+                ?? BackupComparison.shortfall(of: temporaryPath, against: path)
         } catch {
             summary.keptReason = "it cannot be compared: \(error)"
         }
@@ -59,7 +61,7 @@ package final class BackupFile {
         let kept = "\(path).kept-\(number)"
         // Some file systems have no hard links.
         guard unsafe link(path, kept) == 0 || (errno != EEXIST && rename(path, kept) == 0) else {
-            throw failure(FileError(errno, at: kept), kept)
+            throw Self.failure(FileError(errno, at: kept), kept)
         }
         try FileDirectory.syncName(of: kept)
         summary.keptPath = kept

@@ -21,7 +21,7 @@ enum BackupSubcommand {
             those that this node has not joined, with every write that was acknowledged before the command began.
             If that cannot be confirmed, for example because a member is down, the backup is still saved and the
             reasons are printed. It then never replaces an existing backup, but becomes FILE.unconfirmed.
-            A replaced backup that has a channel or log entries which the new one lacks is kept as FILE.kept-N.
+            A replaced backup with a longer log, or gossip writes or edits that the new one lacks, stays as FILE.kept-N.
             A backup with --offline is always unconfirmed.
             A closed channel is included only if this node may read it; the report says if any were omitted.
             FILE appears atomically, only its owner can read it, and it contains no private key. FILE can be - for
