@@ -11,6 +11,10 @@ extension Mesh.Problem.Kind {
     public static let writesMayBeLost: Self = Self("writes-may-be-lost")
     /// Another voter has lost data.
     static let peerLogLost: Self = Self("peer-log-lost")
+    /// The only voter does not lead, because its folder may be from before other nodes joined.
+    static let awaitingMembers: Self = Self("awaiting-members")
+    /// A member was recovered and continues as another cluster, so this node accepts no writes.
+    static let memberRecovered: Self = Self("member-recovered")
 }
 
 // What the guard tells the operator.
@@ -51,6 +55,60 @@ extension AmnesiaGuard {
             "this node's log was emptied or rolled back, as are those of a majority, and one is empty, so there is no "
                 + "leader to repair it. If a volume is merely missing, put it back; otherwise stop all nodes and run "
                 + "\"mesh recover\" on their folders, or \"mesh restore\" on a backup")
+    }
+
+    func raiseNoIntactVoter(_ evidence: Evidence?) {
+        problems.raise(
+            .logLost,
+            "this node's log was emptied or rolled back" + (evidence.map { " (\($0))" } ?? "")
+                + ", as are those of all voters that it lists, so there is no leader to repair it. Start the nodes "
+                + "that have joined since; if that does not help, stop all nodes and run \"mesh recover\" on their "
+                + "folders")
+    }
+
+    func raiseDifferentVoters() {
+        problems.raise(
+            .logLost,
+            "this node's log was emptied or rolled back, and there is no leader to repair it; all voters that it lists "
+                + "are running, but too few are intact, and their logs list different voters. Start the nodes that "
+                + "have joined since; if that does not help, stop all nodes and run \"mesh recover\" on their folders")
+    }
+
+    func raiseWaitForLeader() {
+        problems.raise(
+            .firstStartUnconfirmed,
+            "this node's log is empty and not marked as new, so it waits for a leader to repair it; start the other "
+                + "nodes, and if it refuses them, trust one with \"mesh keys --trust\". If this node was the only "
+                + "voter, put its log back, or use \"mesh restore\"")
+    }
+
+    func reportWaitForMembers() {
+        problems.report(
+            .awaitingMembers,
+            "this node is the only voter, and its folder was copied or has not been used for a while; it waits a few "
+                + "seconds for nodes that may have joined since")
+    }
+
+    func raiseForgottenPeer(_ key: PublicKey) {
+        problems.raise(
+            .awaitingMembers,
+            "\(key.id) remembers this node but is not trusted, so this folder may be from before it joined, and the "
+                + "node does not serve the store. If it is a member, run \"mesh keys FOLDER --trust \(key)\"; "
+                + "otherwise use --revoke")
+    }
+
+    func raiseUnmetPeers(_ peers: [NodeID]) {
+        problems.raise(
+            .awaitingMembers,
+            "this node's log is a copy that has never met \(peers.map(\.description).joined(separator: ", ")), so it "
+                + "may be from before they joined, and the node does not serve the store. Start them, or if they are "
+                + "gone for good, run \"mesh keys FOLDER --revoke KEY\" with each key in the file \"trusted\"")
+    }
+
+    static func refusal(afterRecoveryOf member: NodeID) -> String {
+        "\(member) was recovered with \"mesh recover\" and continues as another cluster, so this node accepts no "
+            + "writes; stop it, and keep its folder. To continue with this cluster instead, stop \(member) and run "
+            + "\"mesh remove\" for it on an admin"
     }
 
     /// Tells the operator that a leader may exist, but cannot repair this log.

@@ -28,6 +28,10 @@ final class AmnesiaGuard: @unchecked Sendable {
     private static let saveInterval: Interval = .seconds(1)
 
     var problems: ProblemRegistry = ProblemRegistry()
+    /// The nodes whose keys are revoked.
+    var revoked: Set<NodeID> = []
+    /// Why the node must accept no writes; `nil` if it may.
+    private(set) var writeRefusal: String?
     private let history: IncarnationHistory
     private let exchange: LogExchange
     private let settings: Raft.Settings
@@ -38,6 +42,8 @@ final class AmnesiaGuard: @unchecked Sendable {
     private let isFounded: Bool
     /// How long to wait for peers after the start.
     private let waitTime: Interval
+    /// The longest time between two attempts of a member to reach this node; `nil` if an only voter does not wait.
+    private let redialTime: Interval?
     private let trusted: Set<NodeID>
     /// The trusted nodes that are not in the settings, and so must have joined later.
     private let joined: Set<NodeID>
@@ -70,6 +76,8 @@ final class AmnesiaGuard: @unchecked Sendable {
         marksNewNodes = transport.firstStartMarker != nil
         presumesFirstStart = transport.presumesFirstStart || history.isNew
         waitTime = transport.peerWaitTime ?? transport.limits.dialDelay + .milliseconds(1_500)
+        let isWaiting = !transport.presumesFirstStart && transport.peerWaitTime == nil && transport.listen != nil
+        redialTime = isWaiting ? transport.limits.lastRetry : nil
         self.trusted = Set(trusted.map(\.key.id))
         joined = self.trusted.subtracting(transport.peers.map(\.key.id))
     }
@@ -113,6 +121,7 @@ final class AmnesiaGuard: @unchecked Sendable {
         let isDue = hasNews || now >= nextSave
         var hasChanged = divergence.advance(status, raft.log, comparing: isDue)
         if isDue || hasChanged { divergence.publish(status, to: problems, at: now) }
+        if isDue { checkRecoveredPeers(status) }
         if history.divergedFrom != nil, !status.isAmnesiac {
             // As an amnesiac, the node stops leading, and stays out of elections even under an older build.
             save(status, at: now)
@@ -129,13 +138,16 @@ final class AmnesiaGuard: @unchecked Sendable {
         takeReports(status, at: now)
         hold.expire(at: now, ownEnd: report.end, exchange)
         if hold.isUnproven { checkFirstStart(status, at: now) }
+        if hold.awaitsMembers { checkLaterMembers(at: now) }
         return isAmnesiac && history.divergedFrom == nil ? checkStalemate(status, report, at: now) : .nothing
     }
 
     /// Saves the marks before the node stops.
     func end(_ node: borrowing MeshNode) {
         guard let status = node.raft?.status, initial != nil else { return }
-        save(status, at: .zero)
+        history.ownMark = LogMark(status)
+        // Even without a change, the file records when the node has last run.
+        try? history.save()
     }
 
     private func begin(_ status: Raft.Status, at now: Instant) {
@@ -146,6 +158,10 @@ final class AmnesiaGuard: @unchecked Sendable {
         hold.awaited = voters.isEmpty ? trusted.subtracting([status.id]) : voters
         hold.deadline = now + waitTime
         hold.isUnproven = !presumesFirstStart && status.term == .zero && !status.isAmnesiac
+        hold.awaitsMembers =
+            history.doubt != nil && redialTime != nil && status.configuration.voters == [status.id]
+            && status.lastIndex > .zero && !status.isAmnesiac
+        if hold.awaitsMembers { reportWaitForMembers() } else { history.doubt = nil }
     }
 
     private func save(_ status: Raft.Status, at now: Instant) {
@@ -194,8 +210,9 @@ final class AmnesiaGuard: @unchecked Sendable {
             evidence = nil
             return problems.clear(.logLost)
         }
-        hold = VotingHold()
+        (hold, history.doubt) = (VotingHold(), nil)
         problems.clear(.firstStartUnconfirmed)
+        problems.clear(.awaitingMembers)
         if history.divergedFrom == nil { raiseAmnesia(evidence, isStuck: false) }
     }
 
@@ -216,7 +233,10 @@ final class AmnesiaGuard: @unchecked Sendable {
 
     /// Lets an initial voter with an empty log vote once all others have confirmed that the group is new.
     private func checkFirstStart(_ status: Raft.Status, at now: Instant) {
-        guard status.configuration.isVoter(status.id) else { return }
+        guard status.configuration.isVoter(status.id) else {
+            if now >= hold.deadline { raiseWaitForLeader() }
+            return
+        }
         let voters = Set(status.configuration.voters).subtracting([status.id])
         guard !voters.isEmpty || !isFounded else {
             if now >= hold.deadline { raiseSecondFounding() }
@@ -239,6 +259,30 @@ final class AmnesiaGuard: @unchecked Sendable {
         }
     }
 
+    /// Lets an only voter lead once the members that its folder may have forgotten have had time to connect.
+    private func checkLaterMembers(at now: Instant) {
+        // The wait for the known peers includes one dial delay, and time for a handshake.
+        guard now >= hold.deadline + (redialTime ?? .zero) - .seconds(1) else { return }
+        // The trusted keys are kept outside the log folder, and so may be more recent.
+        let unmet = joined.filter { history.doubt == .copied && history.last[$0] == nil && !revoked.contains($0) }
+        if let key = exchange.forgottenPeer, exchange.peers[key.id] == nil, !revoked.contains(key.id) {
+            raiseForgottenPeer(key)
+        } else if !unmet.isEmpty {
+            raiseUnmetPeers(unmet.sorted())
+        } else {
+            (hold.awaitsMembers, history.doubt) = (false, nil)
+            problems.clear(.awaitingMembers)
+        }
+    }
+
+    /// Refuses writes while a member continues as another cluster, which it cannot enforce because it is no admin.
+    private func checkRecoveredPeers(_ status: Raft.Status) {
+        history.recoveredPeers.subtract(revoked)
+        let member = status.configuration.members.first { history.recoveredPeers.contains($0.id) }
+        writeRefusal = member.map { Self.refusal(afterRecoveryOf: $0.id) }
+        if let writeRefusal { problems.raise(.memberRecovered, writeRefusal) } else { problems.clear(.memberRecovered) }
+    }
+
     // MARK: Too few intact voters
 
     /// Decides whether an amnesiac votes again because every voter is present, and too few are intact to repair it.
@@ -253,7 +297,8 @@ final class AmnesiaGuard: @unchecked Sendable {
         let since = leaderlessSince ?? now
         leaderlessSince = since
         guard now - since >= settings.electionTimeoutMax * 3 else { return .nothing }
-        let voters = status.configuration.voters
+        // A log that was rolled back may list voters that have since left.
+        let voters = status.configuration.voters.filter { !revoked.contains($0) }
         // Logs with different histories cannot be ranked.
         let reports = voters.filter { !divergence.foreign.contains($0) }.compactMap { id in
             id == status.id ? own : exchange.peers[id]?.currentReport
@@ -261,7 +306,9 @@ final class AmnesiaGuard: @unchecked Sendable {
         let (lost, quorum) = (reports.filter(\.isAmnesiac), voters.count / 2 + 1)
         let best = reports.map(\.end).max()
         guard voters.contains(status.id), !status.configuration.isJoint, reports.count == voters.count,
-            reports.allSatisfy({ $0.voters == own.voters }), (1..<quorum).contains(voters.count - lost.count),
+            // Only the most up-to-date log can win, so its voters must be those that are present.
+            reports.allSatisfy({ $0.end != best || $0.voters == LogReport.checksum(of: voters) }),
+            (1..<quorum).contains(voters.count - lost.count),
             lost.count < quorum || lost.allSatisfy({ $0.end != LogEnd() }),
             // The node with the most up-to-date log goes first, because the others will vote only for such a log.
             own.end == best || reports.contains(where: { $0.end == best && !$0.isAmnesiac })
@@ -270,6 +317,12 @@ final class AmnesiaGuard: @unchecked Sendable {
                 raiseLostMajority()
             } else if let peer = divergence.foreign.min() {
                 raiseAmnesia(besideOtherHistoryOf: peer)
+            } else if reports.count == voters.count, !exchange.peers.isEmpty, lost.count == voters.count {
+                raiseNoIntactVoter(evidence)
+            } else if reports.count == voters.count, voters.count - lost.count < quorum,
+                reports.contains(where: { $0.voters != LogReport.checksum(of: voters) })
+            {
+                raiseDifferentVoters()
             } else {
                 raiseAmnesia(evidence, isStuck: true)
             }

@@ -19,6 +19,8 @@ struct DivergenceGuard {
     var stranger: (peer: LogExchange.RefusedPeer, deadline: Instant)?
     /// Whether the node has led a group of which it is the only voter, so that no other node can lead or campaign.
     private(set) var isAlone: Bool = false
+    /// Whether a peer's log is known to continue this one, so that the group has grown since this log was copied.
+    private var isContinued: Bool = false
     /// Whether no other node has ever received entries of this log, so that the first to reply must have none.
     private var isUnshared: Bool = false
     /// A peer whose message as a leader or candidate was dropped; a candidate has the term 0.
@@ -95,7 +97,7 @@ struct DivergenceGuard {
         if status.commitIndex > .zero { mayFound = false }
         isAlone =
             status.configuration.voters == [status.id] && !status.configuration.isJoint
-            && status.votedFor == status.id && status.lastIndex > .zero
+            && status.votedFor == status.id && status.lastIndex > .zero && !isContinued
             // A member that was removed may not know it yet.
             && (status.configurationIndex == .zero || status.isAmnesiac)
         if isAlone || status.isAmnesiac { isUnshared = !status.isAmnesiac }
@@ -134,8 +136,12 @@ struct DivergenceGuard {
             // Entries of that leader would soon hide the difference from later comparisons.
             if status.leader == id { rival = (id, status.term) }
         }
-        exchange.newSummaries = []
         findForeignPeers()
+        for id in exchange.newSummaries where !foreign.contains(id) && status.isAmnesiac {
+            guard let summary = exchange.peers[id]?.summary, summary.clusterID == history.clusterID else { continue }
+            if summary.clusterID != 0, summary.hasLastEntry(of: log) { isContinued = true }
+        }
+        exchange.newSummaries = []
     }
 
     private mutating func findForeignPeers() {

@@ -47,6 +47,8 @@ final class LogExchange {
     var hasNewHello: Bool = false
     /// A node that is not trusted but remembers this one, as the members do whose keys were lost with the log.
     var formerPeer: NodeID?
+    /// Such a node that this one has never met, or that remembers a start which this one does not list.
+    var forgottenPeer: PublicKey?
     /// The peers whose reports the guard has not seen.
     var newReports: [NodeID] = []
     /// The links with reports that the transport has not flushed.

@@ -37,10 +37,13 @@ struct LogReport: Sendable {
 
 extension LogReport {
     init(_ status: Raft.Status, repairIndex: UInt64) {
-        let voters = status.configuration.voters.map { "\($0.rawValue)" }.joined(separator: " ")
         self.init(
             repairIndex: repairIndex, mark: LogMark(status), end: LogEnd(status.lastTerm, status.lastIndex),
-            isAmnesiac: status.isAmnesiac, voters: UInt64(Checksum.crc32c(Array(voters.utf8))))
+            isAmnesiac: status.isAmnesiac, voters: Self.checksum(of: status.configuration.voters))
+    }
+
+    static func checksum(of voters: [NodeID]) -> UInt64 {
+        UInt64(Checksum.crc32c(Array(voters.map { "\($0.rawValue)" }.joined(separator: " ").utf8)))
     }
 }
 

@@ -42,6 +42,11 @@ package struct LogSummary: Hashable, Sendable {
         return Set(indices).sorted().compactMap { Sample(at: $0, in: log) }
     }
 
+    /// Whether the samples include the last entry of another log, with its content.
+    func hasLastEntry(of log: Raft.Log) -> Bool {
+        Sample(at: log.lastIndex.rawValue, in: log).map { $0.checksum != 0 && samples.contains($0) } ?? false
+    }
+
     /// An entry of another log that proves a different history; `nil` if the samples show none.
     package func conflict(in log: Raft.Log, commitIndex ownCommitIndex: Raft.LogIndex) -> Sample? {
         for sample in samples {

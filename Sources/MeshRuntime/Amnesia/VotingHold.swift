@@ -9,6 +9,8 @@ struct VotingHold {
     var deadline: Instant = .zero
     /// Whether the log is empty, and nothing has shown yet whether it was ever used; this wait has no deadline.
     var isUnproven: Bool = false
+    /// Whether the node is the only voter of a folder that may be outdated, and waits for later members to connect.
+    var awaitsMembers: Bool = false
     /// The voters whose logs are ahead of this node's, each with the time until which that counts.
     ///
     /// A peer that crashes loses the marks of its last second, but not the entries. A node that is behind therefore
@@ -16,7 +18,7 @@ struct VotingHold {
     var ahead: [NodeID: (end: LogEnd, deadline: Instant)] = [:]
 
     /// Whether the node ignores all Raft messages.
-    var isWaiting: Bool { isUnproven || !awaited.isEmpty }
+    var isWaiting: Bool { isUnproven || awaitsMembers || !awaited.isEmpty }
 
     /// Whether the node must not campaign.
     var isActive: Bool { isWaiting || !ahead.isEmpty }

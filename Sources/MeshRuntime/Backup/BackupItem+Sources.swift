@@ -75,7 +75,7 @@ extension BackupItem {
         var keys: [Bytes] = []
         gossip.forEachEntry { entry in
             guard let value = entry.value, ChunkedGossipValue(value) != nil, !ChunkedGossipValue.isChunkKey(entry.key),
-                case .incomplete = ChunkedGossipValue.read(entry.key, gossip)
+                ChunkedGossipValue.isIncomplete(entry.key, gossip)
             else { return }
             keys.append(entry.key)
         }

@@ -39,7 +39,7 @@ enum BackupQuery: Sendable {
         switch try BackupQuery(from: &reader) {
         case .survey(let theirs):
             for holding in try await writes(of: mesh, differingFrom: theirs) { try await emit(holding.bytes) }
-            if mesh.problems.current.contains(where: { $0.kind == .writesMayBeLost || $0.kind == .editsLost }) {
+            if mesh.problems.current.contains(where: { SharedWarnings.kinds.contains($0.kind) }) {
                 try await emit(Holding.unacknowledgedLoss.bytes)
             }
             let channels = try await stored(nil, of: mesh)

@@ -44,7 +44,7 @@ struct OnlineBackup: Sendable {
         var trust = transport.map { Trust(own: $0.identity.publicKey) }
         if let own = trust?.own, let path = transport?.trustFile { trust = try TrustFile(path: path).load(for: own) }
         try await sink(.origin(of: node, at: time, trust, transport?.peers ?? []))
-        for gap in gaps + silent + Self.pastLosses(in: surveys) + gossipGaps { try await sink(gap) }
+        for gap in gaps + silent + Self.pastLosses(in: surveys, node.gossip) + gossipGaps { try await sink(gap) }
         if let raft = node.raft { try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, node.store, to: sink) }
         try await BackupItem.emitGossip(node.gossip, to: sink)
         try await emitChannels(surveys, to: sink)
@@ -60,17 +60,16 @@ struct OnlineBackup: Sendable {
     }
 
     /// The gaps of the nodes that warn of lost data, which the previous backup may still have.
-    private static func pastLosses(in surveys: [Survey]) -> [BackupItem] {
-        var gaps: [BackupItem] = []
-        for survey in surveys {
-            for case .unacknowledgedLoss in survey.holdings ?? [] {
-                gaps.append(
-                    .gap(
-                        "\(survey.node) warns that data may have been lost: keep the previous backup, "
-                            + "and see \"mesh status\" on that node"))
-            }
+    private static func pastLosses(in surveys: [Survey], _ gossip: Gossip.Node?) -> [BackupItem] {
+        surveys.filter { survey in
+            for case .unacknowledgedLoss in survey.holdings ?? [] { return true }
+            // A node that has just lost its folder does not know of its warning yet.
+            return gossip.map { !SharedWarnings.markers(of: [survey.node], in: $0).isEmpty } ?? false
+        }.map { survey in
+            .gap(
+                "\(survey.node) warns that data may have been lost: keep the previous backup, "
+                    + "and see \"mesh status\" on that node")
         }
-        return gaps
     }
 
     /// Waits until this node has applied every committed entry, and returns a gap if no majority confirms that.

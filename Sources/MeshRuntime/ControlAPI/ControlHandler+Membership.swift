@@ -8,8 +8,8 @@ extension ControlHandler {
         Route("DELETE /members/NODE") { $0.remove(try $1.node(at: 1)) },
         Route("POST /leave", options: ["force"]) { handler, request in
             handler.respond {
-                try await handler.mesh.beginLeaving(force: request.has("force"))
-                return ["leaving": .flag(true)]
+                let losses = try await handler.mesh.beginLeaving(force: request.has("force"))
+                return losses.isEmpty ? ["leaving": .flag(true)] : ["leaving": .flag(true), "warnings": .texts(losses)]
             }
         },
     ]
@@ -37,15 +37,7 @@ extension ControlHandler {
         _ node: NodeID, flag: String, _ request: @escaping @Sendable (@escaping Reply<Bool>) -> Request
     ) {
         respond { [mesh] in
-            // Every node discards the records of a revoked one.
-            let census = try await ChannelCensus(of: node, on: mesh)
-            let isChanged = try await mesh.submit(request)
-            for name in census.lost + census.incomplete {
-                mesh.problems.raiseUntilAcknowledged(
-                    .editsLost, subject: "\(name)",
-                    "channel \(name) may have lost edits, which only the folder of the revoked node \(node) is known "
-                        + "to have; \"mesh backup --offline\" saves them")
-            }
+            let (isChanged, census) = try await mesh.exclude(node, request)
             return .object([
                 (flag, .flag(isChanged)), ("lostChannels", .list(census.lost.map { .bytes($0) })),
                 ("unknownClosedChannels", .count(census.unknownCount)),

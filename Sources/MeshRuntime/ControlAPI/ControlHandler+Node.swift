@@ -33,7 +33,11 @@ extension ControlHandler {
         },
         Route("DELETE /errors/KIND") { handler, request in
             let kind = Mesh.Problem.Kind(String(decoding: request.path[1], as: UTF8.self))
-            handler.respond { ["acknowledged": .count(try handler.mesh.problems.acknowledge(kind))] }
+            handler.respond {
+                let count = try handler.mesh.problems.acknowledge(kind)
+                await handler.mesh.shareWarnings()
+                return ["acknowledged": .count(count)]
+            }
         },
         Route("GET /errors?follow") { handler, _ in handler.followErrors() },
         Route("GET /log", options: ["after=", "limit="]) { handler, request in

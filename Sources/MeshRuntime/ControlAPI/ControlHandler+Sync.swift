@@ -18,7 +18,7 @@ extension ControlHandler {
     private static func sync(_ mesh: Mesh, with peer: NodeID?) async throws(MeshError) -> JSON {
         func applied(_ status: Mesh.Status) -> UInt64 { status.raft?.appliedIndex.rawValue ?? 0 }
         let before = applied(try await mesh.status)
-        if let problem = mesh.problems.current.first(where: { $0.kind == .logDiverged }) {
+        if let problem = mesh.problems.current.first(where: { [.logDiverged, .memberRecovered].contains($0.kind) }) {
             throw .configuration(problem.text)
         }
         // A linearizable read waits for the whole log.
@@ -35,16 +35,29 @@ extension ControlHandler {
         let diverged = status.problems.filter { problem in
             problem.kind == .peerLogDiverged && peer.map { "\($0)" == problem.subject } ?? true
         }
+        // Peers with the same entries can all lack part of a value.
+        let incomplete = try await incompleteKeys(on: mesh).map { StalledValueMonitor.text($0) }
         return [
             "applied": .number(applied(status)), "new": .number(applied(status) - min(applied(status), before)),
             "keys": ["store": .count(status.keyCounts.store), "state": .count(status.keyCounts.gossip)],
             "settled": .flag(matched != nil), "peer": .node(matched?.first),
             "peers": .list((matched ?? []).map { .node($0) }),
             "separateLogs": .list(separate.map { .node($0) }),
-            "logProblems": .texts(diverged.map(\.text)),
+            "logProblems": .texts(diverged.map(\.text)), "stateProblems": .texts(incomplete),
             "channels": channels.problems.isEmpty ? .count(channels.channelCount) : .null,
             "channelsMatched": .count(channels.matchedCount),
             "channelProblems": .list(channels.problems.map { .bytes(Bytes($0)) }),
         ]
+    }
+
+    /// The keys of the large gossip values that lack chunks, and have not received them after two seconds.
+    private static func incompleteKeys(on mesh: Mesh) async throws(MeshError) -> [Bytes] {
+        var keys = try await mesh.inspect { $0.node.gossip }.map { BackupItem.incompleteKeys(in: $0) } ?? []
+        for _ in 0..<20 where !keys.isEmpty {
+            try? await Task.sleep(for: .milliseconds(100))
+            guard let gossip = try await mesh.inspect({ $0.node.gossip }) else { break }
+            keys.removeAll { !ChunkedGossipValue.isIncomplete($0, gossip) }
+        }
+        return keys
     }
 }

@@ -91,6 +91,10 @@ where Log.Stable == MeshNode.Stable {
         counters.iterations += 1
         var now = SystemClock.now
         if handler.pause.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
+        if case let refusal = restart.amnesiaGuard?.writeRefusal, refusal != handler.writeRefusal {
+            handler.writeRefusal = refusal
+            channels.refuseEdits(because: refusal)
+        }
         takeArrived(at: now)
         let isAmnesiac = driver.machine.raft?.isAmnesiac == true
         if !exchange(&wasAmnesiac, with: isAmnesiac), isAmnesiac { channels.noteLostLog() }
@@ -113,6 +117,7 @@ where Log.Stable == MeshNode.Stable {
         if !revoked.isEmpty {
             handler.note(revoked: revoked, at: now.elapsed)
             channels.update(revoked: revoked)
+            restart.amnesiaGuard?.revoked.formUnion(revoked)
             services.invalidateMembers()
             for peer in revoked { handler.notifier.problems.clear(.revokedByMember, subject: "\(peer)") }
             for peer in revoked where driver.machine.heartbeat?.status(of: peer) != nil {
@@ -243,6 +248,7 @@ where Log.Stable == MeshNode.Stable {
                 .messageIgnored, subject: "\(peer)", "ignored a membership change from \(peer): \(text)")
         }
         handler.noteMessage(from: peer, at: now.elapsed)
+        if case .gossip(let message) = message { handler.note(message, at: now.elapsed) }
         if case .gossip(let message) = message, let hash = GossipSyncTracker.senderHash(in: message),
             let ownHash = driver.machine.gossip?.stateHash,
             handler.gossipSyncs.note(hash, of: peer, ownHash: ownHash, at: now)

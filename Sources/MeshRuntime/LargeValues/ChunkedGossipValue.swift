@@ -23,7 +23,7 @@ struct ChunkedGossipValue: Equatable {
     }
 
     /// The prefix of all chunk keys and all manifests.
-    private static let reservedPrefix: Bytes = "\0mesh piece\0"
+    static let reservedPrefix: Bytes = "\0mesh piece\0"
     /// The bytes that a chunk's key adds to the value's key: the prefix, the slot and the chunk number.
     private static let keyOverhead = reservedPrefix.count + 3
     /// The size of a chunk's header.
@@ -31,6 +31,13 @@ struct ChunkedGossipValue: Equatable {
 
     /// Whether a key belongs to a chunk, and so is hidden from the application.
     static func isChunkKey(_ key: Bytes) -> Bool { !key.isEmpty && key[0] == 0 && key.hasPrefix(reservedPrefix) }
+
+    /// The key of the value that an entry can make incomplete, because it is a manifest or replaces a chunk.
+    static func affectedKey(of entry: Gossip.Entry) -> Bytes? {
+        guard isChunkKey(entry.key) else { return entry.value.flatMap { Self($0) } == nil ? nil : entry.key }
+        guard entry.key.count >= keyOverhead, entry.key[reservedPrefix.count] < 2 else { return nil }
+        return entry.key.part(keyOverhead..<entry.key.count)
+    }
 
     /// The number of keys, excluding chunk keys.
     static func keyCount(_ gossip: borrowing Gossip.Node) -> Int {
@@ -120,16 +127,28 @@ extension ChunkedGossipValue {
         guard let chunked = entry.flatMap({ ChunkedGossipValue($0) }) else { return .value(entry) }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(chunked.byteCount)
-        var number = 0
-        while bytes.count < chunked.byteCount {
-            guard let chunk = gossip.value(of: Self.key(of: number, chunked.slot, key)), chunk.count > chunkOverhead
-            else { return .incomplete }
+        let isWhole = chunked.forEachChunk(of: key, gossip) { bytes += $0.part(chunkOverhead..<$0.count).slice }
+        return isWhole ? .value(Bytes(bytes)) : .incomplete
+    }
+
+    /// Whether a key has a manifest of which chunks are missing; it copies none.
+    static func isIncomplete(_ key: Bytes, _ gossip: borrowing Gossip.Node) -> Bool {
+        guard let chunked = gossip.value(of: key).flatMap({ ChunkedGossipValue($0) }) else { return false }
+        return !chunked.forEachChunk(of: key, gossip) { _ in }
+    }
+
+    /// Visits the chunks up to the first that is missing, and returns whether none is.
+    private func forEachChunk(of key: Bytes, _ gossip: borrowing Gossip.Node, _ body: (Bytes) -> Void) -> Bool {
+        var (index, count) = (0, 0)
+        while count < byteCount {
+            guard let chunk = gossip.value(of: Self.key(of: index, slot, key)), chunk.count > Self.chunkOverhead
+            else { return false }
             var reader = WireReader(chunk)
-            guard (try? reader.fixed64()) == chunked.number else { return .incomplete }
-            bytes += chunk.part(chunkOverhead..<chunk.count).slice
-            number += 1
+            guard (try? reader.fixed64()) == number else { return false }
+            body(chunk)
+            (index, count) = (index + 1, count + chunk.count - Self.chunkOverhead)
         }
-        return .value(Bytes(bytes))
+        return true
     }
 }
 

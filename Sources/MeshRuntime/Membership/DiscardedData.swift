@@ -82,6 +82,7 @@ package struct DiscardedData {
     private static func countWrites(of gossip: Gossip.Node?, missingFrom other: Gossip.Node?) -> Int {
         var count = 0
         gossip?.forEachEntry { entry in
+            guard !SharedWarnings.isMarker(entry.key) else { return }
             // The other node may have compacted a deletion.
             if other?.version(of: entry.key).map({ $0 < entry.version }) ?? !entry.isTombstone { count += 1 }
         }

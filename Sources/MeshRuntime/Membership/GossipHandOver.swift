@@ -28,7 +28,10 @@ struct GossipHandOver: Sendable {
         // A write that was requested earlier is applied only after the inspections of its iteration.
         try await mesh.inspect { _ in }
         var writes: [Write] = []
-        try await mesh.inspect { $0.node.gossip }?.forEachEntry { writes.append(($0.key, $0.version)) }
+        try await mesh.inspect { $0.node.gossip }?.forEachEntry { entry in
+            // An acknowledgement that is lost only brings a warning back.
+            if !(entry.isTombstone && SharedWarnings.isMarker(entry.key)) { writes.append((entry.key, entry.version)) }
+        }
         guard !writes.isEmpty else { return 0 }
         return try await confirm(writes).get()
     }

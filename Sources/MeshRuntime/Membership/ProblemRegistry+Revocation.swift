@@ -6,11 +6,13 @@ extension Mesh.Problem.Kind {
 }
 
 extension ProblemRegistry {
-    /// Reports a revocation that does not stop the node if the member may not revoke, as after its recovery.
+    /// Reports a revocation that does not stop the node, because the member may not revoke.
+    ///
+    /// Any member can cause it, so it is only a warning.
     func raiseRevocation(by member: NodeID) {
         raise(
-            .revokedByMember, subject: "\(member)",
-            "\(member) has revoked the key of this node. If it was recovered with \"mesh recover\", there are two "
-                + "clusters that both accept writes: stop this node, and keep its folder. Otherwise remove \(member)")
+            .revokedByMember, subject: "\(member)", severity: .warning,
+            "\(member) has revoked the key of this node, but is not one of the admins. If it was recovered with "
+                + "\"mesh recover\", stop this node, and keep its folder. Otherwise remove \(member)")
     }
 }

@@ -3,30 +3,34 @@ import MeshCore
 extension Mesh {
     /// Leaves as ``leaveGroup()`` does.
     ///
-    /// - Parameter force: Whether to leave even if data remains only in this node's folder, or is damaged.
+    /// - Parameter force: Whether to leave even if data remains only in this node's folder, or is damaged. The
+    ///   remaining nodes then warn with `data-left-behind`.
     public func leaveGroup(force: Bool) async throws(MeshError) {
-        try await beginLeaving(force: force)
+        _ = try await beginLeaving(force: force)
         _ = await waitUntilStopped()
     }
 
     /// Returns once the node has left the group, and is about to stop.
-    func beginLeaving(force: Bool) async throws(MeshError) {
-        try await depart(force: force)
+    ///
+    /// - Returns: What a forced departure has overridden.
+    func beginLeaving(force: Bool) async throws(MeshError) -> [String] {
+        let losses = try await depart(force: force)
         var isPosted = false
         defer { if !isPosted { cancelDeparture() } }
         // The removal continues if the caller is cancelled, so only its failure may allow writes again.
         let _: Bool = try await submit { reply in
             isPosted = true
             return .leave { [self] result in
-                if case .failure = result { cancelDeparture() }
+                if case .failure(let error) = result { cancelDeparture(mayHaveLeft: error == .outcomeUnknown) }
                 reply(result)
             }
         }
+        return losses
     }
 
     /// Returns whether the node can leave without a loss of data, and reports the reason if it cannot.
     func canHandOver() async -> Bool {
-        do { try await depart(force: false) } catch {
+        do { _ = try await depart(force: false) } catch {
             if error != .notRunning { problems.report(.leaveRefused, "the node only stops: \(error)") }
             return false
         }
@@ -36,56 +40,92 @@ extension Mesh {
     /// Stops accepting gossip writes and channel edits, and waits until other nodes have stored the earlier ones.
     ///
     /// The replicated log needs no such step, because the remaining voters commit the removal after all its entries.
-    private func depart(force: Bool) async throws(MeshError) {
+    ///
+    /// - Returns: What a forced departure has overridden, of which the remaining nodes are warned.
+    private func depart(force: Bool) async throws(MeshError) -> [String] {
         let keepers = try await inspect { $0.node.groupMembers }
         mailbox.beginDeparture()
         let (answers, answer) = AsyncStream.makeStream(of: Result<[UnconfirmedChannel], MeshError>.self)
-        // Even a forced departure must keep other nodes from handing their data to this one.
         channels.post(.depart(keepers: keepers) { answer.yield($0) })
-        guard !force else { return }
         do throws(MeshError) {
-            try checkForLoss()
+            if !force { try checkForLoss() }
             let writeCount = try await GossipHandOver(mesh: self).run()
-            let unconfirmed = try (await answers.first { _ in true } ?? .failure(.cancelled)).get()
+            let unconfirmed = await answers.first { _ in true } ?? .failure(.cancelled)
+            if force { return try await abandon(writeCount: writeCount, channels: unconfirmed) }
             try checkForLoss()
-            try checkHandOver(writeCount: writeCount, channels: unconfirmed)
+            let reasons = Self.obstacles(writeCount: writeCount, channels: try unconfirmed.get())
+                .map { "\($0.cause), so the node has not left; \($0.remedy)" }
+            guard reasons.isEmpty else {
+                throw .configuration(reasons.joined(separator: "; also, ") + "; to leave anyway, add --force")
+            }
             try await vault.handOver()
+            return []
         } catch {
             cancelDeparture()
             throw error
         }
     }
 
-    private func cancelDeparture() {
-        mailbox.cancelDeparture()
-        channels.post(.cancelDeparture)
+    /// Returns what a forced departure may lose, after passing a warning on to the remaining nodes.
+    private func abandon(
+        writeCount: Int, channels: Result<[UnconfirmedChannel], MeshError>
+    ) async throws(MeshError) -> [String] {
+        var losses = Self.obstacles(writeCount: writeCount, channels: (try? channels.get()) ?? []).map(\.cause)
+        if case .failure(let error) = channels { losses.append("its channels were not handed over: \(error)") }
+        losses += damage.map(\.text)
+        do { try await vault.handOver() } catch {
+            losses.append("the remaining nodes may lack some of its vault objects, or be unable to decrypt them")
+        }
+        guard !Task.isCancelled else { throw .cancelled }
+        guard !losses.isEmpty else { return [] }
+        problems.raiseUntilAcknowledged(
+            .dataLeftBehind, "this node is forced to leave, although " + losses.joined(separator: "; also, "))
+        await shareWarnings()
+        // Peers that have just confirmed nothing would only cost another timeout.
+        let unshared = writeCount > 0 ? writeCount : try await GossipHandOver(mesh: self).run()
+        if unshared > 0 { losses.append("no remaining node has confirmed that it will warn of this") }
+        return losses
     }
 
-    /// Throws while the node reports damage, because no other node would report it.
+    private func cancelDeparture(mayHaveLeft: Bool = false) {
+        mailbox.cancelDeparture()
+        channels.post(.cancelDeparture)
+        if !mayHaveLeft { _ = try? problems.acknowledge(.dataLeftBehind, includesInherited: false) }
+    }
+
+    /// The problems that would end with this node's departure, although their cause remains.
+    private var damage: [Problem] {
+        let kinds: [Problem.Kind] = [
+            .channelDamaged, .channelFailed, .logDiverged, .writesMayBeLost, .editsLost, .editsWithdrawn,
+        ]
+        return problems.current.filter { kinds.contains($0.kind) }
+    }
+
     private func checkForLoss() throws(MeshError) {
-        let kinds: [Problem.Kind] = [.channelDamaged, .channelFailed, .logDiverged, .writesMayBeLost, .editsLost]
-        guard let problem = problems.current.first(where: { kinds.contains($0.kind) }) else { return }
+        guard let problem = damage.first else { return }
         throw .configuration("the node has not left, because \(problem.text); to leave anyway, add --force")
     }
 
-    private func checkHandOver(writeCount: Int, channels: [UnconfirmedChannel]) throws(MeshError) {
-        var reasons: [String] = []
+    private static func obstacles(writeCount: Int, channels: [UnconfirmedChannel]) -> [(cause: String, remedy: String)]
+    {
+        var all: [(cause: String, remedy: String)] = []
         if writeCount > 0 {
-            reasons.append(
-                "no remaining node has confirmed that it has all of the gossip state (unconfirmed writes: "
-                    + "\(writeCount)), so the node has not left; resume it if it is paused, start another node, "
-                    + "and try again after \"mesh sync\"")
+            all.append(
+                (
+                    "no remaining node has confirmed that it has all of the gossip state (unconfirmed writes: "
+                        + "\(writeCount))",
+                    "resume it if it is paused, start another node, and try again after \"mesh sync\""
+                ))
         }
         for obstacle in UnconfirmedChannel.Obstacle.allCases {
             let names = channels.filter { $0.obstacle == obstacle }.map(\.name)
             guard !names.isEmpty else { continue }
             let shown = names.prefix(10).map { ClosedChannelName(qualified: $0)?.description ?? "channel \($0)" }
             let list = shown.joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
-            let (cause, remedy) = Self.explain(obstacle, in: list)
-            reasons.append("\(cause), so the node has not left; \(remedy) discard it with \"mesh channel delete\"")
+            let (cause, remedy) = explain(obstacle, in: list)
+            all.append((cause, "\(remedy) discard it with \"mesh channel delete\""))
         }
-        guard !reasons.isEmpty else { return }
-        throw .configuration(reasons.joined(separator: "; also, ") + "; to leave anyway, add --force")
+        return all
     }
 
     private static func explain(_ obstacle: UnconfirmedChannel.Obstacle, in list: String) -> (String, remedy: String) {
@@ -116,4 +156,6 @@ extension Mesh {
 extension Mesh.Problem.Kind {
     /// ``Mesh/leave()`` has only stopped the node, because leaving would have lost data.
     static let leaveRefused: Self = Self("leave-refused")
+    /// A node was forced to leave with data that the remaining nodes may lack.
+    static let dataLeftBehind: Self = Self("data-left-behind")
 }

@@ -98,7 +98,9 @@ extension Mesh {
     ///
     /// - Returns: Whether the node was a member.
     @discardableResult
-    public func remove(_ node: NodeID) async throws(MeshError) -> Bool { try await submit { .remove(node, $0) } }
+    public func remove(_ node: NodeID) async throws(MeshError) -> Bool {
+        try await exclude(node) { .remove(node, $0) }.isChanged
+    }
 }
 
 // MARK: - Requests to the loop

@@ -56,7 +56,7 @@ extension Mesh {
     /// - Returns: Whether this changed anything.
     @discardableResult
     public func revoke(_ key: PublicKey) async throws(MeshError) -> Bool {
-        try await submit { .trust(.revoke(key), $0) }
+        try await exclude(key.id) { .trust(.revoke(key), $0) }.isChanged
     }
 
     /// Publishes metadata of this node to all members.

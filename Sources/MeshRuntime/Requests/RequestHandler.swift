@@ -14,8 +14,12 @@ struct RequestHandler {
     private var region = RegionTracker()
     private let keepsStore: Bool
     private var reads = ReadTracker()
-    /// The replies of pending gossip writes, in the order in which they complete.
-    private var writes = Ring<Reply<Void>>()
+    /// The replies of pending gossip writes, in the order in which they complete; `nil` for the node's own.
+    private var writes = Ring<Reply<Void>?>()
+    private var sharedWarnings: SharedWarnings = SharedWarnings()
+    private var stalledValues: StalledValueMonitor = StalledValueMonitor()
+    /// Why the node accepts no writes; `nil` if it does.
+    var writeRefusal: String?
     private var incompleteValues = IncompleteValueTracker()
     private var messages: MessageTracker = MessageTracker()
     private var secureInbox: SecureInbox
@@ -67,7 +71,22 @@ struct RequestHandler {
     }
 
     /// Records nodes whose keys are revoked, so that they are removed from the group.
-    mutating func note(revoked nodes: [NodeID], at now: Instant) { removals.note(revoked: nodes, at: now) }
+    mutating func note(revoked nodes: [NodeID], at now: Instant) {
+        removals.note(revoked: nodes, at: now)
+        sharedWarnings.checkSoon()
+    }
+
+    /// Notes the entries of a message that the node is about to process.
+    mutating func note(_ message: Gossip.Message, at now: Instant) {
+        switch message {
+        case .push(let entries), .entries(let entries):
+            for entry in entries {
+                sharedWarnings.note(entry)
+                stalledValues.note(entry, at: now)
+            }
+        case .digest, .summary, .symbols, .more, .want: break
+        }
+    }
 
     /// The nodes whose keys are revoked.
     var revoked: Set<NodeID> { removals.revoked }
@@ -98,9 +117,9 @@ struct RequestHandler {
 
     /// Processes a request.
     mutating func take(_ request: Request, at now: Instant, _ node: borrowing MeshNode, linked: [NodeID]) {
-        if pause.pausedAt != nil, request.needsPeers {
+        if let error = refusal(of: request) {
             if request.isOperation { doneCount += 1 }
-            return request.refuse(.notRunning)
+            return request.refuse(error)
         }
         switch request {
         case .propose(let operation, let reply):
@@ -167,6 +186,14 @@ struct RequestHandler {
         }
     }
 
+    private func refusal(of request: Request) -> MeshError? {
+        if pause.pausedAt != nil, request.needsPeers { return .notRunning }
+        switch request {
+        case .propose, .proposeCommand, .set: return writeRefusal.map { .configuration($0) }
+        case _: return nil
+        }
+    }
+
     private mutating func syncGossip(
         with peer: NodeID?, among linked: [NodeID], at now: Instant, _ reply: @escaping Reply<[NodeID]>
     ) {
@@ -205,6 +232,11 @@ struct RequestHandler {
             commands.append(command)
             if enabled.heartbeat, case .swim(.leave) = command { commands.append(.heartbeat(.stop)) }
         }
+        for command in sharedWarnings.advance(node, revoked: revoked, notifier.problems, at: now) {
+            writes.append(nil)
+            commands.append(.gossip(command))
+        }
+        stalledValues.advance(node, notifier.problems, at: now)
         commands += proposals.send(at: now)
         if duplicateCommands.isFull, let log = node.raft?.log { duplicateCommands.compact(before: log.baseIndex) }
         guard !proposals.isEmpty || !customCommands.isEmpty || !reads.isEmpty || !incompleteValues.isEmpty else {
@@ -244,7 +276,7 @@ struct RequestHandler {
         gossipSyncs.failAll(error)
         messages.failAll()
         for reply in pause.takeReplies() { reply(.failure(error)) }
-        while let reply = writes.popFirst() { reply(.failure(.outcomeUnknown)) }
+        while let reply = writes.popFirst() { reply?(.failure(.outcomeUnknown)) }
         removals.failAll()
         for subscription in subscriptions { subscription.end() }
     }
@@ -317,8 +349,8 @@ extension RequestHandler {
         }
     }
 
-    private mutating func complete(_ reply: Reply<Void>?, _ result: Result<Void, MeshError>) {
-        guard let reply else { return }
+    private mutating func complete(_ reply: Reply<Void>??, _ result: Result<Void, MeshError>) {
+        guard case let reply?? = reply else { return }
         doneCount += 1
         reply(result)
     }

@@ -49,6 +49,12 @@ package final class IncarnationHistory: @unchecked Sendable {
     var clusterID: UInt64 = 0 { didSet { if clusterID != oldValue { hasChanged = true } } }
     /// The peer that revealed that the log has another history than the cluster's.
     var divergedFrom: NodeID? { didSet { if divergedFrom != oldValue { hasChanged = true } } }
+    /// Whether the log descends from a recovery of this node, which it tells the members that it has revoked.
+    private(set) var isRecovered: Bool = false
+    /// The peers that have refused this node because they were recovered, and have had no link with it since.
+    var recoveredPeers: Set<NodeID> = [] { didSet { if recoveredPeers != oldValue { hasChanged = true } } }
+    /// Why the folder may be older than the node's last run; it lasts across restarts until the guard removes it.
+    var doubt: FolderStamp.Doubt? { didSet { if doubt != oldValue { hasChanged = true } } }
     /// The exchange of reports with the peers; `nil` without an ``AmnesiaGuard``.
     var exchange: LogExchange?
     private var hasChanged: Bool = false
@@ -107,6 +113,7 @@ package final class IncarnationHistory: @unchecked Sendable {
         history.noteRepair(at: index)
         history.clusterID = .random(in: 2 ... .max)
         history.divergedFrom = nil
+        (history.isRecovered, history.recoveredPeers, history.doubt) = (true, [], nil)
         do { try history.save() } catch { throw .storage(error) }
     }
 
@@ -189,6 +196,10 @@ package final class IncarnationHistory: @unchecked Sendable {
         if let refusedBy { text += "refused-by \(refusedBy.rawValue)\n" }
         if clusterID != 0 { text += Self.line("cluster", clusterID, []) }
         if let divergedFrom { text += Self.line("diverged-from", divergedFrom.rawValue, []) }
+        if isRecovered { text += "recovered 1\n" }
+        for peer in recoveredPeers.sorted() { text += Self.line("recovered-peer", peer.rawValue, []) }
+        if let doubt { text += Self.line("doubt", doubt.rawValue, []) }
+        if let stamp = FolderStamp(of: folder) { text += Self.line("saved", stamp.inode, [stamp.seconds]) }
         try Self.write(text, to: path)
         hasChanged = false
     }
@@ -238,6 +249,11 @@ package final class IncarnationHistory: @unchecked Sendable {
             case "new": isNew = true
             case "cluster": clusterID = first
             case "diverged-from": divergedFrom = NodeID(first)
+            case "recovered": isRecovered = true
+            case "recovered-peer": recoveredPeers.insert(NodeID(first))
+            case "doubt": doubt = FolderStamp.Doubt(rawValue: first)
+            case "saved" where numbers.count >= 2 && doubt != .copied:
+                doubt = FolderStamp(inode: first, seconds: numbers[1]).doubt(about: path, in: folder) ?? doubt
             case "refused-by": refusedBy = NodeID(first)
             // Later builds may add lines.
             case _: break

@@ -79,6 +79,14 @@ extension TCPTransport {
         return found.count * 2 > links.count ? found.map(\.description).joined(separator: ", ") : nil
     }
 
+    /// Warns once every admin is revoked, which only new settings can change.
+    func checkAdmins() {
+        guard !trust.admins.isEmpty, !trust.admins.contains(where: { trust.isAdmin($0) }) else { return }
+        problems.raise(
+            .noAdminLeft, severity: .warning,
+            "no node can be admitted or removed, because \(restriction(isAdmission: false))")
+    }
+
     /// Reports a change that a peer announced without the right to make it.
     func reportIgnored(_ change: String, from peer: NodeID) {
         let reason = trust.admins.isEmpty ? "introductions are off" : "no admin has signed it"
@@ -163,4 +171,6 @@ extension TCPTransport {
 extension Mesh.Problem.Kind {
     /// A peer announced an admission or a revocation that this node's settings do not allow.
     static let unauthorizedChange: Self = Self("unauthorized-change")
+    /// Every key of the setting `admins` is revoked.
+    static let noAdminLeft: Self = Self("no-admin-left")
 }

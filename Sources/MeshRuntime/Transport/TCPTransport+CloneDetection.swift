@@ -97,6 +97,18 @@ extension TCPTransport {
         events += [.refused(peer, .idTaken), .shutOut(by: peer)]
     }
 
+    /// Follows the reason in a goodbye frame if the sender has revoked the receiver by a recovery.
+    static var recoveryFlag: UInt8 { 1 }
+
+    /// Records that a peer has refused this node after a recovery, unless that peer can make this node stop.
+    mutating func noteRecovery(of link: Link) {
+        guard let key = link.key, trust[key.id]?.key == key, !mayRevoke(key),
+            history?.recoveredPeers.insert(key.id).inserted == true
+        else { return }
+        history?.exchange?.hasNewHello = true
+        (hasNewHistory, nextCheck) = (true, .zero)
+    }
+
     private func exchangesReports(_ hello: LinkFrame.Hello) -> Bool { hello.checksLog && history?.exchange != nil }
 
     /// Adds the node's incarnations to its hello, and what it remembers of the peer.
@@ -112,6 +124,7 @@ extension TCPTransport {
         let starts = exchangesReports(hello) ? hello.starts : nil
         history?.exchange?.peers[peer] = LogExchange.Peer(
             link: peers[peer]?.link, starts: starts, record: hello.record, summary: hello.summary)
+        history?.recoveredPeers.remove(peer)
         history?.exchange?.newSummaries.insert(peer)
         history?.exchange?.hasNewHello = true
         if starts == nil {
@@ -126,9 +139,15 @@ extension TCPTransport {
     func noteFormerPeer(_ key: PublicKey, _ hello: LinkFrame.Hello, refusedAs refusal: Refusal) {
         guard let record = hello.record, refusal != .revoked, let exchange = history?.exchange else { return }
         exchange.formerPeer = key.id
+        let hasToken = refusal == .expiredToken || refusal == .usedToken
+        // Anybody can claim to remember this node, so that alone must not keep it from serving.
+        if let history, hasToken || history.doubt == .copied,
+            history.last[key.id] == nil || !history.starts.includes(record)
+        {
+            exchange.forgottenPeer = key
+        }
         guard exchange.refusedPeer?.hasToken != true else { return }
-        exchange.refusedPeer = LogExchange.RefusedPeer(
-            key: key, record: record, hasToken: refusal == .expiredToken || refusal == .usedToken)
+        exchange.refusedPeer = LogExchange.RefusedPeer(key: key, record: record, hasToken: hasToken)
     }
 
     /// Handles a peer's ``LogReport``.

@@ -37,7 +37,11 @@ extension TCPTransport {
         guard link.phase != .closed else { return }
         counters[reason] += 1
         if link.session.isEstablished, link.waitingBytes == 0 {
-            LinkFrame.append(.goodbye, to: &link.outgoing) { $0.byte(reason.rawValue) }
+            LinkFrame.append(.goodbye, to: &link.outgoing) { writer in
+                writer.byte(reason.rawValue)
+                // Earlier releases read only the reason.
+                if reason == .revoked, history?.isRecovered == true { writer.byte(Self.recoveryFlag) }
+            }
             var count = 0
             _ = link.session.write(link.outgoing, from: link.head, count: &count)
         }

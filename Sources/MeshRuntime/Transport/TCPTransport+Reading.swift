@@ -175,6 +175,7 @@ extension TCPTransport {
                 disconnect(link, .malformedFrame, at: now, into: &events)
             }
         case (.goodbye, _):
+            if body.starts(with: [Refusal.revoked.rawValue, Self.recoveryFlag]) { noteRecovery(of: link) }
             closeLink(link, .refused(body.first.flatMap { Refusal(rawValue: $0) }), at: now, into: &events)
         case (.hello, _), (.message, _), (.ping, _), (.pong, _), (.trustUpdates, _), (.custom, _),
             (.copied, _), (.certificates, _), (.logReport, _), (.overlay, _):

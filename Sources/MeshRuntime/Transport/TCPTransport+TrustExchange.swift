@@ -37,6 +37,7 @@ extension TCPTransport {
     public mutating func takeRevoked() -> [NodeID] {
         guard !newlyRevoked.isEmpty else { return [] }
         defer { newlyRevoked = [] }
+        checkAdmins()
         return newlyRevoked
     }
 

@@ -19,6 +19,7 @@ enum LeaveSubcommand {
             It also refuses unless other nodes confirm that they have stored its gossip state, its channels and its
             vault objects, and while one of its channels is damaged or its log has diverged. It must own no private
             vault object.
+            With --force it still hands over what it can, and prints what it leaves behind; the other nodes then warn.
             """,
         exitStatuses: [
             .success: "the node is leaving",
@@ -30,7 +31,12 @@ enum LeaveSubcommand {
             guard arguments.operands.count == 1 else { throw UsageError("\"mesh leave\" needs one folder") }
             var client = try await NodeFolder(arguments.operands[0]).connect()
             let unchecked = try client.checksParameters() ? [] : try heldData(&client)
-            _ = try client.expect("POST", arguments.has("--force") ? "/leave?force" : "/leave")
+            let answer = try client.expect("POST", arguments.has("--force") ? "/leave?force" : "/leave")
+            let warnings = try JSON(parsing: answer)["warnings"]?.strings ?? []
+            for warning in warnings { Terminal.error("mesh: warning: \(Mesh.Problem.escaped(warning))") }
+            if !warnings.isEmpty {
+                Terminal.error("keep the node's folder, or save its data with \"mesh backup --offline\"")
+            }
             guard !unchecked.isEmpty else { return .success }
             let names = unchecked.prefix(10) + (unchecked.count > 10 ? ["..."] : [])
             Terminal.error(

@@ -110,7 +110,7 @@ enum RecoverSubcommand {
             Terminal.error(
                 """
                 mesh: warning: this node is not one of the admins, so the other voters do not stop when it refuses \
-                them; never start them again, or they go on as a second cluster
+                them; never start them again, because they accept writes until they reach this node
                 to admit new nodes, name this node's key in the setting "admins"
                 """)
         }

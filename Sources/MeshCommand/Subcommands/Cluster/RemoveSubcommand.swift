@@ -58,7 +58,9 @@ enum RemoveSubcommand {
         if count > 0 {
             Terminal.error(
                 "mesh: warning: \(node) had \(count) closed channel\(count == 1 ? "" : "s") of which this node is not "
-                    + "a member, and so knows no other copy; check \"mesh channel list\" on the other nodes")
+                    + "a member, and no connected node has confirmed a copy; check \"mesh channel list\" on the "
+                    + "other nodes"
+            )
         }
         Terminal.error("if its folder still exists, save its channels with \"mesh backup --offline\"")
     }

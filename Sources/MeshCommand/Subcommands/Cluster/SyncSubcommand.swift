@@ -44,8 +44,8 @@ enum SyncSubcommand {
         if let nodes = report["separateLogs"]?.strings, !nodes.isEmpty {
             Terminal.error("mesh: warning: \(SeparateLogMonitor.warning(about: nodes))")
         }
-        let logProblems = report["logProblems"]?.strings ?? []
-        for problem in logProblems { Terminal.error("mesh: \(problem)") }
+        let dataProblems = ["logProblems", "stateProblems"].flatMap { report[$0]?.strings ?? [] }
+        for problem in dataProblems { Terminal.error("mesh: \(Mesh.Problem.escaped(problem))") }
         if !isSettled {
             Terminal.error("mesh: the gossip state is still changing: it has not matched a peer's")
         }
@@ -61,6 +61,6 @@ enum SyncSubcommand {
         if matched < channels {
             Terminal.print("channels that are paused or have no other member online: \(channels - matched)")
         }
-        return isSettled && logProblems.isEmpty ? .success : .failure
+        return isSettled && dataProblems.isEmpty ? .success : .failure
     }
 }

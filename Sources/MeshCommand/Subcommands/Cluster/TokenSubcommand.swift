@@ -37,9 +37,14 @@ enum TokenSubcommand {
                     hint: "add the new node's key to \"peers\" in the settings of every node")
             }
             guard settings.admins.isEmpty || settings.admins.contains(identity.publicKey) else {
+                let admins = try Trust.remainingAdmins(
+                    among: settings.admins, in: folder.trustPath, of: identity.publicKey)
                 throw UsageError(
                     "\(folder.path): this node may not admit members: it is not one of the admins",
-                    hint: "use \(settings.admins.map(\.id.description).joined(separator: " or "))")
+                    hint: admins.isEmpty
+                        ? "all of them are revoked; set \"admins \(identity.publicKey)\" in the settings of every "
+                            + "node, and restart those"
+                        : "use \(admins.map(\.id.description).joined(separator: " or "))")
             }
             let address = settings.contact
             guard address.port != 0 else {

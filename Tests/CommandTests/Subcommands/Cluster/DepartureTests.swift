@@ -32,7 +32,9 @@ struct DepartureTests {
     @Test("A removal counts the closed channels of which the remover knows no copy")
     func closedChannels() throws {
         let nodes = try cluster()
-        for name in ["private", "shared"] { try nodes.mesh("channel", "create", "c", name) }
+        for name in ["private", "shared", "other"] { try nodes.mesh("channel", "create", "c", name) }
+        try nodes.mesh("channel", "add", "c", "other", "reader", "b")
+        try nodes.mesh("channel", "append", "c", "other", "s", "first", "--creator", "self", "--held", "1")
         try nodes.mesh("channel", "add", "c", "shared", "reader", "a")
         try nodes.mesh("channel", "append", "c", "private", "s", "first", "--creator", "self")
         try nodes.mesh("channel", "append", "c", "shared", "s", "first", "--creator", "self", "--held", "1")
@@ -40,6 +42,14 @@ struct DepartureTests {
         #expect(nodes.stop("c") == 0)
         let removed = try nodes.mesh("remove", "a", "\(nodes.publicKey(of: "c").id)")
         #expect(removed.status == 0 && removed.error.contains("had 1 closed channel of"), "\(removed.error)")
+        // The warning outlasts the log of its node.
+        let advice = "--acknowledge channel-edits-lost"
+        #expect(try nodes.mesh("status", "a").output.contains(advice))
+        try #require(try nodes.mesh("sync", "a").status == 0)
+        nodes.kill("a")
+        try FileManager.default.removeItem(atPath: nodes.path("a/log"))
+        try nodes.start("a")
+        #expect(try nodes.eventually { try nodes.mesh("status", "a").output.contains(advice) })
     }
 
     @Test("A revocation outlasts the loss, rollback or damage of either file that records it")

@@ -141,6 +141,55 @@ struct LostLogTests {
         #expect(nodes.value(at: "a") == "acknowledged")
     }
 
+    @Test("A founder that is rolled back to before others joined serves nothing alone", arguments: [false, true])
+    func rolledBackFounder(isOnlyLog: Bool) throws {
+        let nodes = try Self.cluster(["a"], starting: ["a"])
+        defer { for name in ["d", "e"] { nodes.kill(name) } }
+        #expect(nodes.stop("a") == 0)
+        // A socket cannot be copied.
+        try nodes.remove("a/control")
+        let folder = isOnlyLog ? "a/log" : "a"
+        try FileManager.default.copyItem(atPath: nodes.path(folder), toPath: nodes.path("older"))
+        try nodes.start("a")
+        try Self.grow(nodes)
+        for name in ["a", "d", "e"] { nodes.kill(name) }
+        try nodes.replace(folder, with: "older")
+        try nodes.start("a")
+        #expect(nodes.logs(isOnlyLog ? "has never met" : "may have joined since", at: "a"))
+        #expect(!nodes.leads("a", within: .seconds(1)))
+        for name in ["d", "e"] { try nodes.start(name) }
+        #expect(nodes.value(at: "a") == "acknowledged")
+    }
+
+    @Test("A majority that is rolled back to before a voter left continues from the intact log")
+    func rolledBackPastLeave() throws {
+        let nodes = try Self.cluster(["a", "b", "c", "d"], starting: ["a", "b", "c", "d"])
+        for name in nodes.names { try #require(nodes.value(at: name) == "old") }
+        for name in ["a", "b"] { try nodes.copy(name, to: "\(name)0") }
+        try require { try nodes.mesh("leave d").status == 0 }
+        try require { nodes.end(of: "d") != nil }
+        try nodes.put("later", at: "c")
+        for name in ["a", "b"] {
+            nodes.kill(name)
+            try nodes.start(name)
+            try #require(nodes.value(at: name) == "later")
+        }
+        for name in ["c", "a", "b"] { #expect(nodes.stop(name) == 0) }
+        for name in ["a", "b"] { try nodes.replace(name, with: "\(name)0") }
+        for name in ["c", "a", "b"] { try nodes.start(name) }
+        #expect(nodes.value(at: "a") == "later")
+    }
+
+    @Test("A joined node that was recovered says what to do when its log is emptied")
+    func emptiedAfterRecovery() throws {
+        let nodes = try Self.joinedCluster()
+        defer { nodes.kill("d") }
+        #expect(try nodes.mesh("recover d --accept-loss").status == 0)
+        try nodes.remove("d/log")
+        try nodes.start("d")
+        #expect(nodes.logs("If this node was the only voter", at: "d"))
+    }
+
     @Test("The folder of an older build founds its cluster once, and again only if the operator accepts the loss")
     func olderFolder() throws {
         let nodes = try NodeProcesses(["a"], starting: [])
@@ -285,6 +334,12 @@ struct LostLogTests {
     private static func joinedCluster() throws -> NodeProcesses {
         let nodes = try Self.cluster(["a"], starting: ["a"])
         defer { for name in ["a", "d", "e"] { nodes.kill(name) } }
+        try grow(nodes)
+        return nodes
+    }
+
+    /// Lets d and e join a, and gives the key the value `acknowledged`.
+    private static func grow(_ nodes: NodeProcesses) throws {
         for name in ["d", "e"] {
             try #require(nodes.mesh("join \(name) \(nodes.mesh("token a").output)").status == 0)
             try nodes.start(name)
@@ -292,7 +347,6 @@ struct LostLogTests {
         }
         try nodes.put("acknowledged", at: "a")
         for name in ["d", "e"] { try #require(nodes.value(at: name) == "acknowledged") }
-        return nodes
     }
 
     /// Creates a cluster whose key has the value `old`.

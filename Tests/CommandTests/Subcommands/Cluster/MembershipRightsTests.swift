@@ -35,6 +35,31 @@ struct MembershipRightsTests {
         #expect(try nodes.eventually { try nodes.mesh("status", "b").output.contains("1 of 2") })
     }
 
+    @Test("After the recovery of a node that is no admin, the old majority accepts no writes until it removes that one")
+    func recoveryWithoutAdmin() throws {
+        let nodes = try NodeProcesses([])
+        defer { for name in ["a", "b", "c"] { nodes.kill(name) } }
+        #expect(try nodes.mesh("init", "a", "b", "c", "--admins", "a,b").status == 0)
+        for name in ["a", "b", "c"] { try nodes.start(name) }
+        try #require(try nodes.eventually { try nodes.mesh("propose", "c", "put", "k", "v").status == 0 })
+        try #require(try nodes.mesh("sync", "c").status == 0)
+        for name in ["a", "b", "c"] { nodes.kill(name) }
+        #expect(try nodes.mesh("recover", "c", "--accept-loss").status == 0)
+        #expect(try nodes.mesh("token", "c").error.contains("all of them are revoked"))
+        for name in ["c", "a", "b"] { try nodes.start(name) }
+        #expect(nodes.eventually { nodes.log(of: "c").contains("no node can be admitted") })
+        try #require(nodes.eventually { nodes.log(of: "a").contains("accepts no writes") })
+        // The refusal outlasts both the recovered node and a restart.
+        for name in ["c", "a"] { nodes.kill(name) }
+        try nodes.start("a")
+        for line in ["propose a put k w", "set a k w", "channel append a notes s w"] {
+            let result = try MeshCommand.run(line.split(separator: " ").map(String.init), folder: nodes.folder)
+            #expect(result.status != 0 && result.error.contains("accepts no writes"), "\(result)")
+        }
+        #expect(try nodes.eventually { try nodes.mesh("remove", "a", "\(nodes.publicKey(of: "c").id)").status == 0 })
+        #expect(try nodes.eventually { try nodes.mesh("propose", "a", "put", "k", "w").status == 0 })
+    }
+
     @Test("With introductions off no member admits, revokes or removes another")
     func introductionsOff() throws {
         let nodes = try NodeProcesses(["a", "b"], options: ["--introductions", "off"])

@@ -77,6 +77,25 @@ struct WithdrawalTests {
         try run("channel status b")
     }
 
+    @Test("A removed writer leaves with the only copy of an edit only by force, and the others then warn")
+    func leavingAfterRemoval() throws {
+        try run("channel create a q")
+        try run("channel add a q writer b")
+        try run("sync a")
+        try run("channel pause a q --creator a")
+        try run("channel append b q s unseen --creator a")
+        try run("channel remove a q b")
+        try run("channel resume a q --creator a")
+        try wait("status b", for: "withdrawn")
+        #expect(try run("channel leave b q --creator a", status: 1).contains("withdrawn"))
+        #expect(try run("leave b", status: 2).contains("withdrawn"))
+        #expect(try run("leave b --force").contains("only copy of its withdrawn edits"))
+        for name in ["a", "c"] { try wait("status \(name)", for: "--acknowledge data-left-behind") }
+        try run("backup a saved", status: 1)
+        try run("status a --acknowledge data-left-behind", status: nil)
+        #expect(try nodes.eventually { try !run("status c", status: nil).contains("data-left-behind") })
+    }
+
     @Test("The loss of withdrawn edits is reported until it is accepted", arguments: [false, true])
     func lostWithdrawal(isWiped: Bool) throws {
         try withdrawEdit()

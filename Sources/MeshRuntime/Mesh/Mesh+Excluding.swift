@@ -1,0 +1,31 @@
+import MeshCore
+
+extension Mesh {
+    /// Removes or revokes a node, and warns of the channels in which only that node may have had edits.
+    func exclude(
+        _ node: NodeID, _ request: @escaping @Sendable (@escaping Reply<Bool>) -> Request
+    ) async throws(MeshError) -> (isChanged: Bool, census: ChannelCensus) {
+        // Every node discards the records of a revoked one.
+        let census = try await ChannelCensus(of: node, on: self)
+        let isChanged = try await submit(request)
+        let cause =
+            "may have lost edits, which only the folder of the revoked node \(node) is known to have; "
+            + "\"mesh backup --offline\" saves them"
+        for name in census.lost + census.incomplete {
+            problems.raiseUntilAcknowledged(.editsLost, subject: "\(name)", "channel \(name) \(cause)")
+        }
+        if census.unknownCount > 0 {
+            problems.raiseUntilAcknowledged(
+                .editsLost, subject: "closed channels of \(node)",
+                "closed channels of which this node is not a member (\(census.unknownCount)) \(cause)")
+        }
+        await shareWarnings()
+        return (isChanged, census)
+    }
+
+    /// Returns once the gossip state reflects the warnings that were raised or acknowledged; see ``SharedWarnings``.
+    func shareWarnings() async {
+        // An inspection precedes the writes of its iteration.
+        for _ in 0..<2 { try? await inspect { _ in } }
+    }
+}
