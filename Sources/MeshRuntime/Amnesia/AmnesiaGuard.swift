@@ -279,6 +279,8 @@ final class AmnesiaGuard: @unchecked Sendable {
     private func checkRecoveredPeers(_ status: Raft.Status) {
         history.recoveredPeers.subtract(revoked)
         let member = status.configuration.members.first { history.recoveredPeers.contains($0.id) }
+        // A refusal that the operator has seen must outlast a crash.
+        if member != nil, writeRefusal == nil { try? history.saveIfChanged() }
         writeRefusal = member.map { Self.refusal(afterRecoveryOf: $0.id) }
         if let writeRefusal { problems.raise(.memberRecovered, writeRefusal) } else { problems.clear(.memberRecovered) }
     }
