@@ -1,7 +1,9 @@
 import COpenSSL
 import Glibc
 
-/// A connected, nonblocking socket with optional TLS and a queue of outgoing bytes. It closes its descriptor.
+/// A connected, nonblocking socket with optional TLS and a queue of outgoing bytes.
+///
+/// It closes its descriptor.
 ///
 /// TLS runs on memory buffers, so that every write goes through `send` and none raises `SIGPIPE`.
 @safe package final class SocketStream {
@@ -70,7 +72,9 @@ import Glibc
         if unsafe session == nil { outgoing += bytes } else { plaintext += bytes }
     }
 
-    /// Sends as much as the socket accepts. Call it after every read too, which may have advanced the TLS handshake.
+    /// Sends as much as the socket accepts.
+    ///
+    /// Call it after every read too, which may have advanced the TLS handshake.
     package func flush() throws(SocketError) {
         try encrypt()
         while queuedCount > 0 {

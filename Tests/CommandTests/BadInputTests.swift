@@ -28,7 +28,7 @@ struct BadInputTests {
         // It generates its own scenarios.
         "crash-matrix": [],
         // They take a word, a port or messages.
-        "playground": [], "completions": [], "maelstrom": [], "language-server": [],
+        "playground": [], "completions": [], "maelstrom": [], "language-server": [], "hub": [],
         // They create a missing path.
         "init": [], "join": [], "new": [],
     ]

@@ -3,7 +3,7 @@
 enum RuntimeSubcommand: String, CaseIterable {
     case test, maelstrom
     case `init`, node, status, peers, token, join, keys, leave, remove, sync, pause, resume
-    case recover, backup, restore, wal
+    case recover, backup, restore, wal, hub
     case propose, entries, set, get, watch, send, dm, interactive, events, channel, attach
     case dht, vault
 
@@ -15,6 +15,7 @@ enum RuntimeSubcommand: String, CaseIterable {
         case _: placeholder
         #else
         case .wal: WalSubcommand.definition
+        case .hub: HubSubcommand.definition
         case .maelstrom: MaelstromSubcommand.definition
         case .`init`: InitSubcommand.definition
         case .node: NodeSubcommand.definition
@@ -63,7 +64,7 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .test: .customProtocols
         case .maelstrom: .builtInProtocols
         case .`init`, .node, .status, .token, .join, .keys, .leave, .remove, .sync, .recover, .wal: .cluster
-        case .peers, .pause, .resume, .backup, .restore: .cluster
+        case .peers, .pause, .resume, .backup, .restore, .hub: .cluster
         case .propose, .entries, .set, .get, .watch, .send, .dm, .interactive, .events, .channel, .attach: .data
         case .dht, .vault: .data
         }

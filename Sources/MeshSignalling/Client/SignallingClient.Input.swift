@@ -2,7 +2,9 @@ package import MeshCore
 package import MeshCryptography
 
 extension SignallingClient {
-    /// What the client's owner and its socket adapter report. Events of an earlier socket are ignored.
+    /// What the client's owner and its socket adapter report.
+    ///
+    /// Events of an earlier socket are ignored.
     package enum Input: Sendable {
         /// Connects, and stays connected.
         case start

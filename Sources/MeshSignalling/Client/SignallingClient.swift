@@ -1,7 +1,9 @@
 package import MeshCore
 package import MeshCryptography
 
-/// Keeps a peer connected to one of its hubs, without I/O. Tabs and native nodes both embed it.
+/// Keeps a peer connected to one of its hubs, without I/O.
+///
+/// Tabs and native nodes both embed it.
 ///
 /// The client opens a socket, signs the hub's challenge, and announces itself. It trusts nothing that the hub says:
 /// a hub can withhold introductions and signals, but peers authenticate each other.

@@ -8,7 +8,8 @@ package struct PeerAddress: Hashable, Comparable, Traceable, FieldListable, Wire
     /// The address, padded with zeros, as a position in the XOR metric.
     package let id: Hash256
 
-    private init(truncating id: Hash256) { self.id = Hash256(id.word0, id.word1, id.word2 & ~0xffff_ffff, 0) }
+    /// Takes the first 160 bits of an id.
+    package init(truncating id: Hash256) { self.id = Hash256(id.word0, id.word1, id.word2 & ~0xffff_ffff, 0) }
 
     package init(_ key: PeerKey) { self.init(truncating: key.id) }
 

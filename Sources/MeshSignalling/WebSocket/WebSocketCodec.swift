@@ -115,7 +115,9 @@ package struct WebSocketCodec: Sendable {
         return events
     }
 
-    /// Reads a frame; `nil` if it is incomplete. A bad header is refused before its payload has arrived.
+    /// Reads a frame; `nil` if it is incomplete.
+    ///
+    /// A bad header is refused before its payload has arrived.
     private func readFrame(at position: inout Int) throws(Violation) -> (
         opcode: Opcode, payload: [UInt8], isFinal: Bool
     )? {

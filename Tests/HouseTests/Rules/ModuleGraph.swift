@@ -4,7 +4,7 @@ enum ModuleGraph {
     static let pure: [String] = [
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
-        "MeshSignalling", "MeshPortable", "MeshRoom",
+        "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
@@ -36,6 +36,11 @@ enum ModuleGraph {
         "webrtc-echo": ["MeshWebRTC"],
         "MeshSignalling": ["MeshCore", "MeshCryptography"],
         "MeshRoom": ["MeshCore", "MeshCryptography", "MeshSignalling"],
+        "MeshHub": ["MeshCore", "MeshCryptography", "MeshSignalling"],
+        "mesh-hub": [
+            "MeshCore", "MeshCryptography", "MeshSignalling", "MeshHub", "MeshHTTP", "MeshWebSocket", "CLinux",
+            "COpenSSL",
+        ],
         "MeshWebSocket": ["MeshCore", "MeshSignalling", "MeshHTTP", "CLinux", "COpenSSL"],
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": [
@@ -98,7 +103,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "MeshCommand", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime", "MeshTables",
-        "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC",
+        "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub",
     ]
 
     /// The modules that a file imports, with their line numbers.

@@ -1,5 +1,3 @@
-import Foundation
-
 /// `mesh attach`: replicates SQLite tables across nodes.
 ///
 /// It executes the separate program `mesh-attach`, so that `mesh` itself does not depend on SQLite.
@@ -69,25 +67,14 @@ enum AttachSubcommand {
         let folder = NodeFolder(arguments.operands[0])
         // This tells a folder without a node from one that the user may not open.
         if !Files.exists(folder.keyPath) { _ = try folder.identity() }
-        guard let path = findProgram() else {
+        guard let path = CompanionProgram.find(program) else {
             throw UsageError(
                 "\"mesh attach\" needs the program \(program), which is neither beside mesh nor in PATH",
                 hint: "build it with \"apt-get install libsqlite3-dev && swift build -c release --product \(program)\"")
         }
-        var words = [program, folder.path] + arguments.operands.dropFirst()
-        for option in definition.options {
-            guard let value = arguments.value(option.name) else { continue }
-            words.append(option.name)
-            if option.value != nil { words.append(value) }
-        }
+        let words =
+            [program, folder.path] + arguments.operands.dropFirst()
+            + CompanionProgram.options(of: definition, in: arguments)
         throw UsageError("\(path): \(Platform.replaceProcess(by: path, words))")
-    }
-
-    /// Looks for `mesh-attach` next to this executable, then in `PATH`, where packages may install it.
-    private static func findProgram() -> String? {
-        let beside = Platform.executable.map { [$0.deletingLastPathComponent().path] } ?? []
-        let path = ProcessInfo.processInfo.environment["PATH"] ?? ""
-        return (beside + path.split(separator: ":").map { String($0) }).map { "\($0)/\(program)" }
-            .first { FileManager.default.isExecutableFile(atPath: $0) }
     }
 }
