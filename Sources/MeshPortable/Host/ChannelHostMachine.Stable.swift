@@ -12,7 +12,11 @@ extension ChannelHostMachine {
                 (self.channel, self.record) = (channel, record)
             }
 
-            package func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(channel, record) }
+            package func list<Sink: FieldSink>(into sink: inout Sink) {
+                // With `fields`, Embedded Swift takes the nested calls for an endless specialisation.
+                sink.field(channel)
+                sink.field(record)
+            }
 
             package init(from reader: inout WireReader) throws(WireError) {
                 channel = try reader.bytes(limit: Channel.Address.qualifiedLimit)

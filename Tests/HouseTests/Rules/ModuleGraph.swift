@@ -41,6 +41,10 @@ enum ModuleGraph {
             "MeshCore", "MeshCryptography", "MeshSignalling", "MeshHub", "MeshHTTP", "MeshWebSocket", "CLinux",
             "COpenSSL",
         ],
+        "MeshTab": [
+            "MeshCore", "MeshCryptography", "MeshDriver", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshDHT",
+            "MeshVault",
+        ],
         "MeshWebSocket": ["MeshCore", "MeshSignalling", "MeshHTTP", "CLinux", "COpenSSL"],
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": [

@@ -1,0 +1,131 @@
+package import MeshCore
+import MeshDHT
+package import MeshRoom
+import MeshSignalling
+import MeshVault
+
+extension Tab {
+    /// What a service knows during a step, and the effects that it has emitted.
+    struct ServiceContext {
+        let network: Room.Network
+        let now: Instant
+        var effects: [ServiceEffect] = []
+
+        var mayWrite: Bool { network.pass.role >= .writer }
+
+        mutating func emit(_ item: CBOR) { effects.append(.emit(item)) }
+
+        mutating func persist(_ record: Bytes, of part: ServicePart, ticket: Ticket? = nil) {
+            effects.append(.persist(Bytes([part.rawValue] + record.slice), ticket))
+        }
+
+        /// The peers that have a feature.
+        func peers(with feature: Room.Features) -> [Room.Peer] {
+            network.peers.filter { $0.features.contains(feature) }
+        }
+    }
+
+    /// Messages, shared state, the DHT, the vault and Raft.
+    package struct AllServices: TabServices {
+        /// The stored state; each record is the number of its ``ServicePart`` and that machine's record.
+        package struct Stable: StableState {
+            var gossip: Gossip.Stable = Gossip.Stable()
+            var dht: DHT.Store = DHT.Store()
+            var vault: Vault.Stable = Vault.Stable()
+            var raft: Raft.Stable = Raft.Stable()
+            var group: Consensus.Group?
+            var isReadable: Bool = true
+
+            package init() {}
+
+            package var records: [Bytes] {
+                func tagged<Record: WireCodable>(_ part: ServicePart, _ records: [Record]) -> [Bytes] {
+                    records.map { Bytes([part.rawValue] + Room.encode($0).slice) }
+                }
+                let replicas = tagged(.dht, dht.records) + tagged(.vault, vault.records)
+                let consensus = group.map { tagged(.group, [$0]) + tagged(.raft, raft.records) } ?? []
+                return tagged(.gossip, gossip.records) + replicas + consensus
+            }
+
+            package mutating func apply(_ record: consuming Bytes) {
+                func fold<State: StableState>(_ body: Bytes, into state: inout State) -> Bool {
+                    guard let record = Room.decode(State.Record.self, from: body) else { return false }
+                    state.apply(record)
+                    return true
+                }
+                var reader = WireReader(record)
+                let (part, body) = (try? ServicePart(from: &reader), reader.rest())
+                let isKnown: Bool
+                switch part {
+                case .gossip: isKnown = fold(body, into: &gossip)
+                case .dht: isKnown = fold(body, into: &dht)
+                case .vault: isKnown = fold(body, into: &vault)
+                case .raft: isKnown = fold(body, into: &raft)
+                case .group:
+                    group = Room.decode(Consensus.Group.self, from: body)
+                    isKnown = group != nil
+                case .broadcast, nil: isKnown = false
+                }
+                if !isKnown { isReadable = false }
+            }
+        }
+
+        package static var features: Room.Features { [.messages, .services] }
+
+        private var messaging: Messaging
+        private var storage: Storage
+        private var consensus: Consensus
+
+        package static func isReadable(_ stable: Stable) -> Bool { stable.isReadable }
+
+        package init(_ plan: Plan) {
+            messaging = Messaging(plan)
+            storage = Storage(plan)
+            consensus = Consensus(plan)
+        }
+
+        /// The shared state.
+        package var gossip: Gossip.Node { messaging.gossip }
+        /// The tab's part in a Raft group among tabs.
+        package var raft: Raft.Node? { consensus.raft }
+
+        package mutating func restore(_ stable: Stable) {
+            messaging.gossip.restore(stable.gossip)
+            storage.dht.restore(stable.dht)
+            storage.vault.restore(stable.vault)
+            if let group = stable.group { consensus.adopt(group, restoring: stable.raft) }
+        }
+
+        package mutating func step(_ input: ServiceInput, in network: Room.Network, at now: Instant) -> [ServiceEffect]
+        {
+            var context = ServiceContext(network: network, now: now)
+            guard case .call(let call) = input else {
+                messaging.step(input, &context)
+                storage.step(input, &context)
+                consensus.step(input, &context)
+                return context.effects
+            }
+            do throws(Failure) {
+                if call.method.hasPrefix("raft.") {
+                    try consensus.perform(call, &context)
+                } else if call.method.hasPrefix("dht.") || call.method.hasPrefix("vault.") {
+                    try storage.perform(call, &context)
+                } else {
+                    try messaging.perform(call, &context)
+                }
+            } catch {
+                context.emit(.error(call.id, error))
+            }
+            return context.effects
+        }
+    }
+}
+
+extension Tab.Failure {
+    static var unknownMethod: Tab.Failure { Tab.Failure("unsupported", "there is no such method") }
+}
+
+extension Tab.Plan {
+    /// Whether the link leads to a cluster of native nodes, which then holds the DHT, the vault and the Raft group.
+    var isOfCluster: Bool { link.others.contains { $0.name == "cluster" } }
+}

@@ -1,0 +1,106 @@
+import MeshCore
+import MeshRoom
+
+/// The application's calls on the replicated store.
+///
+/// A write is sent again only after a reply has said that it had no effect, so it takes effect at most once.
+extension Tab.Consensus {
+    /// The ticks after which a call fails: 10 s.
+    static var timeoutTicks: Int64 { 40 }
+
+    struct Request: Sendable {
+        let operation: KeyValueStore.Operation
+        let deadline: Int64
+        /// The attempt that has not been answered: its number, its server, and when it was sent.
+        var attempt: (id: UInt64, server: NodeID, tick: Int64)?
+        var attemptCount: Int = 0
+    }
+
+    mutating func perform(_ call: Tab.Call, _ context: inout Tab.ServiceContext) throws(Tab.Failure) {
+        guard context.mayWrite || call.method == "raft.get" else { throw .readOnly }
+        guard call.method != "raft.create" else { return try create(call, &context) }
+        let (key, value) = (try call.arguments["key"].string(), call.arguments["value"])
+        let operation: KeyValueStore.Operation
+        switch call.method {
+        case "raft.get": operation = .get(key: key)
+        case "raft.put": operation = .put(key: key, value: try value.string())
+        case "raft.delete": operation = .delete(key: key)
+        case "raft.swap":
+            operation = .compareAndSwap(
+                key: key, expected: try call.arguments["expected"].optionalString(), value: try value.string())
+        case _: throw .unknownMethod
+        }
+        guard Room.StoreRequest(Room.StoreRequest(id: 0, operation: operation).frame) != nil else {
+            throw Tab.Failure("too-large", "a key has at most 1 KiB, and a value at most 1 MiB")
+        }
+        requests[call.id] = Request(operation: operation, deadline: tick + Self.timeoutTicks)
+        send(call.id, &context)
+    }
+
+    /// Creates a group, unless this tab already knows one.
+    private mutating func create(_ call: Tab.Call, _ context: inout Tab.ServiceContext) throws(Tab.Failure) {
+        guard group != nil || !isOfCluster && servers(context).isEmpty else {
+            throw Tab.Failure("forbidden", "the native nodes of this room are its Raft group")
+        }
+        if group == nil { join(Group(id: makeNumber(), isFounder: true), &context) }
+        context.effects.append(.emitWhenDurable(.done(call.id)))
+    }
+
+    private mutating func send(_ call: Int64, _ context: inout Tab.ServiceContext) {
+        guard var request = requests[call], case let servers = servers(context), !servers.isEmpty else { return }
+        let (number, server) = (makeNumber(), servers[request.attemptCount % servers.count])
+        request.attempt = (number, server, tick)
+        request.attemptCount += 1
+        requests[call] = request
+        let message = Room.StoreRequest(id: number, operation: request.operation)
+        if server == id {
+            serve(message, of: id, &context)
+        } else {
+            context.effects.append(.send(message.frame, to: server))
+        }
+    }
+
+    mutating func advanceRequests(_ context: inout Tab.ServiceContext) {
+        for call in requests.keys {
+            guard let request = requests[call] else { continue }
+            let mayHaveEffect = request.attempt != nil && request.operation.isWrite
+            if request.deadline <= tick {
+                requests[call] = nil
+                context.emit(.error(call, timeout(mayHaveEffect: mayHaveEffect, context)))
+            } else if !mayHaveEffect, request.attempt.map({ tick - $0.tick > 8 }) ?? true {
+                send(call, &context)
+            }
+        }
+    }
+
+    private func timeout(mayHaveEffect: Bool, _ context: Tab.ServiceContext) -> Tab.Failure {
+        guard !mayHaveEffect else { return Tab.Failure(Room.Failure(.outcomeUnknown)) }
+        guard group != nil || isOfCluster || !servers(context).isEmpty else {
+            return Tab.Failure(
+                "no-raft-group", "the room has no native node, and no present tab has created a Raft group")
+        }
+        return Tab.Failure(Room.Failure(.unavailable, "Raft needs a majority of its voters"))
+    }
+
+    mutating func handle(_ reply: Room.StoreReply, from server: NodeID, _ context: inout Tab.ServiceContext) {
+        guard let (call, request) = requests.first(where: { $0.value.attempt?.id == reply.id }),
+            request.attempt?.server == server
+        else { return }
+        let item: CBOR
+        switch reply.result {
+        case .failure(let failure):
+            guard failure.cause != .unavailable else {
+                requests[call]?.attempt = nil
+                return
+            }
+            item = .error(call, Tab.Failure(failure))
+        case .success(.value(let value)): item = .done(call, CBOR(optional: value))
+        case .success(.mismatch): item = .done(call, .flag(false))
+        case .success(.done):
+            if case .compareAndSwap = request.operation { item = .done(call, .flag(true)) } else { item = .done(call) }
+        case .success(.session), .success(.refused): item = .error(call, Tab.Failure(Room.Failure(.outcomeUnknown)))
+        }
+        requests[call] = nil
+        context.effects.append(.emitWhenDurable(item))
+    }
+}

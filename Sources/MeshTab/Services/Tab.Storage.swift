@@ -1,0 +1,251 @@
+import MeshCore
+import MeshCryptography
+import MeshDHT
+import MeshRoom
+import MeshVault
+
+extension Tab {
+    /// The DHT and the vault.
+    ///
+    /// Their replicas are the tabs that are present and may write. In a room of native nodes they are the members of
+    /// that cluster instead, and the tab is a client that reaches them through any native peer.
+    struct Storage: Sendable {
+        private static var dhtTimers: [DHT.Timer] { [.tick, .refresh, .republish, .expiry, .renewal, .watchExpiry] }
+        private static var vaultTimers: [Vault.Timer] { [.retry, .queue, .sync] }
+        private static var timeout: Interval { .seconds(10) }
+
+        var dht: DHT.Node
+        var vault: Vault.Node
+        private var isClient: Bool = false
+        private var members: [KeyedNode] = []
+        /// The calls that read from the vault.
+        private var reads: [Int64] = []
+
+        init(_ plan: Plan) {
+            dht = DHT.Node(plan.node, random: plan.random)
+            vault = Vault.Node(identity: plan.node, nonce: plan.random.bits(.tabNumber, 0))
+            if plan.isOfCluster { becomeClient() }
+        }
+
+        private mutating func becomeClient() { (isClient, dht.isClient, vault.isClient) = (true, true, true) }
+
+        mutating func step(_ input: ServiceInput, _ context: inout ServiceContext) {
+            switch input {
+            case .restarted:
+                stepDHT(.restarted, &context)
+                stepVault(.restarted, &context)
+                stepDHT(.command(.members([])), &context)
+                stepVault(.command(.members([])), &context)
+            case .timer(.dht, let code): stepDHT(.timer(Self.dhtTimers[Int(code)]), &context)
+            case .timer(.vault, let code): stepVault(.timer(Self.vaultTimers[Int(code)]), &context)
+            case .answer(.dht, let answer): stepDHT(.command(.cryptography(answer)), &context)
+            case .answer(.vault, let answer): stepVault(.command(.answer(answer)), &context)
+            case .peers:
+                guard !isClient, context.mayWrite else { return }
+                update(members: context.peers(with: .services).filter { $0.role >= .writer }.map { $0.key }, &context)
+            case .frame(let frame, let peer): if peer != context.network.id { receive(frame, from: peer, &context) }
+            case .tick, .timer, .persisted, .call, .answer: break
+            }
+        }
+
+        private mutating func update(members keys: [PeerKey], _ context: inout ServiceContext) {
+            var sorted = SortedMap<NodeID, KeyedNode>()
+            for key in keys where key.id.word0 != 0 { sorted[Room.id(of: key)] = KeyedNode(Room.id(of: key), key: key) }
+            guard sorted.values != members else { return }
+            members = sorted.values
+            stepDHT(.command(.members(members)), &context)
+            stepVault(.command(.members(members)), &context)
+        }
+
+        private mutating func receive(_ frame: Room.Frame, from peer: NodeID, _ context: inout ServiceContext) {
+            var reader = WireReader(frame.body)
+            if frame.kind == .dht || frame.kind == .vault {
+                guard !isClient, context.mayWrite, context.network.mayWrite(peer) else { return }
+                deliver(frame.body, isForDHT: frame.kind == .dht, from: peer, &context)
+            } else if frame.kind == .members, context.network.role(of: peer) == .member {
+                var keys: [PeerKey] = []
+                while let key = try? PeerKey(from: &reader) { keys.append(key) }
+                becomeClient()
+                update(members: keys, &context)
+            } else if frame.kind == .service, isClient, context.network.role(of: peer) == .member {
+                guard let sender = try? reader.fixed64(), sender != 0, let tag = try? reader.byte() else { return }
+                deliver(reader.rest(), isForDHT: tag == UInt8(ascii: "D"), from: NodeID(sender), &context)
+            }
+        }
+
+        private mutating func deliver(_ body: Bytes, isForDHT: Bool, from peer: NodeID, _ context: inout ServiceContext)
+        {
+            if isForDHT {
+                guard let message = Room.decode(DHT.Message.self, from: body) else { return }
+                stepDHT(.receive(message, from: peer), &context)
+            } else if let message = Room.decode(Vault.Message.self, from: body) {
+                stepVault(.receive(message, from: peer), &context)
+            }
+        }
+
+        private func send(_ body: Bytes, isForDHT: Bool, to peer: NodeID, _ context: inout ServiceContext) {
+            guard isClient else {
+                return context.effects.append(.sendWhenDurable(Room.Frame(isForDHT ? .dht : .vault, body), to: peer))
+            }
+            let gateways = context.network.peers.filter { $0.role == .member }.map { $0.id }
+            guard let gateway = gateways.contains(peer) ? peer : gateways.first else { return }
+            var writer = WireWriter()
+            writer.fixed64(peer.rawValue)
+            writer.byte(isForDHT ? UInt8(ascii: "D") : UInt8(ascii: "V"))
+            context.effects.append(
+                .sendWhenDurable(Room.Frame(.service, Bytes(writer.take() + body.slice)), to: gateway))
+        }
+
+        // MARK: - Calls
+
+        mutating func perform(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
+            let (arguments, id) = (call.arguments, UInt64(bitPattern: call.id))
+            guard context.mayWrite || isClient && (call.method == "dht.get" || call.method == "vault.get") else {
+                throw Failure("forbidden", "a link that may only read can use only the DHT and vault of native nodes")
+            }
+            guard !isClient || !members.isEmpty else {
+                throw Failure("unavailable", "no native node of the room has been reached yet")
+            }
+            switch call.method {
+            case "dht.get":
+                stepDHT(.command(.get(id: id, .named(try arguments["key"].string()), timeout: Self.timeout)), &context)
+            case "dht.put":
+                var write = DHT.Write(.named(try arguments["key"].string()), try arguments["value"].optionalString())
+                if arguments["ttl"] != .null {
+                    write.timeToLive = .milliseconds(min(max(try arguments["ttl"].integer(), 0), 1 << 40))
+                }
+                stepDHT(.command(.write(id: id, write, timeout: Self.timeout)), &context)
+            case _:
+                let request = try Self.vaultRequest(call)
+                if request.kind == .get { reads.append(call.id) }
+                stepVault(.command(.request(id, request)), &context)
+            }
+        }
+
+        private static func vaultRequest(_ call: Call) throws(Failure) -> Vault.Request {
+            let arguments = call.arguments
+            var request = Vault.Request(.get, try arguments["name"].string())
+            if arguments["owner"] != .null { request.owner = try arguments["owner"].key() }
+            switch call.method {
+            case "vault.get": break
+            case "vault.put": (request.kind, request.value) = (.put, try arguments["value"].string())
+            case "vault.delete": request.kind = .delete
+            case "vault.grant", "vault.revoke":
+                request.kind = call.method == "vault.grant" ? .grant : .revoke
+                let role: Vault.Role = arguments["role"].isWord("writer") ? .writer : .reader
+                guard request.kind == .revoke || role == .writer || arguments["role"].isWord("reader") else {
+                    throw Failure("bad-argument", "the role must be reader or writer")
+                }
+                request.grant = Vault.Grant(key: try arguments["key"].key(), role: role)
+            case _: throw .unknownMethod
+            }
+            switch try arguments["space"].optionalString() ?? "private" {
+            case "private": request.space = .private
+            case "public": request.space = .public
+            case "frozen": request.space = .frozen
+            case _: throw Failure("bad-argument", "the space must be private, public or frozen")
+            }
+            return request
+        }
+
+        // MARK: - The machines
+
+        private mutating func stepDHT(_ input: Input<DHT.Node>, _ context: inout ServiceContext) {
+            var own: [DHT.Message] = []
+            for effect in Tab.effects(of: &dht, input, at: context.now) {
+                switch effect {
+                case .send(let message, to: context.network.id): own.append(message)
+                case .send(let message, to: let peer): send(Room.encode(message), isForDHT: true, to: peer, &context)
+                case .setTimer(let timer, at: let time): context.effects.append(.setTimer(.dht, timer.code, at: time))
+                case .cancelTimer(let timer): context.effects.append(.cancelTimer(.dht, timer.code))
+                case .persist(let record, _): context.persist(Room.encode(record), of: .dht)
+                case .output(.cryptography(let request)): context.effects.append(.ask(.dht, request))
+                case .output(.done(let id, let outcome)):
+                    context.effects.append(.emitWhenDurable(Self.reply(to: Int64(bitPattern: id), outcome)))
+                case .output(.changed), .output(.interrupted), .output(.asked): break
+                }
+            }
+            for message in own { stepDHT(.receive(message, from: context.network.id), &context) }
+        }
+
+        private static func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
+            switch outcome {
+            case .found(let record): .done(call, CBOR(optional: record.value))
+            case .stored, .missing, .closest, .gathered: .done(call)
+            case .failed(.invalid(let reason)): .error(call, Failure("bad-argument", explained: reason))
+            case .failed(let failure):
+                .error(
+                    call,
+                    Failure(
+                        Room.Failure(failure.isDefinite ? .unavailable : .outcomeUnknown, Bytes(failure.description))))
+            }
+        }
+
+        private mutating func stepVault(_ input: Input<Vault.Node>, _ context: inout ServiceContext) {
+            for effect in Tab.effects(of: &vault, input, at: context.now) {
+                switch effect {
+                case .send(let message, to: let peer): send(Room.encode(message), isForDHT: false, to: peer, &context)
+                case .setTimer(let timer, at: let time): context.effects.append(.setTimer(.vault, timer.code, at: time))
+                case .cancelTimer(let timer): context.effects.append(.cancelTimer(.vault, timer.code))
+                case .persist(let record, _): context.persist(Room.encode(record), of: .vault)
+                case .output(.cryptography(let request)): context.effects.append(.ask(.vault, request))
+                case .output(.completed(let id, let outcome)):
+                    context.effects.append(.emitWhenDurable(reply(to: Int64(bitPattern: id), outcome)))
+                case .output(.forgery(let peer)):
+                    context.emit(Failure("ignored", "the vault has ignored a forged object").problem(with: peer))
+                }
+            }
+        }
+
+        private mutating func reply(to call: Int64, _ outcome: Vault.Outcome) -> CBOR {
+            let isRead = reads.contains(call)
+            reads.removeAll { $0 == call }
+            switch outcome.result {
+            case .success(let success): return .done(call, isRead ? .bytes(success.value) : .null)
+            case .failure(let failure):
+                guard !isRead || failure.reason != .notFound else { return .done(call) }
+                return .error(call, Failure(failure.code, explained: Bytes(failure.description)))
+            }
+        }
+    }
+}
+
+extension DHT.Timer {
+    /// The place in `Storage.dhtTimers`; comparing the names would link Unicode tables.
+    fileprivate var code: UInt16 {
+        switch self {
+        case .tick: 0
+        case .refresh: 1
+        case .republish: 2
+        case .expiry: 3
+        case .renewal: 4
+        case .watchExpiry: 5
+        }
+    }
+}
+
+extension Vault.Timer {
+    /// The place in `Storage.vaultTimers`.
+    fileprivate var code: UInt16 {
+        switch self {
+        case .retry: 0
+        case .queue: 1
+        case .sync: 2
+        }
+    }
+}
+
+extension Vault.Failure {
+    fileprivate var code: StaticString {
+        guard !isIndefinite else { return "outcome-unknown" }
+        switch reason {
+        case .notFound: return "not-found"
+        case .notReader, .notWriter, .notOwner, .frozen: return "forbidden"
+        case .wrongSpace, .exists, .invalidName, .needlessGrant, .tooManyGrants: return "bad-argument"
+        case .tooLarge: return "too-large"
+        case .unavailable, .unconfirmed: return "unavailable"
+        case .corrupt, .equivocation, .versionsExhausted: return "forged"
+        case .cryptographyFailed: return "cryptography"
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package import MeshCore
+package import MeshCryptography
+package import MeshRoom
+
+/// The protocols that a build of the library has besides channels.
+package protocol TabServices: Sendable {
+    associatedtype Stable: StableState where Stable.Record == Bytes
+
+    static var features: Room.Features { get }
+
+    /// Whether all records of a state could be decoded.
+    static func isReadable(_ stable: Stable) -> Bool
+
+    init(_ plan: Tab.Plan)
+
+    mutating func restore(_ stable: Stable)
+
+    mutating func step(_ input: Tab.ServiceInput, in network: Room.Network, at now: Instant) -> [Tab.ServiceEffect]
+}
+
+extension Tab {
+    /// The machine that a timer, a record or a cryptographic request belongs to.
+    package enum ServicePart: UInt8, Tagged {
+        case broadcast, gossip, dht, vault, raft
+        /// The record of the Raft group that the tab has joined.
+        case group
+    }
+
+    package enum ServiceInput: Sendable {
+        case restarted
+        /// Another ``Room/Network/tickInterval`` has passed.
+        case tick
+        case timer(ServicePart, UInt16)
+        case persisted(Ticket)
+        /// The peers or their announcements have changed; these have joined or restarted.
+        case peers(new: [NodeID])
+        case frame(Room.Frame, from: NodeID)
+        case call(Call)
+        case answer(ServicePart, Cryptography.Answer)
+    }
+
+    package enum ServiceEffect: Sendable {
+        case send(Room.Frame, to: NodeID)
+        case sendWhenDurable(Room.Frame, to: NodeID)
+        case emit(CBOR)
+        case emitWhenDurable(CBOR)
+        /// Completes a call, with an error if a frame of this step was dropped.
+        case confirmSending(Int64)
+        case ask(ServicePart, Cryptography.Request)
+        case setTimer(ServicePart, UInt16, at: Instant)
+        case cancelTimer(ServicePart, UInt16)
+        /// Stores a record; a ticket comes back as ``Tab/ServiceInput/persisted(_:)``.
+        case persist(Bytes, Ticket?)
+        case announce(Room.Network.Input)
+    }
+
+    /// The services of the build that has only channels.
+    package struct NoServices: TabServices {
+        package static var features: Room.Features { [] }
+
+        package static func isReadable(_ stable: EveryRecord<Bytes>) -> Bool { true }
+
+        package init(_ plan: Plan) {}
+
+        package mutating func restore(_ stable: EveryRecord<Bytes>) {}
+
+        package mutating func step(_ input: ServiceInput, in network: Room.Network, at now: Instant) -> [ServiceEffect]
+        {
+            guard case .call(let call) = input else { return [] }
+            return [
+                .emit(.error(call.id, Failure("unsupported", "this build has only channels; import the whole one")))
+            ]
+        }
+    }
+}

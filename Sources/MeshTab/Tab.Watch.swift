@@ -1,0 +1,99 @@
+import MeshCore
+import MeshPortable
+
+extension Tab {
+    /// A CRDT whose value the host is sent after every change.
+    struct Watch: Sendable {
+        private enum Kind: Sendable { case register, counter, set, list, text, map, log }
+
+        let channel: Bytes
+        let stream: Bytes
+        private let path: [Bytes]
+        private let kind: Kind
+        var isStale: Bool = true
+        private var last: CBOR?
+        /// The entries of a log that the host has.
+        private var entries: [Channel.EntryID] = []
+
+        init(_ arguments: CBOR, in channel: Bytes) throws(Failure) {
+            self.channel = channel
+            stream = try arguments["stream"].string()
+            path = try arguments["path"].strings()
+            switch try arguments["type"].string() {
+            case "register": kind = .register
+            case "counter": kind = .counter
+            case "set": kind = .set
+            case "list": kind = .list
+            case "text": kind = .text
+            case "map": kind = .map
+            case "log": kind = .log
+            case _: throw Failure("bad-argument", "there is no such type of CRDT")
+            }
+        }
+
+        /// Returns the value, or for a log its changed end; `nil` if the host has it.
+        mutating func update(from node: Channel.Node) -> CBOR? {
+            isStale = false
+            var content = kind == .log ? nil : node.content(of: stream)
+            for key in path { content = content?.map[key] }
+            let found = content ?? .empty
+            let value: CBOR
+            switch kind {
+            case .register: value = .strings(found.register.values)
+            case .counter: value = .integer(found.counter.value)
+            case .set: value = .strings(found.set.values)
+            case .list: value = .strings(found.list.elements)
+            case .text: value = .bytes(Bytes(found.text.elements))
+            case .map:
+                value = .list(found.keys.map { .list([.bytes($0), CBOR(optional: found.map[$0]?.register.value)]) })
+            case .log: return updateLog(from: node)
+            }
+            defer { last = value }
+            return value == last ? nil : value
+        }
+
+        /// - Complexity: O(new entries) if they follow all others, and otherwise O(entries).
+        private mutating func updateLog(from node: Channel.Node) -> CBOR? {
+            let all = node.storedContent(of: stream, at: path).log.entries
+            var kept = entries.count
+            if kept > all.count || kept > 0 && all[kept - 1].id != entries[kept - 1] {
+                kept = 0
+                while kept < min(all.count, entries.count), all[kept].id == entries[kept] { kept += 1 }
+            }
+            guard last == nil || kept < max(all.count, entries.count) else { return nil }
+            last = .some(.null)
+            entries.removeLast(entries.count - kept)
+            var added: [CBOR] = []
+            for entry in all[kept...] {
+                entries.append(entry.id)
+                added.append(
+                    .object([
+                        .field("id", .text(Bytes(entry.id.description))), .field("author", CBOR(entry.author)),
+                        .field("time", .time(entry.time.milliseconds)),
+                        .field("value", .bytes(node.reassembled(entry).value)),
+                    ]))
+            }
+            return .object([.field("from", .integer(Int64(kept))), .field("entries", .list(added))])
+        }
+    }
+}
+
+extension Tab.Node {
+    /// Marks the watches of some streams, or with `nil` of all streams of a channel.
+    mutating func invalidateWatches(of channel: Bytes, streams: [Bytes]?) {
+        for index in 0..<watches.count {
+            watches.updateValue(at: index) { watch in
+                if watch.channel == channel, streams?.contains(watch.stream) ?? true { watch.isStale = true }
+            }
+        }
+    }
+
+    mutating func reportWatches() {
+        for index in 0..<watches.count where watches.values[index].isStale {
+            guard let node = channels[watches.values[index].channel],
+                let value = watches.updateValue(at: index, { $0.update(from: node) })
+            else { continue }
+            items.append(.item("value", [.integer(watches.keys[index]), value]))
+        }
+    }
+}
