@@ -1,19 +1,5 @@
 import assert from "node:assert/strict";
-import { until } from "./support/wait.js";
-
-/** Repeats a call that can time out while the members of a new room are still learning of each other. */
-function eventually(tab, script, ...args) {
-    return until(
-        () =>
-            tab.run(script, ...args).then(
-                (value) => ({ value }),
-                (error) => {
-                    if (!["unavailable", "outcome-unknown", "no-raft-group"].includes(error.code)) throw error;
-                },
-            ),
-        script,
-    ).then(({ value }) => value);
-}
+import { eventually } from "./support/wait.js";
 
 async function deliverToAll(t, count) {
     const tabs = await t.linkedTabs(Array(count).fill("chromium"), (await t.hub()).link);

@@ -39,9 +39,7 @@ export class Connection {
         };
         rtc.onconnectionstatechange = () => {
             if (rtc.connectionState !== "failed") return;
-            this.fail(
-                this.#isOpen ? "the network path was lost" : "ICE found no pair of addresses that reach each other",
-            );
+            this.fail(this.#isOpen ? "the network path was lost" : "");
         };
     }
 

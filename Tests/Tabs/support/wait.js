@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect, isDeepStrictEqual } from "node:util";
 
-const LIMIT = 90_000;
+const LIMIT = Number(process.env.MESH_WAIT ?? 90) * 1000;
 
 async function poll(read, accepts, describe) {
     const end = Date.now() + LIMIT;
@@ -26,4 +26,18 @@ export function untilEqual(read, expected, what = read) {
         (value) => isDeepStrictEqual(value, expected),
         (value) => `${what}\nis ${value}\nand not ${inspect(expected, { depth: 5 })}`,
     );
+}
+
+/** Repeats a call that can time out while the members of a new room are still learning of each other. */
+export function eventually(tab, script, ...args) {
+    return until(
+        () =>
+            tab.run(script, ...args).then(
+                (value) => ({ value }),
+                (error) => {
+                    if (!["unavailable", "outcome-unknown", "no-raft-group"].includes(error.code)) throw error;
+                },
+            ),
+        script,
+    ).then(({ value }) => value);
 }

@@ -1,0 +1,118 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { program } from "./support/fixture.js";
+import { Child, temporaryFolder } from "./support/process.js";
+import { eventually, until, untilEqual } from "./support/wait.js";
+
+/** Starts the nodes `a`, which is in the room, and `b`, which tabs reach only through `a`. */
+async function startCluster(t, link) {
+    const cwd = temporaryFolder();
+    const mesh = async (...args) => (await promisify(execFile)(program("mesh"), args, { cwd })).stdout.trim();
+    mesh.start = (...args) => {
+        const child = new Child(program("mesh"), args, { cwd });
+        t.defer(() => child.kill());
+        return child;
+    };
+    mesh.retry = (...args) =>
+        until(
+            () =>
+                mesh(...args).then(
+                    () => true,
+                    () => false,
+                ),
+            args.join(" "),
+        );
+    mesh.prints = (expected, ...args) => untilEqual(() => mesh(...args).catch(String), expected, args.join(" "));
+    await mesh("init", "a", "b");
+    const nodes = [["a", "--room", link], ["b"]].map((args) =>
+        mesh.start("node", "run", ...args, "--segment", "65536"),
+    );
+    for (const node of nodes) await node.prints(/ runs in /);
+    return mesh;
+}
+
+function readLog() {
+    return window.room
+        .channel("doc")
+        .log("log")
+        .value.map(({ value }) => value)
+        .sort();
+}
+
+export const tests = {
+    async "guests share everything with a cluster, across a reload, an offline period and a killed hub"(t) {
+        const hub = await t.hub();
+        const mesh = await startCluster(t, hub.link);
+        const writer = await t.tab("firefox", await mesh("invite", "a"));
+        const reader = await t.tab("chromium", await mesh("invite", "a", "--role", "reader"));
+        const tabs = [writer, reader];
+        const kinds = () => window.room.peers.map(({ kind, link }) => `${kind} ${link}`).sort();
+        for (const tab of tabs) await tab.untilEqual(kinds, ["node direct", "tab direct"]);
+
+        await mesh("set", "b", "native", "blue");
+        await writer.run(() => window.room.state.set("guest", "red"));
+        for (const tab of tabs) await tab.untilEqual(() => window.room.state.value, { native: "blue", guest: "red" });
+        await mesh.prints("red", "get", "b", "guest");
+
+        const events = mesh.start("events", "b", "--messages");
+        // Messages are not stored, and `mesh events` does not say when it is listening.
+        await until(() =>
+            writer.run(() => window.room.send("from a guest")).then(() => /from a guest/.test(events.output)),
+        );
+        await mesh("send", "b", "from a node");
+        for (const tab of tabs) await tab.until(() => window.events.message.some(([data]) => data === "from a node"));
+
+        await mesh.retry("propose", "b", "put", "lock", "free");
+        await eventually(writer, () => window.room.raft.compareAndSwap("lock", "free", "taken"));
+        await mesh.prints("taken", "propose", "b", "get", "lock");
+        assert.equal(await eventually(reader, () => window.room.raft.get("lock")), "taken");
+        await assert.rejects(
+            eventually(reader, () => window.room.raft.set("lock", "stolen")),
+            { code: "forbidden" },
+        );
+
+        await mesh.retry("dht", "put", "b", "native", "one");
+        assert.equal(await eventually(reader, () => window.room.dht.get("native")), "one");
+        await eventually(writer, () => window.room.dht.put("guest", "two"));
+        await mesh.prints("two", "dht", "get", "b", "guest");
+
+        const [node, guest] = [await mesh("keys", "b"), await writer.run(() => window.room.key)];
+        await mesh.retry("vault", "put", "b", "diary", "sealed by OpenSSL");
+        await mesh.retry("vault", "grant", "b", "diary", guest);
+        const read = (owner) => window.room.vault.get("diary", { owner });
+        assert.equal(await eventually(writer, read, node), "sealed by OpenSSL");
+        await eventually(writer, () => window.room.vault.put("diary", "sealed by WebCrypto"));
+        await eventually(writer, (key) => window.room.vault.grant("diary", key), node);
+        await mesh.prints("sealed by WebCrypto", "vault", "get", "b", "diary", "--owner", guest);
+
+        const entries = [];
+        const append = async (phase) => {
+            await mesh("channel", "append", "b", "doc", "log", `${phase} node`);
+            await writer.run((entry) => window.room.channel("doc").log("log").append(entry), `${phase} tab`);
+            entries.push(`${phase} node`, `${phase} tab`);
+        };
+        const converge = async () => {
+            for (const tab of tabs) await tab.untilEqual(readLog, entries.sort());
+            await untilEqual(
+                async () => (await mesh("channel", "read", "b", "doc", "log")).split("\n").sort(),
+                entries,
+            );
+        };
+        await mesh("channel", "join", "a", "doc");
+        await append("first");
+        await converge();
+        await hub.kill();
+        await append("hubless");
+        await converge();
+
+        const reconnect = t.cutNetwork();
+        await append("offline");
+        await writer.load();
+        await writer.enter();
+        await append("reloaded");
+        reconnect();
+        await t.hub(hub.port);
+        await converge();
+    },
+};
