@@ -17,6 +17,7 @@ export const tests = {
             [link, { nmae: "" }, "bad-argument"],
             [link, { wasm: "/missing.wasm" }, "load-failed"],
             [link, { wasm: "/" }, "load-failed"],
+            [link, { iceServers: [{ urls: "http://localhost" }] }, "bad-argument"],
             [link, { persist: false }, "no error"],
         ];
         for (const [text, options, code] of cases)

@@ -31,7 +31,9 @@ export const tests = {
             const files = [...new Set(requests)].filter((file) => file.includes("/mesh-room/"));
             const size = files.reduce((sum, file) => sum + gzipSync(readFileSync(file), { level: 9 }).length, 0);
             console.log(`        ${entry}: ${size} bytes in ${files.length} files`);
-            assert.ok(files.some((file) => file.endsWith(".wasm")) && files.some((file) => file.endsWith("/host.js")));
+            assert.ok(
+                files.some((file) => file.endsWith(".wasm")) && files.some((file) => file.endsWith("/worker.js")),
+            );
             assert.ok(size <= limit, `${entry} has ${size} bytes`);
         }
     },
@@ -86,7 +88,7 @@ export const tests = {
             import { join } from "mesh-room";
             import WebSocket from "/usr/share/nodejs/ws/index.js";
             const [, link, folder] = process.argv;
-            const room = await join(link, { folder, WebSocket, RTCPeerConnection: class {} });
+            const room = await join(link, { folder, WebSocket, RTCPeerConnection: class { close() {} } });
             const log = room.channel("doc").log("log");
             await log.ready;
             console.log(room.id, log.value.length);

@@ -55,6 +55,14 @@ function startWorker() {
                 receive([["stopped", { code: "load-failed", message: `the worker failed: ${message}` }]]);
         },
         post: (items) => worker.postMessage(items),
+        transfer(items, objects) {
+            try {
+                worker.postMessage(items, objects);
+                return true;
+            } catch {
+                return false;
+            }
+        },
         close: () => worker.terminate(),
     };
 }

@@ -1,37 +1,38 @@
+import { DataChannels } from "./data-channels.js";
 import { messageOf } from "./errors.js";
 import { fromHex } from "./values.js";
 
-/** How many milliseconds a closing connection may take to send what is queued. */
-const DRAIN_TIMEOUT = 1000;
-
-/** One `RTCPeerConnection` with its two data channels. The core decides what to do with it; this only performs that. */
+/** One `RTCPeerConnection`. The core decides what to do with it; this only performs that. */
 export class Connection {
     #report;
-    #channels;
     #actions = Promise.resolve();
     #isOpen = false;
     #isClosed = false;
-    /** @type {Uint8Array[] | undefined} */
-    #unsent = [];
+    /**
+     * The data channels, unless the worker has them.
+     * @type {DataChannels | undefined}
+     */
+    channels;
 
     /**
      * @param {RTCPeerConnection} rtc
      * @param {(name: string, ...args: unknown[]) => void} report
+     * @param {(channels: RTCDataChannel[]) => boolean} transfer Returns whether it gave the channels to the worker.
      */
-    constructor(rtc, report) {
+    constructor(rtc, report, transfer) {
         this.rtc = rtc;
         /** @type {typeof report} */
         this.#report = (name, ...args) => void (this.#isClosed || report(name, ...args));
-        this.#channels = [
+        const channels = [
             rtc.createDataChannel("reliable", { negotiated: true, id: 0 }),
             rtc.createDataChannel("unreliable", { negotiated: true, id: 1, ordered: false, maxRetransmits: 0 }),
         ];
-        for (const channel of this.#channels) {
-            channel.binaryType = "arraybuffer";
-            channel.onopen = () => this.#open().catch((error) => this.fail(messageOf(error)));
-            channel.onmessage = ({ data }) =>
-                typeof data === "string" || this.#report("rtc.received", new Uint8Array(data));
-            channel.onclose = () => this.fail("the peer closed the connection");
+        if (!transfer(channels)) {
+            this.channels = new DataChannels(channels, (name, argument) => {
+                if (name === "channels.opened") this.open();
+                else if (name === "channels.closed") this.fail(String(argument));
+                else this.#report(name, argument);
+            });
         }
         // In order, so that no candidate overtakes its description.
         rtc.onicecandidate = ({ candidate }) => {
@@ -71,31 +72,16 @@ export class Connection {
         this.#enqueue(() => this.rtc.addIceCandidate({ candidate, sdpMLineIndex: 0 }).catch(() => {}));
     }
 
-    /**
-     * @param {Uint8Array} bytes
-     * @param {boolean} isReliable
-     */
-    send(bytes, isReliable) {
-        if (this.#unsent) return void (isReliable && this.#unsent.push(bytes));
-        try {
-            this.#channels[isReliable ? 0 : 1].send(bytes);
-        } catch (error) {
-            this.fail(this.#channels[0].readyState === "open" ? messageOf(error) : "the peer closed the connection");
-        }
+    /** Reports the certificates, once the channels are open. */
+    open() {
+        this.#isOpen = true;
+        this.#identify().catch((error) => this.fail(messageOf(error)));
     }
 
-    /** Closes once the queued messages have left. */
-    close() {
-        if (this.#isClosed) return;
+    async close() {
         this.#isClosed = true;
-        const [reliable] = this.#channels;
-        if (reliable.readyState !== "open") return this.rtc.close();
-        const timer = setTimeout(() => this.rtc.close(), DRAIN_TIMEOUT);
-        reliable.onclose = () => {
-            clearTimeout(timer);
-            this.rtc.close();
-        };
-        reliable.close();
+        await this.channels?.close();
+        this.rtc.close();
     }
 
     /** @param {string} detail */
@@ -118,12 +104,7 @@ export class Connection {
         this.#report("rtc.described", this.rtc.localDescription?.sdp);
     }
 
-    async #open() {
-        if (this.#isOpen || this.#channels.some((channel) => channel.readyState !== "open")) return;
-        this.#isOpen = true;
-        const unsent = this.#unsent ?? [];
-        this.#unsent = undefined;
-        for (const bytes of unsent) this.send(bytes, true);
+    async #identify() {
         const [certificate] = this.rtc.sctp?.transport?.getRemoteCertificates?.() ?? [];
         const remote = certificate
             ? new Uint8Array(await crypto.subtle.digest("SHA-256", certificate))

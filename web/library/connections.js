@@ -1,5 +1,5 @@
 import { Connection } from "./connection.js";
-import { messageOf } from "./errors.js";
+import { MeshError, messageOf } from "./errors.js";
 
 /** The page's peer connections, by the numbers that the core gives them. A worker cannot own them. */
 export class Connections {
@@ -12,6 +12,7 @@ export class Connections {
     linked = new Map();
     /** @type {(() => void)[]} */
     #watchers = [];
+    #create;
 
     /**
      * @param {import("./host-client.js").HostClient} host
@@ -19,6 +20,11 @@ export class Connections {
      * @param {RTCConfiguration} configuration
      */
     constructor(host, PeerConnection, configuration) {
+        /** @param {RTCIceServer[]} serversOfHub */
+        this.#create = (serversOfHub) => {
+            const iceServers = [...(configuration.iceServers ?? []), ...serversOfHub];
+            return new PeerConnection({ ...configuration, iceServers, bundlePolicy: "max-bundle" });
+        };
         host.handle("rtc.create", (number, _peer, /** @type {RTCIceServer[]} */ serversOfHub) => {
             /** @type {(name: string, ...args: unknown[]) => void} */
             const report = (name, ...args) => {
@@ -26,9 +32,10 @@ export class Connections {
                 if (name === "rtc.closed") this.#remove(number);
             };
             try {
-                const iceServers = [...(configuration.iceServers ?? []), ...serversOfHub];
-                const rtc = new PeerConnection({ ...configuration, iceServers, bundlePolicy: "max-bundle" });
-                this.#connections.set(number, new Connection(rtc, report));
+                const rtc = this.#create(serversOfHub);
+                /** @param {RTCDataChannel[]} channels */
+                const transfer = (channels) => host.transfer(["channels.adopt", number, channels], channels);
+                this.#connections.set(number, new Connection(rtc, report, transfer));
             } catch (error) {
                 report("rtc.closed", messageOf(error));
             }
@@ -37,10 +44,23 @@ export class Connections {
         host.handle("rtc.answer", (number, sdp) => this.#connections.get(number)?.answer(sdp));
         host.handle("rtc.accept", (number, sdp) => this.#connections.get(number)?.accept(sdp));
         host.handle("rtc.candidate", (number, candidate) => this.#connections.get(number)?.addCandidate(candidate));
-        host.handle("rtc.send", (number, bytes, isReliable) => this.#connections.get(number)?.send(bytes, isReliable));
+        host.handle("rtc.send", (number, bytes, isReliable) =>
+            this.#connections.get(number)?.channels?.send(bytes, isReliable),
+        );
+        host.handle("channels.opened", (number) => this.#connections.get(number)?.open());
+        host.handle("channels.closed", (number, detail) => this.#connections.get(number)?.fail(detail));
         host.handle("rtc.linked", (number, peer) => this.#link(number, peer));
         host.handle("rtc.close", (number) => this.#close(number));
         host.handle("stopped", () => [...this.#connections.keys()].forEach((number) => this.#close(number)));
+    }
+
+    /** Rejects a bad configuration. It also makes the browser start its WebRTC threads while the core is loading. */
+    check() {
+        try {
+            this.#create([]).close();
+        } catch (error) {
+            throw new MeshError("bad-argument", `RTCPeerConnection rejects the options: ${messageOf(error)}`);
+        }
     }
 
     /** @param {() => void} watcher Called after `linked` has changed. */

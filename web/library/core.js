@@ -22,7 +22,7 @@ export class Core {
     /**
      * Delivers the inputs, after any timers that are due.
      * @param {Item[]} inputs
-     * @returns {{ outputs: Item[], delay: number | undefined }} `delay` is the milliseconds until the next timer.
+     * @returns {{ outputs: Item[], deadline: number | undefined }} The next timer, as `performance.now()` counts.
      */
     step(inputs) {
         const core = this.#exports;
@@ -33,6 +33,6 @@ export class Core {
         const length = (core.room_step ?? core.channels_step)();
         const outputAddress = core.room_output() >>> 0;
         const [deadline, outputs] = decode(new Uint8Array(core.memory.buffer, outputAddress, length));
-        return { outputs, delay: deadline === null ? undefined : Math.max(0, deadline / 1000 - performance.now()) };
+        return { outputs, deadline: deadline === null ? undefined : deadline / 1000 };
     }
 }

@@ -4,7 +4,11 @@ import { MeshError, toError } from "./errors.js";
 
 /**
  * The way to a host. `start` calls `receive` with each group of items that the host sends.
- * @typedef {{ start(receive: (items: Item[]) => void): void, post(items: Item[]): void, close(): void }} Port
+ * @typedef {object} Port
+ * @property {(receive: (items: Item[]) => void) => void} start
+ * @property {(items: Item[]) => void} post
+ * @property {(items: Item[], objects: any[]) => boolean} transfer Posts only if it can transfer the objects.
+ * @property {() => void} close
  */
 
 /** The page's side of the connection to the host: calls and their replies, watches and events. */
@@ -58,6 +62,15 @@ export class HostClient {
     post(item) {
         if (!this.#ending && this.#outbox.push(item) === 1)
             queueMicrotask(() => this.#port.post(this.#outbox.splice(0)));
+    }
+
+    /**
+     * Posts an item at once, and returns whether the host now owns the objects in it.
+     * @param {Item} item
+     * @param {unknown[]} objects
+     */
+    transfer(item, objects) {
+        return this.#port.transfer([item], objects);
     }
 
     /**

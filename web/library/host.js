@@ -1,5 +1,6 @@
 import { Core } from "./core.js";
 import { Cryptography } from "./cryptography.js";
+import { DataChannels } from "./data-channels.js";
 import { MeshError, messageOf, toFailure } from "./errors.js";
 import { HubSockets } from "./hub-sockets.js";
 import { importKeyPair, randomBytes } from "./keys.js";
@@ -28,8 +29,8 @@ import { toHex } from "./values.js";
  */
 
 /**
- * Drives the core, in a worker or in Node.js: it performs the outputs that concern timers, storage, cryptography and
- * hubs, and passes the others to the page. Its last item to the page is always `stopped`.
+ * Drives the core, in a worker or in Node.js: it performs the outputs that concern timers, storage, cryptography, hubs and
+ * data channels, and passes the others to the page. Its last item to the page is always `stopped`.
  */
 export class Host {
     #platform;
@@ -44,6 +45,12 @@ export class Host {
     #bridges = new Map();
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
+    /** @type {number | undefined} */
+    #deadline;
+    /** @type {Map<number, DataChannels>} */
+    #channels = new Map();
+    /** @type {Set<Promise<unknown>>} */
+    #draining = new Set();
     #commit = Promise.resolve();
     #isStopped = false;
 
@@ -61,7 +68,9 @@ export class Host {
                 if (name === "start") this.#start(args[0]).catch((error) => this.#stop(error));
                 else if (name === "sequence.watch") this.#watchSequence(args[0], args[1]);
                 else if (name === "sequence.edit") this.#editSequence(args[0], args[1], args[2]);
+                else if (name === "channels.adopt") this.#adoptChannels(args[0], args[1]);
                 else this.#inputs.push(item);
+                if (name === "rtc.closed") this.#channels.delete(args[0]);
             }
             if (this.#inputs.length > 0) this.#step();
             if (items.some(([name]) => name === "stop")) this.#stop();
@@ -112,6 +121,49 @@ export class Host {
         this.#step(new Set([watch]));
     }
 
+    /**
+     * @param {number} connection
+     * @param {RTCDataChannel[]} channels
+     */
+    #adoptChannels(connection, channels) {
+        this.#channels.set(
+            connection,
+            new DataChannels(channels, (name, ...args) => {
+                if (name === "rtc.received") return this.#enqueue([name, connection, ...args]);
+                if (name === "channels.closed") this.#channels.delete(connection);
+                this.#run(() => this.#toPage.push([name, connection, ...args]));
+            }),
+        );
+    }
+
+    /**
+     * Lets the page close a connection once its channels have drained.
+     * @param {number} connection
+     */
+    #closeConnection(connection) {
+        const draining = Promise.resolve(this.#channels.get(connection)?.close()).then(() => {
+            this.#draining.delete(draining);
+            this.#run(() => this.#toPage.push(["rtc.close", connection]));
+        });
+        this.#draining.add(draining);
+        this.#channels.delete(connection);
+    }
+
+    /** @param {number | undefined} deadline In milliseconds of `performance.now()`. */
+    #wakeAt(deadline) {
+        if (deadline === this.#deadline) return;
+        this.#deadline = deadline;
+        clearTimeout(this.#timer);
+        if (deadline === undefined) return;
+        this.#timer = setTimeout(
+            () => {
+                this.#deadline = undefined;
+                this.#run(() => this.#step());
+            },
+            Math.max(0, Math.ceil(deadline - performance.now())),
+        );
+    }
+
     /** @param {Item} item */
     #enqueue(item) {
         if (this.#inputs.push(item) === 1) queueMicrotask(() => this.#run(() => this.#step()));
@@ -135,9 +187,8 @@ export class Host {
     #step(changed = new Set()) {
         const node = this.#node;
         if (!node) return void (this.#inputs = []);
-        const { outputs, delay } = node.core.step(this.#inputs.splice(0));
-        clearTimeout(this.#timer);
-        if (delay !== undefined) this.#timer = setTimeout(() => this.#run(() => this.#step()), Math.ceil(delay));
+        const { outputs, deadline } = node.core.step(this.#inputs.splice(0));
+        this.#wakeAt(deadline);
         for (const [name, call, value] of outputs) {
             if (name !== "value" || !this.#bridges.has(call)) continue;
             this.#bridges.get(call)?.update(value);
@@ -189,6 +240,11 @@ export class Host {
                 return this.#sockets.write(first, second);
             case "hub.close":
                 return this.#sockets.close(first);
+            case "rtc.send":
+                if (!this.#channels.has(first)) this.#toPage.push(output);
+                return this.#channels.get(first)?.send(second, third);
+            case "rtc.close":
+                return this.#closeConnection(first);
             case "failed":
                 throw new MeshError(first, second);
             default:
@@ -202,7 +258,7 @@ export class Host {
         this.#isStopped = true;
         clearTimeout(this.#timer);
         this.#sockets.closeAll();
-        await this.#commit;
+        await Promise.all([this.#commit, ...this.#draining]);
         await this.#node?.store.close().catch((closing) => (error ??= toStoreError(closing)));
         this.#platform.post([["stopped", error === undefined ? undefined : toFailure(error)]]);
     }

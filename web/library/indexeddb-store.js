@@ -26,17 +26,22 @@ export async function openIndexedDBStore(room, formerSlots) {
         if (!stored && records.length > 0)
             throw new Error(`the database ${slot} has records, but its key is unreadable`);
         const identity = stored ?? (await deriveIdentity(randomBytes(32)));
-        if (!stored) await write(database, "identity", (store) => store.add(identity, "own"));
+        // A new key need not be durable before its first record is, so the node can start linking meanwhile.
+        const saving = stored ? Promise.resolve() : write(database, "identity", (store) => store.add(identity, "own"));
+        saving.catch(() => {});
         return {
             slot,
             identity,
             records,
-            commit: (record, replaces) =>
-                write(database, "records", (store) => {
+            commit: async (record, replaces) => {
+                await saving;
+                await write(database, "records", (store) => {
                     if (replaces) store.clear();
                     store.add(record);
-                }),
+                });
+            },
             close: async () => {
+                await saving.catch(() => {});
                 database.close();
                 await release();
             },

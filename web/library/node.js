@@ -46,6 +46,7 @@ export async function join(link, options = {}) {
     const port = {
         start: (receive) => (toPage = receive),
         post: (items) => setImmediate(() => host.receive(items)),
+        transfer: () => false,
         close: () => {},
     };
     const module = readFile(wasm)

@@ -82,11 +82,14 @@ export async function startSession(link, options, { port, module, formerSlots, h
     const { name = "", iceServers, iceTransportPolicy = "all", persist = true, record = false } = options;
     const host = new HostClient(port);
     const PeerConnection = options.RTCPeerConnection ?? RTCPeerConnection;
+    // A failure is thrown below, unless an earlier one is.
+    module.catch(() => {});
     const connections = new Connections(host, PeerConnection, { iceServers, iceTransportPolicy });
     const room = makeRoom({ host, connections, link: String(link), name });
     const { name: browser, version } = environment();
     const about = toUTF8(JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia }));
     try {
+        connections.check();
         await new Promise((resolve, reject) => {
             host.handle("ready", resolve);
             host.handle("stopped", reject);
