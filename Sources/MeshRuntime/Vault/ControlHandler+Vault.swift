@@ -3,7 +3,7 @@ import MeshHTTP
 
 /// The routes of the vault and of its shared documents.
 extension ControlHandler {
-    static let vaultRoutes: [Route] = objectRoutes + collectionRoutes + documentRoutes
+    static let vaultRoutes: [Route] = objectRoutes + collectionRoutes + batchRoutes + documentRoutes
 
     private static let objectRoutes: [Route] = [
         route("GET /vault/NAME...", ["owner="]) { vault, request in
@@ -55,10 +55,19 @@ extension ControlHandler {
     ]
 
     private static let collectionRoutes: [Route] = [
-        route("GET /vault", ["owner="]) { response(try await $0.list(owner: $1.publicKey("owner"))) },
-        route("GET /vault?search=", ["owner=", "names"]) { vault, request in
+        route("GET /vault", ["owner=", "prefix=", "space="]) { vault, request in
+            let (owner, space) = (try request.publicKey("owner"), request.has("space") ? try request.space : nil)
+            return response(try await vault.list(owner: owner, prefix: request.namePrefix, space: space))
+        },
+        route("GET /vault?stats", ["owner=", "prefix="]) { vault, request in
+            HTTPResponse(try await vault.statistics(owner: request.publicKey("owner"), prefix: request.namePrefix).json)
+        },
+        route("GET /vault?search=", ["owner=", "prefix=", "space=", "names"]) { vault, request in
             let (text, owner) = (Bytes(request.value("search") ?? []), try request.publicKey("owner"))
-            return response(try await vault.search(for: text, inValues: !request.has("names"), owner: owner))
+            let space = request.has("space") ? try request.space : nil
+            return response(
+                try await vault.search(
+                    for: text, inValues: !request.has("names"), owner: owner, prefix: request.namePrefix, space: space))
         },
         Route("GET /vault?backup", options: ["force"]) { handler, request in
             handler.stream(contentType: "application/octet-stream") { [vault = handler.mesh.vault] output in
@@ -81,6 +90,44 @@ extension ControlHandler {
                 return json
             }
             return HTTPResponse(["objects": .list(objects)])
+        },
+    ]
+
+    private static let batchRoutes: [Route] = [
+        Route("GET /vault/NAME...?follow", options: ["owner="]) { handler, request in
+            let owner = try request.publicKey("owner")
+            do throws(VaultError) {
+                handler.report(try handler.mesh.vault.watch(Bytes(request.key), owner: owner))
+            } catch {
+                handler.reply(HTTPResponse(error.json, status: error.status))
+            }
+        },
+        Route("GET /vault?follow", options: ["owner=", "prefix="]) { handler, request in
+            handler.report(handler.mesh.vault.watch(prefix: request.namePrefix, owner: try request.publicKey("owner")))
+        },
+        route("POST /vault?get", ["owner="], body: .any) { vault, request in
+            let names: [Bytes] = try request.items(#"["NAME", ...]"#) { bytes(of: $0) }
+            return response(await vault.readAll(names, owner: try request.publicKey("owner"))) { read in
+                var json = read.info.json
+                json.add("value", .bytes(read.value))
+                return json
+            }
+        },
+        route("POST /vault?put", ["owner=", "space=", "force"], body: .any) { vault, request in
+            let objects: [(name: Bytes, value: Bytes)] = try request.items(#"[{"name":"NAME","value":"VALUE"}, ...]"#) {
+                guard let name = bytes(of: $0["name"]), let value = bytes(of: $0["value"]),
+                    case .object(let members) = $0, members.count == 2
+                else { return nil }
+                return (name, value)
+            }
+            let results = try await vault.putAll(
+                objects, owner: request.publicKey("owner"), in: request.space, force: request.has("force"))
+            return response(results) { $0.json }
+        },
+        route("DELETE /vault?prefix=", ["owner=", "force"]) { vault, request in
+            let results = try await vault.deleteAll(
+                withPrefix: request.namePrefix, owner: request.publicKey("owner"), force: request.has("force"))
+            return response(results) { _ in nil }
         },
     ]
 
@@ -117,12 +164,38 @@ extension ControlHandler {
         Route(pattern, options: options, body: body) { handler, request in
             handler.respondWith { [vault = handler.mesh.vault] in
                 do { return try await serve(vault, request) } catch let error as VaultError {
-                    var json: JSON = ["error": .text(error.description), "reason": .text(error.reason.rawValue)]
-                    json.add("isDefinite", .flag(error.isDefinite))
-                    return HTTPResponse(json, status: error.status)
+                    return HTTPResponse(error.json, status: error.status)
                 }
             }
         }
+    }
+
+    private func report(_ watch: VaultStore.Watch) {
+        follow { output in
+            for await change in watch { try await output.write(line: change.json) }
+        }
+    }
+
+    /// The inverse of `JSON.bytes`.
+    private static func bytes(of json: JSON?) -> Bytes? {
+        if let text = json?.string { return Bytes(text) }
+        guard let digits = json?["hex"]?.string else { return nil }
+        return Bytes(hexadecimalDigits: digits)
+    }
+
+    private static func response<Success>(
+        _ results: [VaultStore.BatchResult<Success>], _ describe: (Success) -> JSON?
+    ) -> HTTPResponse {
+        let objects: [JSON] = results.map { item in
+            switch item.result {
+            case .success(let success): return describe(success) ?? ["name": .bytes(item.name), "done": .flag(true)]
+            case .failure(let error):
+                var json = error.json
+                json.add("name", .bytes(item.name))
+                return json
+            }
+        }
+        return HTTPResponse(["objects": .list(objects)])
     }
 
     private static func response(_ change: VaultStore.AccessChange) -> HTTPResponse {
@@ -142,6 +215,10 @@ extension ControlHandler {
 }
 
 extension VaultError {
+    fileprivate var json: JSON {
+        ["error": .text(description), "reason": .text(reason.rawValue), "isDefinite": .flag(isDefinite)]
+    }
+
     /// The HTTP status; as for other routes, 504 means that the outcome is unknown.
     fileprivate var status: Int {
         guard isDefinite else { return 504 }
@@ -158,6 +235,17 @@ extension VaultError {
 }
 
 extension HTTPRequest {
+    fileprivate var namePrefix: Bytes { Bytes(value("prefix") ?? []) }
+
+    /// Parses the body as a JSON list, all of whose items must be valid.
+    fileprivate func items<Item>(_ form: String, _ parse: (JSON) -> Item?) throws(RequestError) -> [Item] {
+        let list = (try? JSON(parsing: body))?.array
+        guard let items = list?.compactMap(parse), items.count == list?.count else {
+            throw RequestError("the objects must be given as JSON of the form \(form)")
+        }
+        return items
+    }
+
     fileprivate func publicKey(_ name: String) throws(RequestError) -> PublicKey? {
         has(name) ? try requiredKey(name) : nil
     }

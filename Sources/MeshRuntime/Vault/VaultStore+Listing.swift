@@ -13,32 +13,71 @@ extension VaultStore {
         public internal(set) var isConfirmed: Bool = true
     }
 
+    /// The totals of a listing.
+    public struct Statistics: Sendable {
+        /// The objects that were counted.
+        public let listing: Listing
+        /// The number of those that this node owns.
+        public let ownedCount: Int
+        /// The number of objects of any owner that this node stores as a replica, including deleted ones.
+        public let replicaCount: Int
+
+        /// The size of all values.
+        public var byteCount: Int { listing.objects.reduce(0) { $0 + ($1.byteCount ?? 0) } }
+
+        /// Returns the number of objects in a space.
+        public func count(in space: Space) -> Int { listing.objects.count { $0.space == space } }
+
+        var json: JSON {
+            var json: JSON = ["objects": .count(listing.objects.count), "bytes": .count(byteCount)]
+            json.add("owned", .count(ownedCount))
+            for space in Space.allCases { json.add(space.rawValue, .count(count(in: space))) }
+            json.add("corrupt", .count(listing.corruptCount))
+            json.add("replicas", .count(replicaCount))
+            json.add("confirmed", .flag(listing.isConfirmed))
+            return json
+        }
+    }
+
+    /// Counts the objects that ``list(owner:prefix:space:)`` finds, and those that this node stores.
+    public func statistics(owner: PublicKey? = nil, prefix: Bytes = Bytes()) async throws(VaultError) -> Statistics {
+        let own = try identity.publicKey
+        let listing = try await list(owner: owner, prefix: prefix)
+        let stored = try await send(Vault.Request(.inventory)).success.ids
+        return Statistics(
+            listing: listing, ownedCount: listing.objects.count { $0.owner == own }, replicaCount: stored.count)
+    }
+
     /// Lists the objects that this node owns or has a grant for, or all objects of one owner that it can read.
     ///
-    /// - Complexity: One request to every member, and one read of each object's description.
-    public func list(owner: PublicKey? = nil) async throws(VaultError) -> Listing {
-        try await find(owner: owner, reading: .describe) { _, _ in true }
+    /// - Complexity: One request to every member, and one read of each object's description, whatever the prefix
+    ///   and the space.
+    public func list(
+        owner: PublicKey? = nil, prefix: Bytes = Bytes(), space: Space? = nil
+    ) async throws(VaultError) -> Listing {
+        try await search(for: Bytes(), inValues: false, owner: owner, prefix: prefix, space: space)
     }
 
     /// Lists the objects whose name, or else whose value, contains some bytes.
     ///
     /// This node decrypts every candidate, so no other node learns what it looks for.
     public func search(
-        for text: Bytes, inValues: Bool = true, owner: PublicKey? = nil
+        for text: Bytes, inValues: Bool = true, owner: PublicKey? = nil, prefix: Bytes = Bytes(), space: Space? = nil
     ) async throws(VaultError) -> Listing {
-        try await find(owner: owner, reading: inValues ? .get : .describe) { name, value in
-            text.isEmpty || name.slice.firstRange(of: text.slice) != nil
+        try await find(owner: owner, reading: inValues ? .get : .describe) { info, value in
+            guard info.name.hasPrefix(prefix), space == nil || info.space == space else { return false }
+            return text.isEmpty || info.name.slice.firstRange(of: text.slice) != nil
                 || value.slice.firstRange(of: text.slice) != nil
         }
     }
 
     private func find(
-        owner: PublicKey?, reading kind: Vault.Request.Kind, where matches: (_ name: Bytes, _ value: Bytes) -> Bool
+        owner: PublicKey?, reading kind: Vault.Request.Kind, where matches: (Info, _ value: Bytes) -> Bool
     ) async throws(VaultError) -> Listing {
         var listing = Listing()
         listing.isConfirmed = try await forEachObject(of: owner, reading: kind) { result in
             guard let (success, info) = result else { return listing.corruptCount += 1 }
-            if matches(info.name, success.value) { listing.objects.append(info) }
+            if matches(info, success.value) { listing.objects.append(info) }
         }
         listing.objects.sort { ($0.name, Bytes($0.owner.bytes)) < ($1.name, Bytes($1.owner.bytes)) }
         return listing

@@ -56,6 +56,8 @@ extension VaultStore {
         ///
         /// Otherwise a read may be out of date.
         public let isConfirmed: Bool
+        /// The writer's signature, which differs for every write.
+        let signature: Bytes?
 
         init(_ success: Vault.Success, _ outcome: Vault.Outcome, _ request: Vault.Request) throws(VaultError) {
             guard let policy = success.object?.record.policy, let owner = PublicKey(policy.owner) else {
@@ -74,6 +76,7 @@ extension VaultStore {
                 PublicKey(grant.key).map { Grant(key: $0, role: grant.role == .reader ? .reader : .writer) }
             }
             isConfirmed = outcome.isConfirmed
+            signature = success.object?.record.value.signature
         }
 
         var json: JSON {

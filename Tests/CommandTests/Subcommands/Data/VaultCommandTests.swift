@@ -64,6 +64,63 @@ struct VaultCommandTests {
         #expect(try vault("get a diary").output == long && vault("get b diary --owner a").status == 2)
     }
 
+    @Test(
+        "Batches have a result for each object, and a reader's watches see grants, updates, revocations and deletions")
+    func batchesAndWatches() throws {
+        let many = (1...20).map { "n/\($0) v\($0)" }.joined(separator: " ")
+        #expect(try vault("put-many a \(many) other x").status == 0 && vault("put a n/f x --space frozen").status == 0)
+        let mixed = try vault("put-many a", input: #"[{"name":"n/f","value":"y"},{"name":"b","value":{"hex":"6869"}}]"#)
+        #expect(mixed.status == 2 && mixed.output == "b\n" && mixed.error.contains("n/f: the object is frozen"))
+        #expect(try vault("put-many a", input: #"[{"name":"c","value":"1"},{"name":"d"}]"#).status == 2)
+        #expect(try vault("put-many a c 1 c 2").error.contains("occurs twice") && vault("put-many a c").status == 2)
+        let read = try vault("get-many a n/20 c b")
+        #expect(read.status == 1 && read.output == "n/20\tv20\nb\thi\n" && read.error.contains("c: there is no such"))
+        #expect(try vault("list a --prefix n/2").output.split(separator: "\n").count == 2)
+        let found = try vault("search a x --owner a --space frozen").output
+        #expect(found.hasPrefix("n/f\tfrozen") && !found.contains("other"))
+        #expect(try vault("stats a --prefix n/").output.hasPrefix("objects\t21\nbytes\t52\nowned\t21\nprivate\t20\n"))
+
+        var watches: [Process] = []
+        defer { for watch in watches where watch.isRunning { _ = kill(watch.processIdentifier, SIGKILL) } }
+        for (file, words) in [("one", ["n/1", "--owner", "a"]), ("all", ["--prefix", "n/"])] {
+            let watch = Process()
+            (watch.executableURL, watch.currentDirectoryURL) = (MeshCommand.executable, nodes.folder)
+            watch.arguments = ["vault", "watch", "b"] + words
+            try Data().write(to: URL(fileURLWithPath: nodes.path(file)))
+            watch.standardOutput = FileHandle(forWritingAtPath: nodes.path(file))
+            try watch.run()
+            watches.append(watch)
+        }
+        var counts = ["one": 0, "all": 0]
+        func newLines(contain text: String) -> Bool {
+            ["one", "all"].allSatisfy { file in
+                nodes.eventually {
+                    let lines = try? String(contentsOfFile: nodes.path(file), encoding: .utf8)
+                    let unseen = (lines ?? "").split(separator: "\n").dropFirst(counts[file] ?? 0)
+                    guard let index = unseen.firstIndex(where: { $0.contains(text) }) else { return false }
+                    counts[file] = index + 1
+                    return true
+                }
+            }
+        }
+        #expect(newLines(contain: "caught-up"))
+        for (line, event) in [
+            ("grant a n/1 b", "present"), ("put a n/1 v0", "updated"), ("grant a n/1 c", "access-changed"),
+            ("delete a n/1", "not-found"), ("put a n/1 v1", "present"), ("revoke a n/1 b", "access-denied"),
+        ] {
+            #expect(try vault(line).status == 0 && newLines(contain: "\"\(event)\""), "\(line)")
+        }
+
+        #expect(try vault("delete a").status == 2 && vault("delete a b --prefix n/").status == 2)
+        #expect(try nodes.mesh("vault", "delete", "a", "--prefix", "").status == 2)
+        #expect(try vault("delete c --prefix n/").status == 1)
+        let deleted = try vault("delete a --prefix n/")
+        #expect(deleted.status == 2 && deleted.output.split(separator: "\n").count == 20, "\(deleted.error)")
+        #expect(
+            try vault("list a").output.split(separator: "\n").map { $0.prefix { $0 != "\t" } } == ["b", "n/f", "other"])
+        #expect(nodes.stop("b") == 0 && nodes.eventually { !watches.contains { $0.isRunning } })
+    }
+
     @Test("The entries of a shared document are encrypted, with a new key after a removal")
     func documents() throws {
         #expect(try vault("create a plans").status == 0 && vault("append a plans confidential-1").status == 0)

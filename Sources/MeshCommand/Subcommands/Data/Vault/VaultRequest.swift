@@ -17,6 +17,11 @@ struct VaultRequest {
         guard arguments.operands.count < 3 || !arguments.operands[2].isEmpty else {
             throw UsageError("the operand after the folder must not be empty")
         }
+        if ["delete", "watch"].contains(arguments.operands[0]),
+            arguments.has("--prefix") == (arguments.operands.count > 2)
+        {
+            throw UsageError("\"mesh vault \(arguments.operands[0])\" needs either NAME or --prefix")
+        }
         guard !arguments.has("--document") || !arguments.has("--force") else {
             throw UsageError("--force does not apply to documents")
         }
@@ -39,7 +44,11 @@ struct VaultRequest {
     func query(_ parameters: [String]) -> String {
         var all = parameters + ["names", "overwrite", "force"].filter { arguments.has("--\($0)") }
         if let owner { all.append("owner=\(owner)") }
-        if let space = arguments.value("--space") { all.append("space=\(ControlClient.encoded(Bytes(space)))") }
+        for option in ["space", "prefix"] {
+            if let text = arguments.value("--\(option)") {
+                all.append("\(option)=\(ControlClient.encoded(Bytes(text)))")
+            }
+        }
         return all.isEmpty ? "" : "?" + all.joined(separator: "&")
     }
 
@@ -66,7 +75,7 @@ struct VaultRequest {
                 message,
                 hint: "start the missing nodes, or \"mesh remove\" those that are gone for good"
                     + (isDocument ? "" : "; if no node's disk was emptied or set back, --force is safe"))
-        case .unavailable where arguments.value("--space") == "frozen":
+        case .unavailable where arguments.value("--space") == "frozen" && arguments.operands[0] == "put":
             throw UsageError(message, hint: "a frozen object can be written only while all its replicas are up")
         case _: throw UsageError(message)
         }

@@ -27,6 +27,7 @@ extension VaultSubcommand {
     }
 
     @Sendable static func delete(_ request: VaultRequest, _ client: inout ControlClient) throws -> ExitStatus {
+        if request.arguments.has("--prefix") { return try deletePrefix(request, &client) }
         try request.send("DELETE", request.target(), [], &client)
         return .success
     }

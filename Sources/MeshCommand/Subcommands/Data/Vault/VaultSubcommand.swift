@@ -10,14 +10,24 @@ enum VaultSubcommand {
         Action(
             word: "put", operands: "NAME [VALUE]", counts: 1...2, options: ["--owner", "--space", "--force"], run: put),
         Action(word: "get", operands: "NAME", counts: 1...1, options: ["--owner", "--raw"], run: get),
-        Action(word: "delete", operands: "NAME", counts: 1...1, options: ["--owner", "--force"], run: delete),
+        Action(
+            word: "delete", operands: "[NAME]", counts: 0...1, options: ["--owner", "--prefix", "--force"],
+            run: delete),
+        Action(
+            word: "put-many", operands: "[NAME VALUE]...", counts: 0...Int.max,
+            options: ["--owner", "--space", "--force"], run: putMany),
+        Action(word: "get-many", operands: "NAME...", counts: 1...Int.max, options: ["--owner"], run: getMany),
+        Action(word: "watch", operands: "[NAME]", counts: 0...1, options: ["--owner", "--prefix"], run: watch),
         Action(
             word: "grant", operands: "NAME KEY", counts: 2...2, options: ["--write", "--force", "--document"],
             run: grant),
         Action(word: "revoke", operands: "NAME KEY", counts: 2...2, options: ["--force", "--document"], run: revoke),
         Action(word: "info", operands: "NAME", counts: 1...1, options: ["--owner"], run: info),
-        Action(word: "list", operands: "", counts: 0...0, options: ["--owner"], run: list),
-        Action(word: "search", operands: "TEXT", counts: 1...1, options: ["--owner", "--names"], run: list),
+        Action(word: "list", operands: "", counts: 0...0, options: ["--owner", "--prefix", "--space"], run: list),
+        Action(word: "stats", operands: "", counts: 0...0, options: ["--owner", "--prefix"], run: stats),
+        Action(
+            word: "search", operands: "TEXT", counts: 1...1, options: ["--owner", "--prefix", "--space", "--names"],
+            run: list),
         Action(word: "backup", operands: "FILE", counts: 1...1, options: ["--overwrite", "--force"], run: backup),
         Action(
             word: "restore", operands: "FILE", counts: 1...1, options: ["--overwrite", "--force", "--key"], run: restore
@@ -34,7 +44,12 @@ enum VaultSubcommand {
         operands: "ACTION FOLDER [NAME [VALUE|KEY]]",
         options: [
             Option(name: "--owner", value: "KEY", summary: "the object of this key instead of the node's own"),
-            Option(name: "--space", value: "SPACE", summary: "put: private (default), shared, public or frozen"),
+            Option(
+                name: "--space", value: "SPACE",
+                summary: "put: private (default), shared, public or frozen; list, search: only this space"),
+            Option(
+                name: "--prefix", value: "TEXT",
+                summary: "list, search, stats, watch, delete: the names that begin with TEXT"),
             Option(name: "--write", value: nil, summary: "grant: the key may also write and delete the value"),
             Option(name: "--document", value: nil, summary: "grant, revoke: NAME is a shared document"),
             Option(name: "--names", value: nil, summary: "search: look only at names, not at values"),
@@ -53,16 +68,22 @@ enum VaultSubcommand {
               put FOLDER NAME [VALUE]          store a value of up to 8 MiB, durably
               get FOLDER NAME                  print a value
               delete FOLDER NAME               delete a value; its grants apply to the next one
+              put-many FOLDER [NAME VALUE]...  store several values, or those of a JSON list on standard input
+              get-many FOLDER NAME...          print several names with their values
+              watch FOLDER NAME                print the state and then its changes as JSON, checking once a second
               grant FOLDER NAME KEY            let a key read the object, or with --write also change it
               revoke FOLDER NAME KEY           end its access; it cannot decrypt any later value
               info FOLDER NAME                 print the owner, the space, the size and the grants
               list FOLDER                      print the node's objects and those shared with it
+              stats FOLDER                     print their number and size
               search FOLDER TEXT               print those whose name or value contains TEXT
               backup FOLDER FILE               save the node's objects, still encrypted
               restore FOLDER FILE              put back those that have no value; needs the backup's key
               create FOLDER DOCUMENT           create a shared document: a closed channel with encrypted entries
               append FOLDER DOCUMENT [TEXT]    append an entry to it
               read FOLDER DOCUMENT             print its entries
+
+            delete and watch take --prefix instead of NAME. Each of several objects succeeds or fails by itself.
 
             KEY is what "mesh keys" prints, or the folder of a node. If VALUE or TEXT is omitted or is -, it is read
             from standard input byte for byte, which also keeps it out of the shell's history and the process list.
@@ -76,6 +97,7 @@ enum VaultSubcommand {
                 + "restore: a different value was kept",
             .usage: "invalid arguments, access is denied, or the request failed or its outcome is unknown; "
                 + "the message says which",
+            .interrupted: "watch: stopped by Ctrl-C",
         ],
         examples: [
             ("mesh vault put a diary secret", "only the node in folder a can read it"),
