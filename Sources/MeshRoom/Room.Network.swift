@@ -1,5 +1,5 @@
 package import MeshCore
-package import MeshCryptography
+import MeshCryptography
 package import MeshSignalling
 
 extension Room {
@@ -24,7 +24,7 @@ extension Room {
         var outputs: [Output] = []
         var jobs: JobQueue = JobQueue()
 
-        var connections: SortedMap<UInt32, Connection> = SortedMap()
+        var connections: InPlaceMap<UInt32, Connection> = InPlaceMap()
         var lastConnection: UInt32 = 0
         /// The connection of each linked peer.
         var links: SortedMap<NodeID, UInt32> = SortedMap()
@@ -32,7 +32,7 @@ extension Room {
         var targets: SortedMap<NodeID, Target> = SortedMap()
 
         /// The other peers whose passes were verified.
-        var members: SortedMap<NodeID, Member> = SortedMap()
+        var members: InPlaceMap<NodeID, Member> = InPlaceMap()
         var own: OwnAnnouncement = OwnAnnouncement()
         var lastRouted: UInt64 = 0
         var hasChanged: Bool = false
@@ -115,8 +115,8 @@ extension Room {
             stepHub(.stop)
             for number in connections.keys { close(number, telling: reason) }
             links.removeAll()
-            for (peer, member) in members where member.nextHop != nil { outputs.append(.left(peer, reason)) }
-            members.removeAll()
+            for peer in reachable { outputs.append(.left(peer, reason)) }
+            members = InPlaceMap()
             hasChanged = true
         }
 

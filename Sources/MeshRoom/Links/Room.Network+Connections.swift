@@ -126,7 +126,8 @@ extension Room.Network {
 
     /// Closes a connection without changing ``links``.
     mutating func close(_ number: UInt32, telling reason: Room.Failure?) {
-        guard let phase = connections.removeValue(forKey: number)?.phase else { return }
+        guard let phase = connections[number]?.phase else { return }
+        connections[number] = nil
         if let reason, phase != .offering, phase != .connecting { transmit(.goodbye, Room.encode(reason), on: number) }
         outputs.append(.connection(number, .close))
     }

@@ -88,10 +88,7 @@ extension Room.Network {
     }
 
     func attempt(with peer: NodeID) -> UInt32? {
-        for (number, connection) in connections where connection.phase != .linked && connection.peer == peer {
-            return number
-        }
-        return nil
+        connections.keys.first { connections[$0]?.phase != .linked && connections[$0]?.peer == peer }
     }
 
     mutating func dial(_ key: PeerKey, viaPeers: Bool) {
@@ -111,16 +108,18 @@ extension Room.Network {
 
     mutating func handle(_ signal: Signal, from key: PeerKey, viaPeers: Bool) {
         guard key != pass.holder, key.id.word0 != 0 else { return }
-        let current = connections.first { $0.value.attempt == signal.attempt && $0.value.key == key }
+        let current = connections.keys.first {
+            connections[$0]?.attempt == signal.attempt && connections[$0]?.key == key
+        }
         switch signal.kind {
         case .offer: if current == nil { handleOffer(signal, from: key, viaPeers: viaPeers) }
         case .answer:
-            guard let current, current.value.phase == .offering else { return }
-            connections[current.key]?.phase = .connecting
-            outputs.append(.connection(current.key, .accept(answer: signal.text)))
+            guard let current, connections[current]?.phase == .offering else { return }
+            connections[current]?.phase = .connecting
+            outputs.append(.connection(current, .accept(answer: signal.text)))
         case .candidate:
-            guard let current, current.value.phase != .offering else { return }
-            outputs.append(.connection(current.key, .candidate(signal.text)))
+            guard let current, connections[current]?.phase != .offering else { return }
+            outputs.append(.connection(current, .candidate(signal.text)))
         }
     }
 
@@ -134,6 +133,8 @@ extension Room.Network {
                 if earlier.signals.first?.kind == .offer { for signal in earlier.signals { send(signal, on: number) } }
                 return
             }
+            // The peer has given up that attempt, which ICE on this side may take much longer to do.
+            if earlier.phase == .connecting, earlier.idleTicks > 1 { fail(number, Room.Failure(.noPath)) }
             close(number, telling: nil)
         }
         open(

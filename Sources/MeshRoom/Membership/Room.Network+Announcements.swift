@@ -58,13 +58,13 @@ extension Room.Network {
     }
 
     private mutating func forget(where isObsolete: (Member) -> Bool) {
-        for (peer, member) in members where isObsolete(member) { members[peer] = nil }
+        for peer in members.keys where members[peer].map(isObsolete) == true { members[peer] = nil }
     }
 
     mutating func advanceMembership() {
         let (now, oldest) = (self.now, tick - ticks(Self.retention))
-        let expired = members.filter { $0.value.profile.pass.isExpired(at: now) }
-        for (peer, _) in expired {
+        let expired = members.keys.filter { members[$0]?.profile.pass.isExpired(at: now) == true }
+        for peer in expired {
             if let number = links[peer] { fail(number, Room.Failure(.passExpired)) }
             members[peer]?.failure = Room.Failure(.passExpired)
             members[peer]?.hasLeft = true

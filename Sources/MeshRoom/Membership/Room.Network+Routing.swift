@@ -56,11 +56,11 @@ extension Room.Network {
                 queue.append(neighbour.id)
             }
         }
-        for (peer, member) in members where member.nextHop != hops[peer] {
+        for peer in members.keys where members[peer]?.nextHop != hops[peer] {
+            if members[peer]?.nextHop == nil { outputs.append(.joined(peer)) }
+            if hops[peer] == nil { outputs.append(.left(peer, members[peer]?.failure ?? Room.Failure(.noRoute))) }
             members[peer]?.nextHop = hops[peer]
             members[peer]?.seenTick = tick
-            if member.nextHop == nil { outputs.append(.joined(peer)) }
-            if hops[peer] == nil { outputs.append(.left(peer, member.failure ?? Room.Failure(.noRoute))) }
         }
         hasChanged = true
         dialDueTargets()

@@ -56,7 +56,7 @@ extension Room.Network {
     package var peers: [Room.Peer] { members.keys.compactMap { peer($0) } }
 
     /// The ids of ``peers``.
-    package var reachable: [NodeID] { members.compactMap { $0.value.nextHop == nil ? nil : $0.key } }
+    package var reachable: [NodeID] { members.keys.filter { members[$0]?.nextHop != nil } }
 
     /// Returns a peer if it is reachable.
     package func peer(_ id: NodeID) -> Room.Peer? {

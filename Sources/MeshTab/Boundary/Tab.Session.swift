@@ -1,4 +1,4 @@
-package import MeshCore
+import MeshCore
 import MeshCryptography
 import MeshDriver
 import MeshPortable

@@ -4,7 +4,7 @@ enum ModuleGraph {
     static let pure: [String] = [
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
-        "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub",
+        "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshDriver", "MeshTab", "RoomSimulation",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
@@ -44,6 +44,10 @@ enum ModuleGraph {
         "MeshTab": [
             "MeshCore", "MeshCryptography", "MeshDriver", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshDHT",
             "MeshVault",
+        ],
+        "RoomSimulation": [
+            "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshPortable",
+            "MeshSignalling", "MeshRoom", "MeshHub", "MeshTab",
         ],
         "MeshWebSocket": ["MeshCore", "MeshSignalling", "MeshHTTP", "CLinux", "COpenSSL"],
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],

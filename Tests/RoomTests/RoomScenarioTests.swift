@@ -1,0 +1,124 @@
+import Foundation
+import MeshCore
+import RoomSimulation
+import ScenarioLanguage
+import Scenarios
+import Simulator
+import Testing
+
+@Suite("Rooms of simulated tabs")
+struct RoomScenarioTests {
+    private static let allOperations: String = "edit 25% set 15% send 15% broadcast 15% dht 10% vault 5% media 15%"
+
+    private func report(_ scenario: Scenario, seed: UInt64 = 1) -> Report {
+        var run = BasicRun<SimulatedTab>(scenario, seed: seed)
+        while !run.advance() {}
+        return run.report
+    }
+
+    /// Runs tabs with a workload until 11 s before the end.
+    private func report(
+        tabs: Int, seconds: Int = 14, settings: String = "id-seed 1", mix: String = allOperations, _ rest: String = "",
+        expect: [String]
+    ) throws -> Report {
+        let text = """
+            scenario "t"
+            format 2
+            duration \(seconds)s
+            cluster
+              nodes \(tabs + 1)
+              run room
+              room \(settings)
+            workload room
+              clients \(tabs + 1)  rate 10/s  until \(seconds - 11)s  mix \(mix)
+            \(rest)
+            expect
+              \(expect.joined(separator: "\n  "))
+
+            """
+        return report(try Scenario.parse(Array(text.utf8), knowing: SimulatedTab.vocabulary))
+    }
+
+    private func expectHeld(_ report: Report, _ note: String = "", at location: SourceLocation = #_sourceLocation) {
+        let failures = report.outcomes.filter { $0.untested != nil }.map { "\($0)" }
+        #expect(
+            report.verdict == .held, "\(note) \(report.violation?.text ?? "") \(failures)", sourceLocation: location)
+    }
+
+    /// `MESH_ROOM_SEEDS=A..B` runs a campaign instead.
+    @Test("Generated scenarios parse, and some of them hold")
+    func generated() throws {
+        for seed in 1...40 as ClosedRange<UInt64> { _ = try SimulatedTab.generateScenario(seed: seed) }
+        let bounds = (ProcessInfo.processInfo.environment["MESH_ROOM_SEEDS"] ?? "1..1").split(separator: ".")
+        for seed in try #require(UInt64(bounds[0]))...#require(UInt64(bounds[1])) {
+            let scenario = try SimulatedTab.generateScenario(seed: seed)
+            let result = report(scenario, seed: seed)
+            if result.verdict != .held { print("seed \(seed) is \(result.verdict)") }
+            #expect(result.verdict != .broken, "seed \(seed): \(result.violation?.text ?? "")\n\(scenario)")
+        }
+    }
+
+    @Test("Tabs without a path to each other get everything through a third, also once the hub is gone")
+    func forwarding() throws {
+        let properties = ["messages", "offers", "connected", "convergence", "delivery", "media"]
+        let result = try report(
+            tabs: 4, seconds: 27, settings: "blocked-pairs 99", "timeline\n  at 2s  crash n1",
+            expect: properties.map { "always room-\($0)" } + ["at end: n5 forwarded == 2"])
+        expectHeld(result)
+    }
+
+    @Test("Readers and outsiders change nothing, and a visitor leaves when its pass expires")
+    func rights() throws {
+        let result = try report(
+            tabs: 5, seconds: 17, settings: "outsiders 1  readers 1  visitors 1  expiry 3s",
+            mix: "edit 40% set 30% broadcast 30%",
+            expect: ["admission", "rights", "connected", "convergence"].map { "always room-\($0)" })
+        expectHeld(result)
+    }
+
+    @Test("Raft among tabs replaces a voter that has closed, and survives the loss of another")
+    func raft() throws {
+        let rest = "workload kv\n  clients 3  rate 5/s\ntimeline\n  at 5s  crash leader\n  at 24s  crash leader"
+        let result = try report(
+            tabs: 4, seconds: 32, mix: "media 100%", rest, expect: ["always linearizable", "at end: leader elected"])
+        expectHeld(result)
+    }
+
+    @Test(
+        "The checker reports each defect",
+        arguments: [
+            ("outsiders 1  defect 1", "edit 100%", "", "admission"),
+            ("readers 1  defect 2", "edit 100%", "", "rights"),
+            ("readers 1  defect 2", "set 100%", "", "rights"),
+            ("readers 1  defect 2", "broadcast 100%", "", "rights"),
+            ("defect 3", "edit 100%", "timeline\n  at 3500ms  crash all for 100ms", "convergence"),
+            ("visitors 1  defect 5", "edit 100%", "", "connected"),
+            ("blocked-pairs 100", "edit 100%", "", "connected"),
+        ])
+    func defects(settings: String, mix: String, rest: String, property: String) throws {
+        let result = try report(tabs: 2, settings: settings, mix: mix, rest, expect: ["always room-\(property)"])
+        #expect(result.violation?.property.description == "room-\(property)")
+    }
+
+    @Test("The checker reports messages that have no route")
+    func undelivered() throws {
+        let result = try report(
+            tabs: 2, seconds: 23, settings: "blocked-pairs 100", mix: "send 100%", expect: ["always room-delivery"])
+        #expect(result.verdict != .held)
+    }
+
+    @Test("Two Raft groups in one room are not linearizable")
+    func twoGroups() throws {
+        let rest = "workload kv\n  clients 4  rate 40/s  keys 1  until 3s"
+        let result = try report(tabs: 2, settings: "defect 4", rest, expect: ["always linearizable"])
+        #expect(result.verdict == .broken)
+    }
+
+    @Test(
+        "No property passes in a run that could not have broken it",
+        arguments: ["admission", "rights", "messages", "convergence", "delivery"])
+    func evidence(property: String) throws {
+        let result = try report(tabs: 1, mix: "media 100%", expect: ["always room-\(property)"])
+        #expect(result.outcomes[0].untested != nil)
+    }
+}

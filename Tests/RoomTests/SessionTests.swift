@@ -1,0 +1,142 @@
+import MeshCore
+import MeshCryptography
+import MeshSignalling
+import MeshTab
+import RoomSimulation
+import Testing
+
+@Suite("A tab behind its boundary")
+struct SessionTests {
+    private typealias Whole = TestHost<Tab.AllServices>
+    private typealias Small = TestHost<Tab.NoServices>
+
+    /// Source: RFC 8949, appendix A.
+    @Test("CBOR has the encodings of its standard, and refuses what is cut short or unsupported")
+    func encoding() throws {
+        let vectors: [(CBOR, Bytes)] = [
+            (.integer(23), "17"), (.integer(24), "1818"), (.integer(1_000), "1903e8"), (.integer(-1_000), "3903e7"),
+            (.integer(1_000_000), "1a000f4240"), (.integer(1_000_000_000_000), "1b000000e8d4a51000"),
+            (.flag(false), "f4"), (.null, "f6"), (.bytes(Bytes([1, 2, 3, 4])), "4401020304"),
+            (.text("IETF"), "6449455446"),
+            (
+                .object([.field("a", .integer(1)), .field("b", .list([.integer(2), .integer(3)]))]),
+                "a26161016162820203"
+            ),
+        ]
+        for (value, text) in vectors {
+            let bytes = try #require(Bytes(hexadecimal: text))
+            #expect(Bytes(value.encoding) == bytes && CBOR(decoding: bytes) == value)
+            #expect(CBOR(decoding: bytes.part(0..<bytes.count - 1)) == nil)
+        }
+        for text in ["f93c00", "9f01ff", "c11a514b67b0", "1bffffffffffffffff", "9bffffffffffffffff", "0000"] as [Bytes]
+        {
+            #expect(CBOR(decoding: try #require(Bytes(hexadecimal: text))) == nil)
+        }
+    }
+
+    @Test("Every type of CRDT survives a reload")
+    func reload() {
+        let tab = Small()
+        tab.edit("write", .word("a"))
+        tab.edit("add", .integer(-3))
+        tab.edit("insert", .word("b"))
+        tab.edit("place", .integer(0), .list([.word("c"), .word("d")]))
+        tab.edit("drop", .integer(0), .integer(1))
+        tab.edit("type", .integer(0), .word("text"))
+        tab.edit("append", .bytes(Bytes([UInt8](repeating: 7, count: 100_000))))
+        let next = Small(stored: tab.stored)
+        #expect(next.watch("register") == .list([.bytes("a")]) && next.watch("counter") == .integer(-3))
+        #expect(next.watch("set") == .list([.bytes("b")]) && next.watch("list") == .list([.bytes("d")]))
+        #expect(next.watch("text") == .bytes("text"))
+        #expect(next.watch("log")?["entries"][at: 0]["value"].content?.count == 100_000)
+    }
+
+    @Test("An edit shows at once, but is confirmed only when it is stored; an error needs no disk")
+    func durability() {
+        let tab = Small()
+        #expect(tab.watch("text") == .bytes(""))
+        tab.isStalled = true
+        #expect(tab.edit("type", .integer(0), .word("a")) == nil && tab.lastValue == .bytes("a"))
+        #expect(tab.edit("type", .integer(5), .word("b")) == .word("bad-argument"))
+        #expect(tab.edit("erase", .integer(-1), .integer(1)) == .word("bad-argument"))
+    }
+
+    @Test("The small build compacts the database without losing what only the whole one can read")
+    func builds() {
+        let whole = Whole()
+        #expect(whole.call("state.set", .field("key", .word("k")), .field("value", .word("v"))) == .null)
+        let small = Small(stored: whole.stored)
+        #expect(small.call("dht.get", .field("key", .word("k"))) == .word("unsupported"))
+        for _ in 0..<20 { small.edit("write", .bytes(Bytes([UInt8](repeating: 1, count: 20_000)))) }
+        #expect(small.stored.count < 15)
+        #expect(
+            Whole(stored: small.stored).items.contains {
+                $0[at: 1].isWord("state") && $0[at: 2]["value"] == .bytes("v")
+            })
+    }
+
+    @Test("The DHT, the vault and Raft work in a single tab, and survive a reload")
+    func services() {
+        var tab = Whole()
+        let (key, name, value): (CBOR.Field, CBOR.Field, CBOR.Field) = (
+            .field("key", .word("k")), .field("name", .word("n")), .field("value", .word("v"))
+        )
+        #expect(tab.call("dht.put", key, value) == .null && tab.call("vault.put", name, value) == .null)
+        #expect(tab.call("raft.create") == .null && tab.call("raft.swap", key, value) == .flag(true))
+        #expect(tab.call("raft.swap", key, value) == .flag(false))
+        tab = Whole(stored: tab.stored)
+        tab.microseconds += 3_000_000
+        #expect(tab.call("dht.get", key) == .bytes("v") && tab.call("vault.get", name) == .bytes("v"))
+        #expect(tab.call("raft.get", key) == .bytes("v"))
+        #expect(tab.call("send", .field("data", .word("")), .field("to", .word("n7"))) == .word("no-route"))
+    }
+
+    @Test("A damaged or newer database is refused, and left as it is", arguments: [0, 8])
+    func damage(position: Int) {
+        let tab = Small()
+        tab.edit("write", .word("a"))
+        tab.stored[0].storage[position] ^= 2
+        let next = Small(stored: tab.stored)
+        #expect(next.failure == (position == 0 ? "store-newer" : "store-damaged") && next.stored == tab.stored)
+    }
+
+    @Test("An invitation gives its role until it expires, and only with its own secret and an intact token")
+    func invitation() throws {
+        let key = TestRoom.key(5)
+        let fresh: (CBOR.Field, CBOR.Field) = (
+            .field("secret", .bytes(Bytes([UInt8](repeating: 5, count: 32)))), .field("key", .bytes(Bytes(key.bytes)))
+        )
+        let lifetime = CBOR.Field.field("lifetime", .integer(60))
+        let link = try #require(
+            Small().call("invite", fresh.0, fresh.1, .field("role", .word("reader")), lifetime)?.content)
+        let guest = Small(link: link, secretKey: key)
+        #expect(guest.failure == nil && guest.edit("add", .integer(1)) == .word("forbidden"))
+        #expect(guest.call("invite", fresh.0, fresh.1, .field("role", .word("writer")), lifetime) == .word("forbidden"))
+        guest.microseconds += 61_000_000
+        guest.step([])
+        #expect(
+            guest.failure == "pass-expired"
+                && Small(link: link, secretKey: key, seconds: 1_060).failure == "pass-expired")
+        var altered = link
+        altered.storage[link.count - 9] = link[link.count - 9] == 48 ? 49 : 48
+        for (text, secretKey) in [(link, TestRoom.key(6)), (altered, key), (link.part(0..<link.count - 2), key)] {
+            #expect(Small(link: text, secretKey: secretKey).failure == "bad-link")
+        }
+    }
+
+    @Test("A recording replays, and a replay notices another input")
+    func recording() throws {
+        let tab = Whole()
+        tab.edit("append", .word("needle"))
+        tab.call("recording")
+        tab.call("vault.put", .field("name", .word("n")), .field("value", .word("v")))
+        let bytes = try #require(tab.call("recording")?.content)
+        var count = 0
+        #expect(Tab.Recording.replay(bytes) { _, _ in count += 1 } == .identical(stepCount: count) && count > 8)
+        #expect(Tab.Recording.replay(bytes.part(0..<bytes.count - 1)) == .truncated(step: count))
+        #expect(Tab.Recording.replay("mesh rec") == .foreign)
+        var altered = bytes
+        altered.storage[try #require(bytes.storage.firstRange(of: Array("needle".utf8))).lowerBound] ^= 1
+        #expect(Tab.Recording.replay(altered) == .diverged(step: 3))
+    }
+}

@@ -1,0 +1,82 @@
+import MeshCore
+import MeshCryptography
+import MeshSignalling
+import MeshTab
+import RoomSimulation
+
+/// The host of one session without a network: a database, a clock and a provider of cryptography.
+final class TestHost<Services: TabServices> {
+    static var ownerLink: Bytes { Bytes("http://hub/#room=r&secret=" + String(repeating: "0", count: 64)) }
+
+    private var session: Tab.Session<Services> = Tab.Session()
+    private let keys: SimulatedKeys
+    private var lastCall: Int64 = 0
+    var microseconds: Int64
+    var stored: [Bytes]
+    /// Whether commits are left unanswered.
+    var isStalled: Bool = false
+    /// The items for the application.
+    private(set) var items: [CBOR] = []
+
+    init(
+        link: Bytes = ownerLink, secretKey: PeerKey = SimulatedKeys.issuer, stored: [Bytes] = [], seconds: Int64 = 1_000
+    ) {
+        let key = TestRoom.key(0)
+        keys = SimulatedKeys(key: key, secretKey: secretKey)
+        (self.stored, microseconds) = (stored, seconds * 1_000_000)
+        let options: [CBOR.Field] = [
+            .field("link", .text(link)), .field("secretKey", .bytes(Bytes(secretKey.bytes))),
+            .field("key", .bytes(Bytes(key.bytes))), .field("seed", .bytes("12345678")),
+            .field("stored", .list(stored.map { .bytes($0) })), .field("record", .flag(true)),
+        ]
+        step([.item("start", [.object(options)])])
+    }
+
+    /// The code with which the session has failed.
+    var failure: Bytes? { items.first { $0[at: 0].isWord("failed") }?[at: 1].content }
+
+    func step(_ first: [CBOR]) {
+        var inputs = first
+        repeat {
+            microseconds += 100
+            let input = CBOR.list([.integer(microseconds), .integer(microseconds), .list(inputs)])
+            let output = CBOR(decoding: Bytes(session.step(input.encoding))) ?? .null
+            inputs = []
+            for item in output[at: 1].elements {
+                if let answer = keys.answer(item, entropy: UInt64(microseconds) &* 64 &+ UInt64(inputs.count)) {
+                    inputs.insert(answer, at: 0)
+                } else if item[at: 0].isWord("commit"), !isStalled {
+                    stored = (item[at: 2].isTrue ? [] : stored) + [item[at: 1].content ?? Bytes()]
+                    inputs.append(.item("committed", []))
+                } else {
+                    items.append(item)
+                }
+            }
+        } while !inputs.isEmpty
+    }
+
+    /// Makes a call, and returns its result, or the code of its error, or `nil` if it is still in progress.
+    @discardableResult
+    func call(_ method: StaticString, _ arguments: CBOR.Field...) -> CBOR? {
+        lastCall += 1
+        step([.item("call", [.integer(lastCall), .word(method), .object(arguments)])])
+        return items.last { ($0[at: 0].isWord("done") || $0[at: 0].isWord("error")) && $0[at: 1].number == lastCall }?[
+            at: 2]
+    }
+
+    @discardableResult
+    func edit(_ kind: StaticString, _ arguments: CBOR...) -> CBOR? {
+        let edit = CBOR.item("stream", [.list([]), .word(kind)] + arguments)
+        return call("channel.edit", .field("channel", .word("doc")), .field("edits", .list([edit])))
+    }
+
+    /// Watches the stream, and returns its value.
+    func watch(_ type: StaticString) -> CBOR? {
+        call(
+            "channel.watch", .field("channel", .word("doc")), .field("stream", .word("stream")),
+            .field("type", .word(type)))
+        return lastValue
+    }
+
+    var lastValue: CBOR? { items.last { $0[at: 0].isWord("value") }?[at: 2] }
+}
