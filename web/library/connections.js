@@ -54,7 +54,7 @@ export class Connections {
         host.handle("stopped", () => [...this.#connections.keys()].forEach((number) => this.#close(number)));
     }
 
-    /** Rejects a bad configuration. It also makes the browser start its WebRTC threads while the core is loading. */
+    /** Rejects a bad configuration. It also makes the browser start its WebRTC threads before the first offer. */
     check() {
         try {
             this.#create([]).close();

@@ -82,24 +82,25 @@ export async function startSession(link, options, { port, module, formerSlots, h
     const { name = "", iceServers, iceTransportPolicy = "all", persist = true, record = false } = options;
     const host = new HostClient(port);
     const PeerConnection = options.RTCPeerConnection ?? RTCPeerConnection;
-    // A failure is thrown below, unless an earlier one is.
-    module.catch(() => {});
     const connections = new Connections(host, PeerConnection, { iceServers, iceTransportPolicy });
     const room = makeRoom({ host, connections, link: String(link), name });
     const { name: browser, version } = environment();
     const about = toUTF8(JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia }));
-    try {
+    const ready = new Promise((resolve, reject) => {
+        host.handle("ready", resolve);
+        host.handle("stopped", reject);
+    });
+    const start = async () => {
+        const flags = { media: hasMedia, record: Boolean(record), persist: Boolean(persist) };
+        host.post(["start", { module: await module, link: String(link), about, formerSlots, ...flags }]);
+        // The item leaves in a microtask, and the worker can then start while the page checks.
+        await Promise.resolve();
         connections.check();
-        await new Promise((resolve, reject) => {
-            host.handle("ready", resolve);
-            host.handle("stopped", reject);
-            module.then((module) => {
-                const flags = { media: hasMedia, record: Boolean(record), persist: Boolean(persist) };
-                host.post(["start", { module, link: String(link), about, formerSlots, ...flags }]);
-            }, reject);
-        });
+    };
+    try {
+        await Promise.all([ready, start()]);
     } catch (error) {
-        port.close();
+        await host.stop();
         throw toError(toFailure(error));
     }
     return room;
