@@ -109,8 +109,8 @@ extension Hub {
 
     /// The sockets to other hubs.
     var links: [Socket] {
-        settings.federationSecret == nil
-            ? [] : zip(connections.keys, connections.values).filter { $1.role == .hub }.map { $0.0 }
+        guard settings.federationSecret != nil else { return [] }
+        return zip(connections.keys, connections.values).compactMap { $1.role == .hub ? $0 : nil }
     }
 
     /// The hubs with a direct link, in order.

@@ -17,14 +17,14 @@ struct StaticFiles {
     init(preferring folders: [String]) {
         let parts = (System.realPath("/proc/self/exe") ?? "").split(separator: "/").dropLast()
         var root = "/" + parts.dropLast().joined(separator: "/") + "/share/mesh"
-        var cores = root + "/library"
+        var built = root + "/library"
         if System.attributes(of: root, type: S_IFDIR) == nil, let build = parts.lastIndex(of: ".build") {
             root = "/" + parts[..<build].joined(separator: "/")
-            cores = root + "/.build/library"
+            built = root + "/.build/library"
         }
         mounts =
             folders.map { ("/", $0) }
-            + [("/library/", root + "/web/library"), ("/library/", cores), ("/", root + "/web/hub")]
+            + [("/library/", built), ("/library/", root + "/web/library"), ("/", root + "/web/hub")]
     }
 
     /// Why the printed link would not work; `nil` if it would.

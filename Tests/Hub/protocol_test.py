@@ -21,7 +21,9 @@ class PeerPigeonTests(HubCase):
         first, second, to_first, to_second = await self.pair(await self.hub())
         self.assertEqual(to_first["data"], {"peerId": second.id, "isHub": False})
         self.assertEqual(to_second["data"], {"peerId": first.id, "isHub": False, "colour": "red"})
-        self.assertEqual([to_first[name] for name in ["fromPeerId", "targetPeerId", "networkName"]], ["system", first.id, "net"])
+        self.assertEqual(
+            [to_first[name] for name in ["fromPeerId", "targetPeerId", "networkName"]], ["system", first.id, "net"]
+        )
         self.assertAlmostEqual(to_first["timestamp"], time.time() * 1000, delta=600_000)
 
     async def test_signals_are_forwarded_under_their_true_sender(self):

@@ -17,7 +17,8 @@ async def raw(hub, number):
     """Opens a WebSocket by hand, with the key of RFC 6455's example."""
     reader, writer = await asyncio.open_connection("127.0.0.1", hub.port)
     writer.write(
-        f"GET /?peerId={address(number)} HTTP/1.1\r\nHost: a\r\nUpgrade: WebSocket\r\nConnection: keep-alive, Upgrade\r\n"
+        f"GET /?peerId={address(number)} HTTP/1.1\r\nHost: a\r\nUpgrade: WebSocket\r\n"
+        "Connection: keep-alive, Upgrade\r\n"
         "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n".encode()
     )
     if b"s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" not in await reader.readuntil(b"\r\n\r\n"):
@@ -56,7 +57,9 @@ class WebSocketTests(HubCase):
         hub = await self.hub()
         client = await pigeon(hub, 1)
         for size in [0, 20, 21, 22, 65_300, 65_430, 65_536, 1_000_000]:
-            text = json.dumps({"type": "offer", "targetPeerId": client.id, "data": "é" * (size // 2)}, ensure_ascii=False)
+            text = json.dumps(
+                {"type": "offer", "targetPeerId": client.id, "data": "é" * (size // 2)}, ensure_ascii=False
+            )
             await client.socket.send([text[:9], "", text[9:40], text[40:]] if size % 4 == 0 else text)
             self.assertEqual((await client.receive("offer"))["data"], "é" * (size // 2))
         await asyncio.wait_for(await client.socket.ping(b"\xff" * 125), TIMEOUT)
@@ -72,7 +75,10 @@ class WebSocketTests(HubCase):
         for seed in range(1, int(os.environ.get("MESH_HUB_RUNS", "300")) + 1):
             numbers = random.Random(seed)
             frames = [frame(0x01, b"{}"), frame(0x89, b"a"), frame(0x00, b""), frame(0x80, b" "), frame(0x8A, b"")]
-            frames += [frame(0x89, b"b"), frame(0x88, numbers.choice([1000, 1004, 1011, 2999, 3000, 5000]).to_bytes(2, "big"))]
+            frames += [
+                frame(0x89, b"b"),
+                frame(0x88, numbers.choice([1000, 1004, 1011, 2999, 3000, 5000]).to_bytes(2, "big")),
+            ]
             # Only headers are damaged, and no frame becomes binary: the package leaves text and binary to its user.
             index, bit = numbers.randrange(len(frames)), numbers.choice([0, 2, 3, 4, 5, 6, 7, 15])
             if (index, bit) == (3, 7):
@@ -126,7 +132,9 @@ class LimitTests(HubCase):
     async def test_connections_per_address(self):
         hub = await self.hub("--max-per-address", "1")
         first = await pigeon(hub, 1)
-        self.assertEqual(await (await connect(hub, address(2))).closed(), (1008, "too many connections from this address"))
+        self.assertEqual(
+            await (await connect(hub, address(2))).closed(), (1008, "too many connections from this address")
+        )
         self.assertEqual(await first.drain(), [])
 
     async def test_a_client_that_does_not_read_is_dropped(self):
@@ -159,7 +167,9 @@ class HTTPTests(HubCase):
         health = hub.get("/health")
         self.assertRegex(health.pop("timestamp"), r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$")
         self.assertGreater(health.pop("memory")["rss"] + health.pop("uptime"), 1_000_000)
-        self.assertEqual(health, {"status": "healthy", "isHub": False, "connections": 1, "peers": 1, "hubs": 0, "networks": 1})
+        self.assertEqual(
+            health, {"status": "healthy", "isHub": False, "connections": 1, "peers": 1, "hubs": 0, "networks": 1}
+        )
         self.assertEqual(hub.request("/hubs")[1]["Access-Control-Allow-Origin"], "*")
         self.assertEqual([hub.get("/stats")[name] for name in ["messagesReceived", "messagesSent"]], [2, 2])
         self.assertEqual(hub.request("/peers", Authorization="Bearer wrong")[0], 401)

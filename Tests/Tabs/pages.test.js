@@ -1,0 +1,122 @@
+// The pages of `mesh hub`, served by the hub and driven through their controls.
+import assert from "node:assert/strict";
+import { replay } from "../../web/hub/examples/four-in-a-row.js";
+
+const MARKUP = "<img src=x><b>bold";
+
+/** Opens a page of the hub, and waits until it has joined. */
+async function open(t, link, page, name) {
+    const tab = await t.page("chromium", `${link.replace(/[^/]*#/, `${page}#`)}&name=${encodeURIComponent(name)}`);
+    await tab.until(() => document.querySelector("main:not([hidden])") !== null);
+    tab.click = (selector) => tab.run((selector) => document.querySelector(selector).click(), selector);
+    tab.shows = (selector, text) =>
+        tab.until((selector, text) => document.querySelector(selector)?.textContent.includes(text), selector, text);
+    tab.type = async (selector, text) => {
+        await tab.until((selector) => !document.querySelector(selector).readOnly, selector);
+        await tab.run((selector) => document.querySelector(selector).focus(), selector);
+        await tab.call("Input.insertText", { text });
+    };
+    return tab;
+}
+
+async function assertOnlyText(tab) {
+    assert.deepEqual(
+        await tab.run(() => [...document.querySelectorAll("img, b, .error")].map((found) => found.outerHTML)),
+        [],
+    );
+}
+
+export const tests = {
+    async "the printed link shares state, the live page shows it, and its read-only link cannot write"(t) {
+        const hub = await t.hub();
+        const [first, second] = [await open(t, hub.link, "", MARKUP), await open(t, hub.link, "", "Second")];
+        const live = await open(t, hub.link, "live.html", "Live");
+        await live.shows("#summary", "3 direct");
+        await first.click("#plus");
+        await second.shows("#count", "1");
+        await second.click("#board button");
+        await first.until(() => document.querySelector("#board [aria-pressed=true]") !== null);
+        await first.type("#note", MARKUP);
+        await second.untilEqual(() => document.querySelector("#note").value, MARKUP);
+        await second.shows("#peers", MARKUP);
+        await live.shows("#operations", "demo/counter");
+        await live.shows("#peers", MARKUP);
+        // The second edit has seen the first.
+        await live.until(
+            () =>
+                document.querySelector("#operations .clock")?.children.length === 2 &&
+                !!document.querySelector(".arrow"),
+        );
+
+        await live.click("#read-only");
+        const link = await live.until(() => document.querySelector(".offer input")?.value);
+        const reader = await open(t, link, "live.html", "Reader");
+        await reader.shows("header", "read-only");
+        await reader.shows("#peers", "Second");
+        assert.equal(await reader.run(() => document.querySelector("#operator").hidden), true);
+        const write = async () => {
+            const { join } = await import("/library/index.js");
+            const room = await join(location.href, { persist: false });
+            await room
+                .channel("demo")
+                .counter("counter")
+                .add(5)
+                .finally(() => room.leave());
+        };
+        await assert.rejects(reader.run(write), { code: "forbidden" });
+
+        await hub.kill();
+        await first.shows("#status", "hub offline");
+        await second.click("#plus");
+        await first.shows("#count", "2");
+        await reader.shows("#operations tr", "demo/counter");
+        for (const tab of [first, second, live, reader]) await assertOnlyText(tab);
+    },
+
+    async "two tabs chat, edit a text with cursors, and play"(t) {
+        const { link } = await t.hub();
+        const pair = async (page) => [await open(t, link, page, MARKUP), await open(t, link, page, "Second")];
+        const finish = async (...tabs) => {
+            for (const tab of tabs) await assertOnlyText(tab).then(() => t.closeTab(tab));
+        };
+
+        let [first, second] = await pair("chat.html");
+        await first.type("#draft", MARKUP);
+        await second.shows("#typing", `${MARKUP} is typing`);
+        await first.click("#composer button");
+        await second.shows("#messages p", MARKUP);
+        await finish(first, second);
+
+        [first, second] = await pair("editor.html");
+        await first.type("#text", MARKUP);
+        await second.untilEqual(() => document.querySelector("#text").value, MARKUP);
+        await first.run(() => document.querySelector("#text").setSelectionRange(0, 4));
+        await second.untilEqual(() => document.querySelector(".selected")?.textContent, "<img");
+        await second.untilEqual(() => document.querySelector(".cursor").dataset.name, MARKUP);
+        await finish(first, second);
+
+        [first, second] = await pair("game.html");
+        for (let turn = 0; turn < 7; turn++) {
+            const tab = [first, second][turn % 2];
+            await tab.untilEqual(() => document.querySelectorAll("#columns [class*=seat]").length, turn);
+            await tab.until(() => !document.querySelector("#columns button").disabled);
+            await tab.click(`#columns button:nth-child(${1 + (turn % 2)})`);
+        }
+        await second.shows("#state", `${MARKUP} wins`);
+        await finish(first, second);
+    },
+
+    async "a page with a damaged link says why it cannot join"(t) {
+        const tab = await open(t, (await t.hub()).link.slice(0, -1), "", "First");
+        await tab.shows(".stopped", "copy the whole link");
+    },
+
+    "the game skips illegal and malformed moves"() {
+        const move = (author, turn, column) => ({ author, value: { round: 0, turn, column } });
+        const game = replay([
+            ...[move("a", 0, 3), move("b", 0, 4), move("a", 1, 0), move("b", 1, 7), move("b", 1, "length")],
+            ...[{ author: "b", value: null }, move("b", 1, 3), move("c", 2, 3)],
+        ]);
+        assert.deepEqual([game.players, game.turn, game.columns[3]], [["a", "b"], 2, [0, 1]]);
+    },
+};
