@@ -9,6 +9,7 @@ import { Cryptography } from "../../web/library/cryptography.js";
 import { diff, differingRange } from "../../web/library/diff.js";
 import { Emitter } from "../../web/library/emitter.js";
 import { openFileStore } from "../../web/library/file-store.js";
+import { formatKey, parseKey } from "../../web/library/key-text.js";
 import { deriveIdentity } from "../../web/library/keys.js";
 import { applySplices, fromSplice, OperationQueue, toSplices } from "../../web/library/operations.js";
 import { SequenceBridge } from "../../web/library/sequence-bridge.js";
@@ -155,6 +156,14 @@ export const tests = {
             ["s", [], "type", 6, toUTF8("ß")],
             ["s", [], "erase", 8, 5],
         ]);
+    },
+
+    "a key that `mesh keys` has printed is read, and a mistyped one is refused"() {
+        const text = "dv4wterrcarzhqxfdup333xrftxfnuefkcwd44aqrz37ftmzrwj2kegq@127.0.0.1:20199";
+        assert.equal(formatKey(parseKey(text.toUpperCase())), text);
+        for (const wrong of [text.slice(1), `${text}a`, text[1] + text[0] + text.slice(2), "n1", undefined]) {
+            assert.throws(() => parseKey(wrong), { code: "bad-argument" });
+        }
     },
 
     "the emitter chains, counts and removes its listeners"() {

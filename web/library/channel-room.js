@@ -1,9 +1,10 @@
 import { Channel } from "./channel.js";
 import { Emitter } from "./emitter.js";
 import { checkArgument, MeshError, toError } from "./errors.js";
+import { formatKey } from "./key-text.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { toMilliseconds, toPeer } from "./peer.js";
-import { fromUTF8, toHex } from "./values.js";
+import { fromUTF8 } from "./values.js";
 
 /** @typedef {import("./peer.js").Peer} Peer */
 
@@ -52,7 +53,7 @@ export class ChannelRoom extends Emitter {
 
     /** This node's id, which survives a reload. */
     id = "";
-    /** This node's public key, in hexadecimal. */
+    /** This node's public key, as `mesh keys` prints it. */
     key = "";
     /** @type {"reader" | "writer"} */
     role = "reader";
@@ -73,7 +74,7 @@ export class ChannelRoom extends Emitter {
         this.link = link;
         /** The name that peers see. */
         this.name = name;
-        host.handle("identity", (key) => (this.key = toHex(key)));
+        host.handle("identity", (key) => (this.key = formatKey(key)));
         host.handle("ready", ({ id, role, expiry }) => {
             Object.assign(this, { id, role, expiry: toMilliseconds(expiry), name: name || id });
         });

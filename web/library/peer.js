@@ -1,11 +1,12 @@
 import { toError } from "./errors.js";
-import { decodeValue, toHex } from "./values.js";
+import { formatKey } from "./key-text.js";
+import { decodeValue } from "./values.js";
 
 /**
  * Another node in the room. `name`, `browser` and `hasMedia` are its own claims; the rest is verified or measured.
  * @typedef {object} Peer
  * @property {string} id
- * @property {string} key Its public key, in hexadecimal.
+ * @property {string} key Its public key, as `mesh keys` prints it.
  * @property {string} name
  * @property {"tab" | "node"} kind Whether it runs this library or is a native node.
  * @property {string | undefined} browser Such as `Firefox 153`.
@@ -27,7 +28,7 @@ export function toPeer({ id, key, role, expiry, about, link, via, roundTrip, pro
     const { name, browser, media } = decodeValue(about) ?? {};
     return {
         id,
-        key: toHex(key),
+        key: formatKey(key),
         name: typeof name === "string" && name ? name : id,
         kind: role === "member" ? "node" : "tab",
         browser: typeof browser === "string" ? browser : undefined,

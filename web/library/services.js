@@ -1,7 +1,8 @@
 // Shared state, the DHT, the vault and Raft.
 import { checkArgument } from "./errors.js";
+import { parseKey } from "./key-text.js";
 import { KeyValue } from "./key-value.js";
-import { checkName, decodeValue, encodeValue, fromHex, fromUTF8 } from "./values.js";
+import { checkName, decodeValue, encodeValue, fromUTF8 } from "./values.js";
 
 /** @typedef {import("./host-client.js").HostClient} HostClient */
 /** @typedef {import("./values.js").Value} Value */
@@ -107,7 +108,7 @@ export class Vault {
      */
     async grant(name, key, role = "reader") {
         checkArgument(role === "reader" || role === "writer", 'a role is "reader" or "writer"');
-        await this.#host.call("vault.grant", { ...object(name), key: publicKey(key), role });
+        await this.#host.call("vault.grant", { ...object(name), key: parseKey(key), role });
     }
 
     /**
@@ -115,7 +116,7 @@ export class Vault {
      * @param {string} key A peer's `key`.
      */
     async revoke(name, key) {
-        await this.#host.call("vault.revoke", { ...object(name), key: publicKey(key) });
+        await this.#host.call("vault.revoke", { ...object(name), key: parseKey(key) });
     }
 }
 
@@ -187,19 +188,13 @@ function checked(key) {
     return key;
 }
 
-/** @param {string} key */
-function publicKey(key) {
-    checkArgument(/^[0-9a-f]{64}$/.test(key), "name a node by its public key, such as peer.key, and not by its id");
-    return fromHex(key);
-}
-
 /**
  * @param {string} name
  * @param {string} [owner]
  */
 function object(name, owner) {
     checkName(name, "the name of an object");
-    return { name, owner: owner === undefined ? null : publicKey(owner) };
+    return { name, owner: owner === undefined ? null : parseKey(owner) };
 }
 
 /** @param {Uint8Array | null} bytes */
