@@ -159,8 +159,8 @@ export const tests = {
     },
 
     "a key that `mesh keys` has printed is read, and a mistyped one is refused"() {
-        const text = "dv4wterrcarzhqxfdup333xrftxfnuefkcwd44aqrz37ftmzrwj2kegq@127.0.0.1:20199";
-        assert.equal(formatKey(parseKey(text.toUpperCase())), text);
+        const text = "dv4wterrcarzhqxfdup333xrftxfnuefkcwd44aqrz37ftmzrwj2kegq";
+        assert.equal(formatKey(parseKey(`${text.toUpperCase()}@127.0.0.1:7000`)), text);
         for (const wrong of [text.slice(1), `${text}a`, text[1] + text[0] + text.slice(2), "n1", undefined]) {
             assert.throws(() => parseKey(wrong), { code: "bad-argument" });
         }

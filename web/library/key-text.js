@@ -12,9 +12,9 @@ export function formatKey(key) {
     return bits.join("").replace(/.{5}/g, (digit) => ALPHABET[parseInt(digit, 2)]);
 }
 
-/** @param {string} text */
+/** @param {string} text An address may follow after an `@`. */
 export function parseKey(text) {
-    const normalized = String(text).toLowerCase();
+    const normalized = String(text).toLowerCase().split("@")[0];
     const bits = normalized.replace(/./g, (digit) => ALPHABET.indexOf(digit).toString(2).padStart(5, "0"));
     const key = Uint8Array.from({ length: 32 }, (_, index) => parseInt(bits.slice(8 * index, 8 * index + 8), 2));
     checkArgument(formatKey(key) === normalized, `"${text}" is not a public key; use a peer's key, not its id`);
