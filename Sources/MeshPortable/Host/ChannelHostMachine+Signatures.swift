@@ -34,7 +34,7 @@ extension ChannelHostMachine {
         for (index, claim) in claims.enumerated() {
             let isKnown = update(name) { $0.verified[claim.hash] == claim } == true
             verification.results.append(isKnown)
-            guard !isKnown, let parts = ChannelSignature(claim, in: name) else { continue }
+            guard !isKnown, let parts = ChannelSignature.check(of: claim, in: name) else { continue }
             verification.missingCount += 1
             let id = add(.verify(channel: name, verification: first, index: index))
             outbox.output(

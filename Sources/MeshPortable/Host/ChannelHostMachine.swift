@@ -88,7 +88,7 @@ package struct ChannelHostMachine: StateMachine {
     }
 
     private static func identities(of keys: [[UInt8]]) -> [Channel.Identity] {
-        keys.compactMap { key in NodeID(ofKey: key).flatMap { Channel.Identity(id: $0, key: Bytes(key)) } }
+        keys.compactMap { key in PublicKey(key).map { Channel.Identity($0) } }
     }
 
     /// Returns a machine without data; `nil` for an invalid name.

@@ -59,14 +59,8 @@ extension ChannelLoop {
     ///
     /// The node joins it by storing the first role that the creator has signed; without one, it forgets the channel.
     mutating func acceptInvitation(_ message: Channel.Message, to name: Bytes, at now: ClockReading) {
-        guard left[name] == nil, !peers.isPaused, listingFailure == nil else { return }
-        switch message {
-        case .closed: break
-        case .roster(_, let changes) where !changes.isEmpty:
-            let id = host.configuration.node.id
-            if changes.first(where: { $0.member.id == id })?.role == .outsider { return }
-        case _: return
-        }
+        guard left[name] == nil, !peers.isPaused, listingFailure == nil, message.invites(host.configuration.node.id)
+        else { return }
         let channel = try? channel(name, rejoins: false, at: now)
         channel?.lastUseTime = now.elapsed - HostedChannel.checkInterval * 3
     }

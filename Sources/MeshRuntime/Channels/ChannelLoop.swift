@@ -217,7 +217,7 @@ struct ChannelLoop: ~Copyable {
                 markDue(channel)
             } else if probe.kind == .question {
                 let kind: ChannelProbe.Kind = listingFailure == nil ? .absent : .unavailable
-                let answer = ChannelProbe(channel: probe.channel, ticket: probe.ticket, kind: kind)
+                let answer = probe.answer(kind)
                 if probe.needsProgress(before: kind) { peers.needsProgressPublished = true }
                 peers.outgoing.append(answer.envelope(to: peer))
             }

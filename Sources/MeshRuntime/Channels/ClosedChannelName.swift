@@ -5,7 +5,7 @@ package import MeshCore
 /// Tables, envelopes, signatures and URLs use the ``qualified`` name, which is longer than that of any open channel.
 package struct ClosedChannelName: Hashable, Sendable {
     /// The maximum size of a qualified name, 129 bytes.
-    static let qualifiedLimit: Int = 2 * PublicKey.byteCount + 1 + Channel.Address.nameLimit
+    static let qualifiedLimit: Int = Channel.Address.qualifiedLimit
 
     package let creator: PublicKey
     package let shortName: Bytes
@@ -44,32 +44,14 @@ extension ClosedChannelName: CustomStringConvertible {
     package var description: String { "closed channel \"\(shortName)\" of \(creator.id)" }
 }
 
-extension Channel.Identity {
-    init(_ key: PublicKey) {
-        guard let identity = Channel.Identity(id: key.id, key: Bytes(key.bytes)) else {
-            preconditionFailure("every public key has the size of a channel's keys")
-        }
-        self = identity
-    }
-}
-
 extension Channel.Node {
     /// Creates the machine of an open or a closed channel, without data.
     ///
     /// - Parameter key: The node's key. A closed channel gives a node without one no role.
     init(hosting closed: ClosedChannelName?, on id: NodeID, key: PublicKey?, settings: Channel.Settings) {
-        let random = Random(seed: .random(in: 0 ... .max))
-        let bytes = Bytes(key?.bytes ?? [UInt8](repeating: 0, count: PublicKey.byteCount))
-        if let closed, let identity = Channel.Identity(id: id, key: bytes) {
-            self.init(identity, creator: Channel.Identity(closed.creator), settings: settings, random: random)
-        } else {
-            self.init(id: id, members: [], isOpen: true, settings: settings, random: random)
-        }
-    }
-
-    /// Whether the creator of a closed channel is known to have removed a node.
-    func hasRemoved(_ node: NodeID) -> Bool {
-        roster?.entries.contains { $0.member.id == node && $0.role == .outsider } ?? false
+        self.init(
+            hostingChannelOf: closed.map { Channel.Identity($0.creator) }, on: id, key: key?.bytes, settings: settings,
+            random: Random(seed: .random(in: 0 ... .max)))
     }
 
     /// Returns for each entry some bytes that start with its author's key, if that is known.

@@ -2,22 +2,17 @@ import MeshCore
 
 /// Enforcing the roster of a closed channel wherever the state machine does not.
 extension HostedChannel {
-    /// This node's relation to a channel, as far as it knows.
-    enum Standing {
-        case member
-        /// No member has told the node of a role, or the node is the creator and has not created the channel.
-        case unknown
-        case removed
-        /// The node has a copy from a backup, in which it never had a role.
-        case restored
-    }
-
-    var standing: Standing {
+    var standing: ChannelAccess.Standing {
         guard closed != nil else { return .member }
         let machine = machine
-        if machine.role != .outsider { return phase == nil ? .unknown : .member }
-        if machine.hasRemoved(machine.id) { return .removed }
-        return phase == .stored && !machine.editedStreams.isEmpty ? .restored : .unknown
+        return ChannelAccess.Standing(
+            of: machine, hasJoined: phase != nil, hasEdits: phase == .stored && !machine.editedStreams.isEmpty)
+    }
+
+    /// `nil` if the channel is open.
+    private var access: ChannelAccess? {
+        guard let roster = closed == nil ? nil : machine.roster else { return nil }
+        return ChannelAccess(roster, standing: standing, identities: peers.identities)
     }
 
     var isCreator: Bool { closed != nil && closed?.creator == host.signer.identity?.publicKey }
@@ -95,11 +90,7 @@ extension HostedChannel {
     }
 
     /// Whether a peer may learn that this node has the channel, and which batches.
-    func mayInform(_ peer: NodeID) -> Bool {
-        guard let roster = closed == nil ? nil : machine.roster else { return true }
-        guard standing == .member, let identity = peers.identities.first(where: { $0.id == peer }) else { return false }
-        return roster.role(of: identity) != .outsider
-    }
+    func mayInform(_ peer: NodeID) -> Bool { access?.mayInform(peer) ?? true }
 
     /// The peers to which probes may be sent; `nil` means all.
     ///
@@ -124,23 +115,22 @@ extension HostedChannel {
 
     /// Returns the message inside that of a closed channel, or `nil` if the machine will not accept it.
     func content(of message: Channel.Message, from peer: NodeID) -> Channel.Message? {
-        guard closed != nil else { return message }
-        guard case .closed(let hash, let content) = message else { return nil }
-        // The sender takes this node for a member, so it need not wait to be greeted.
-        if hash != rosterHash, standing == .unknown || phase == .empty { requestRoster(from: peer) }
-        return hash == rosterHash && mayInform(peer) ? content : nil
+        guard let access else { return message }
+        let (content, needsRoster) = access.unwrap(
+            message, from: peer, rosterHash: rosterHash, isEmpty: phase == .empty)
+        if needsRoster { requestRoster(from: peer) }
+        return content
     }
 
-    /// Makes a member send its roster, or the notice of this node's removal, if the rosters differ.
     private func requestRoster(from peer: NodeID) {
-        guard isSyncing, let hash = machine.roster?.hash else { return }
-        peers.outgoing.append(ChannelEnvelope(.roster(hash, []), of: name, to: peer))
+        guard isSyncing, let request = machine.rosterRequest else { return }
+        peers.outgoing.append(ChannelEnvelope(request, of: name, to: peer))
     }
 
     /// Starts an exchange of rosters if a probe shows that they differ.
     func compareRoster(of probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
-        guard isSyncing, let theirs = probe.roster, theirs != rosterHash else { return }
-        driver?.take(.receive(.roster(theirs, []), from: peer), at: now)
+        guard isSyncing, let greeting = probe.greeting(differingFrom: rosterHash) else { return }
+        driver?.take(.receive(greeting, from: peer), at: now)
     }
 
     /// Reacts to a stored change of the roster, which may have withdrawn batches or this node's right to read.
@@ -153,7 +143,7 @@ extension HostedChannel {
         for comparison in comparisons { comparison.restart(heads: machine.heads) }
         host.watchers.notify(name, nil)
         // A new member would otherwise seem offline until the next heartbeat.
-        driver?.take(.command(presence ?? .appear(status: "", capabilities: [])), at: now)
+        driver?.take(.command(presence ?? .defaultPresence), at: now)
         return true
     }
 }

@@ -100,11 +100,6 @@ extension HostedChannel {
     }
 }
 
-extension Channel.Node {
-    /// The number of the checkpoint; 0 without one.
-    var checkpointNumber: UInt64 { checkpoint?.number ?? 0 }
-}
-
 extension MeshError {
     static let conflictRemedy: String =
         "on the side that has lost data, usually the checkpoint author, save any new edits with \"mesh backup\" and "

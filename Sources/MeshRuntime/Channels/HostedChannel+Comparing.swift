@@ -38,16 +38,10 @@ extension HostedChannel {
             let isInformed = mayInform(peer)
             // A node that cannot read its roster must not deny the channel to a member.
             let refusal: ChannelProbe.Kind = isInformed || driver == nil ? .unavailable : .absent
-            var answer = ChannelProbe(channel: name, ticket: question.ticket, kind: refusal)
+            var answer = question.answer(refusal)
             // Two members that leave at the same time must not rely on each other.
             if isInformed, isSyncing, !isLeaving, peers.departureCount == 0 {
-                let machine = machine
-                let hasAll = question.heads.allSatisfy(machine.contains(reference:))
-                let kind: ChannelProbe.Kind =
-                    hasAll && machine.checkpointNumber >= question.checkpoint ? .hasBatches : .lacksBatches
-                answer = ChannelProbe(
-                    channel: name, ticket: question.ticket, kind: kind, heads: machine.heads,
-                    checkpoint: machine.checkpointNumber, roster: rosterHash)
+                answer = question.answer(from: machine, roster: rosterHash)
             }
             if question.needsProgress(before: answer.kind) { peers.needsProgressPublished = true }
             peers.outgoing.append(answer.envelope(to: peer))

@@ -161,7 +161,7 @@ final class HostedChannel {
                 in: machine, storage, heads: Array(heads), latestOwn: storage.membership?.latestOwn)
         }
         updatePeers(at: now)
-        driver?.take(.command(presence ?? .appear(status: "", capabilities: [])), at: now)
+        driver?.take(.command(presence ?? .defaultPresence), at: now)
     }
 
     private func makeMachine(_ stable: Channel.Stable?) -> Channel.Node {
@@ -206,10 +206,7 @@ final class HostedChannel {
         driver?.take(.command(.reach(isSyncing ? peers.linked : [])), at: now)
         driver?.take(.command(.dismiss(peers.revoked)), at: now)
         guard let driver, gate.update(hasPeers: isSyncing && !peers.linked.isEmpty) else { return }
-        // The machine reconciles at once only with members that it had considered offline.
-        if driver.machine.onlineMembers.contains(where: { peers.linked.contains($0.node) }) {
-            driver.take(.timer(.round), at: now)
-        }
+        if ReconciliationGate.needsRound(driver.machine, linked: peers.linked) { driver.take(.timer(.round), at: now) }
     }
 
     func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {

@@ -129,6 +129,7 @@ extension MeshError {
     }
 
     static var noKeyForClosedChannels: MeshError {
-        .configuration("closed channels need nodes with keys; create the node with a TCP transport")
+        .configuration(
+            "closed channels need nodes with keys; create the node with a TCP transport, or with an identity")
     }
 }

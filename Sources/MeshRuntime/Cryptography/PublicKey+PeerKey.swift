@@ -20,6 +20,6 @@ extension PublicKey {
 }
 
 extension Mesh {
-    /// The node's public key; `nil` for a node that does not communicate over TCP.
+    /// The node's public key; `nil` for a node that was created without an identity.
     public var publicKey: PublicKey? { services.identity?.publicKey }
 }

@@ -1,7 +1,6 @@
 import COpenSSL
 import Glibc
 import MeshCore
-import MeshCryptography
 
 /// A node's identity: an Ed25519 key pair, kept in a file that only its owner can read.
 ///
@@ -118,7 +117,7 @@ public struct Identity: Sendable {
         return first.starts(with: "-----BEGIN ".utf8) || first.elementsEqual(publicKey.description.utf8)
     }
 
-    /// Creates a 64-byte signature that ``PublicKey/verifies(_:of:)`` can verify.
+    /// Creates a 64-byte signature that `PublicKey.verifies(_:of:)` can verify.
     public func sign(_ bytes: [UInt8]) -> [UInt8] {
         let context = unsafe EVP_MD_CTX_new()
         defer { unsafe EVP_MD_CTX_free(context) }
@@ -164,18 +163,5 @@ public struct Identity: Sendable {
         let key = unsafe PEM_read_bio_PrivateKey(memory, nil, { _, _, _, _ in -1 }, nil)
         ERR_clear_error()
         return unsafe key
-    }
-}
-
-extension PublicKey {
-    /// Extracts the public key of an OpenSSL key; `nil` unless it is an Ed25519 key that all platforms accept.
-    init?(ofKey pointer: OpaquePointer) {
-        guard unsafe EVP_PKEY_get_id(pointer) == EVP_PKEY_ED25519 else { return nil }
-        var bytes = [UInt8](repeating: 0, count: Self.byteCount)
-        var count = bytes.count
-        guard unsafe EVP_PKEY_get_raw_public_key(pointer, &bytes, &count) == 1, Ed25519.isAcceptable(key: bytes) else {
-            return nil
-        }
-        self.init(bytes)
     }
 }

@@ -51,7 +51,7 @@ final class ServiceHost: Sendable {
     func service<Machine: ServiceMachine>(
         _ definition: ServiceDefinition<Machine>
     ) throws(MeshError) -> Service<Machine> {
-        guard identity != nil else { throw .configuration("\(definition.name) needs a node with a key, over TCP") }
+        guard identity != nil else { throw .configuration("\(definition.name) needs a node with an identity") }
         guard let service = instance(of: definition) as? Service<Machine> else { throw .notRunning }
         return service
     }

@@ -1,20 +1,6 @@
 import Glibc
 
-/// A host name or IP address with a port, written `host:port` or `[::1]:port`.
-public struct Address: Hashable, Sendable {
-    /// A host name, an IPv4 address or an IPv6 address.
-    public var host: String
-    /// The port; 0 lets the system choose one for a listener.
-    public var port: UInt16
-
-    /// The maximum length of a host in bytes, which is that of a DNS name.
-    static let hostLimit = 253
-
-    public init(host: String, port: UInt16) {
-        self.host = host
-        self.port = port
-    }
-
+extension Address {
     /// - Throws: ``TransportError/notAnAddress(text:)`` for an invalid string.
     public init(_ text: some StringProtocol) throws(TransportError) {
         guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else {
@@ -28,9 +14,7 @@ public struct Address: Hashable, Sendable {
         }
         self.init(host: String(host), port: port)
     }
-}
 
-extension Address {
     /// Whether this is a loopback address.
     package var isLoopback: Bool { SocketAddress(self)?.isLoopback ?? (host == "localhost") }
 
@@ -45,10 +29,6 @@ extension Address {
         let best = found.first { !$0.isLoopback && $0.scope == 0 }
         return Address(host: best?.address.host ?? (endpoint.isIPv4 ? "127.0.0.1" : "::1"), port: port)
     }
-}
-
-extension Address: CustomStringConvertible {
-    public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }
 
 /// A resolved IP address with a port.

@@ -10,6 +10,8 @@ public final class InProcessNetwork: Sendable {
     public static let inboxLimit = 65_536
 
     private let inboxes = Mutex<[NodeID: Inbox]>([:])
+    /// The keys of the nodes that have ever joined with one.
+    fileprivate let keys: Mutex<Set<PublicKey>> = Mutex([])
     private let cuts = Mutex<Set<NodeID>>([])
 
     public init() {}
@@ -109,10 +111,23 @@ public struct InProcessTransport: Transport, ~Copyable {
         self.inbox = inbox
     }
 
+    /// Connects a node that has an identity, and tells the other nodes its key.
+    ///
+    /// - Throws: If another node of the process has this id.
+    public init(_ network: InProcessNetwork, key: PublicKey) throws(MeshError) {
+        network.keys.withLock { _ = $0.insert(key) }
+        try self.init(network, key.id)
+    }
+
     deinit { network.leave(id) }
 
     /// Interrupts a wait from any thread.
     public var alarm: Wakeup { inbox.wakeup }
+
+    /// The keys of the other nodes.
+    public var overview: TransportOverview {
+        TransportOverview(keys: network.keys.withLock { Array($0) }.filter { [id] in $0.id != id })
+    }
 
     /// Puts a message into a peer's inbox.
     public mutating func send(_ message: MeshNode.Message, to peer: NodeID) {

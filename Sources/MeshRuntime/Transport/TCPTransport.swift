@@ -7,7 +7,7 @@ public import MeshCore
 /// are sent together, in as few records and system calls as possible. The node with the larger id dials, and the other
 /// one only after waiting in vain. Broken links are restored with exponential backoff.
 ///
-/// No input from a peer can stop the node: a peer that violates the protocol is disconnected, and the ``Refusal`` is
+/// No input from a peer can stop the node: a peer that violates the protocol is disconnected, and the `Refusal` is
 /// counted.
 public struct TCPTransport: ~Copyable, Transport {
     /// Interrupts a wait from any thread.

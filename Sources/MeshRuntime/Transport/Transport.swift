@@ -42,7 +42,7 @@ public protocol Transport: ~Copyable, SendableMetatype {
     /// Removes and returns the peers that stayed connected over a new link, and may have restarted or missed messages.
     mutating func takeRelinked() -> [NodeID]
 
-    /// The state of the connections; a transport outside this module keeps the default.
+    /// The state of the connections; another transport can name its peers' keys with `init(keys:)`.
     var overview: TransportOverview { get }
 
     /// Closes the suspended links, and makes no new ones until a later call lifts their suspension.

@@ -123,7 +123,7 @@ public struct VaultStore: Sendable {
     var identity: Identity {
         get throws(VaultError) {
             guard let identity = mesh.services.identity else {
-                throw VaultError(.configuration("the vault needs a node with a key, over TCP"))
+                throw VaultError(.configuration("the vault needs a node with an identity"))
             }
             return identity
         }

@@ -1,11 +1,14 @@
+import MeshCore
+
 /// Encodes bytes as lowercase letters and digits, which are safe to copy, read aloud and put in a URL.
 ///
 /// Source: RFC 4648, section 6, without padding.
-enum Base32 {
-    private static let alphabet = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
+package enum Base32 {
+    private static var alphabet: Bytes { "abcdefghijklmnopqrstuvwxyz234567" }
 
     /// Encodes five bytes as eight characters.
-    static func text(_ bytes: [UInt8]) -> String {
+    package static func text(_ bytes: [UInt8]) -> String {
+        let alphabet = alphabet
         var text: [UInt8] = []
         text.reserveCapacity((bytes.count * 8 + 4) / 5)
         var bits: UInt32 = 0
@@ -24,7 +27,7 @@ enum Base32 {
     }
 
     /// Decodes the output of ``text(_:)``, in either case; `nil` for any other string.
-    static func bytes(_ text: some StringProtocol) -> [UInt8]? {
+    package static func bytes(_ text: some StringProtocol) -> [UInt8]? {
         var bytes: [UInt8] = []
         var bits: UInt32 = 0
         var count: UInt32 = 0

@@ -4,23 +4,23 @@ public import MeshCore
 ///
 /// It does no I/O. A key is trusted because it was configured, because its node presented a valid token, or because a
 /// trusted peer introduced it. Revocation is permanent. Every member can admit and revoke others, unless
-/// ``TCPTransport/Configuration/admins`` limits that right.
+/// the setting `admins` of its transport limits that right.
 public struct Trust: Hashable, Sendable {
     /// This node's key.
     public let own: PublicKey
     /// The maximum number of trusted and revoked keys, 4,096; further keys are refused.
-    static let contactLimit = 4_096
-    private var entries: [NodeID: Entry] = [:]
+    package static let contactLimit = 4_096
+    private var entries: SortedMap<NodeID, Entry> = SortedMap()
     /// Used tokens, until they expire.
-    private var usedTokens: [UInt64: UsedToken] = [:]
+    private var usedTokens: SortedMap<UInt64, UsedToken> = SortedMap()
 
-    /// The keys that may admit and revoke members; if empty, every member may.
-    private(set) var admins: Set<PublicKey> = []
+    /// The keys that may admit and revoke members, sorted by id; if empty, every member may.
+    package private(set) var admins: [PublicKey] = []
     /// The keys that were admitted earlier and are not trusted while introductions are off; they stay in the file.
-    private var suspended: [NodeID: Entry] = [:]
+    private var suspended: SortedMap<NodeID, Entry> = SortedMap()
 
     /// An admin's admission of this node, for the members that were down at the time.
-    private(set) var ownCertificate: TrustCertificate?
+    package private(set) var ownCertificate: TrustCertificate?
 
     private struct Entry: Hashable {
         var contact: Contact
@@ -38,17 +38,17 @@ public struct Trust: Hashable, Sendable {
 
     /// All trusted nodes, sorted by id.
     public var contacts: [Contact] {
-        entries.values.filter { !$0.isRevoked }.map(\.contact).sorted { $0.key.id < $1.key.id }
+        entries.values.filter { !$0.isRevoked }.map { $0.contact }
     }
 
     /// All revoked keys, sorted by id.
     public var revoked: [PublicKey] {
-        entries.values.filter(\.isRevoked).map(\.contact.key).sorted { $0.id < $1.id }
+        entries.values.filter { $0.isRevoked }.map { $0.contact.key }
     }
 
     /// A hash of the trusted ids, including this node's, and the revoked ids, which is equal on nodes that agree on
     /// both.
-    var fingerprint: UInt64 {
+    package var fingerprint: UInt64 {
         entries.values.reduce(own.id.rawValue) { sum, entry in
             let id = entry.contact.key.id.rawValue
             return sum ^ (entry.isRevoked ? ~(id << 1 | id >> 63) : id)
@@ -79,10 +79,17 @@ public struct Trust: Hashable, Sendable {
         guard token.isReusable || usedTokens[token.serial] == nil else { return .usedToken }
         guard learn(Contact(key: key, address: nil)) else { return .tooManyLinks }
         if !token.isReusable {
-            usedTokens = usedTokens.filter { Int64(clamping: $0.value.expiry) > now.nanoseconds / 1_000_000_000 }
-            usedTokens[token.serial] = UsedToken(key: key, expiry: token.expiry)
+            for (serial, used) in usedTokens where Int64(clamping: used.expiry) <= now.nanoseconds / 1_000_000_000 {
+                usedTokens[serial] = nil
+            }
+            noteUsedToken(token.serial, by: key, expiry: token.expiry)
         }
         return nil
+    }
+
+    /// Refuses the token with this serial number from now on.
+    package mutating func noteUsedToken(_ serial: UInt64, by key: PublicKey, expiry: UInt64) {
+        usedTokens[serial] = UsedToken(key: key, expiry: expiry)
     }
 
     /// Trusts a key, or updates the address of its node.
@@ -121,26 +128,27 @@ public struct Trust: Hashable, Sendable {
 // MARK: - Admins
 
 extension Trust {
-    /// Applies the settings that limit whom the node trusts, and who may change that.
-    mutating func restrict(by configuration: TCPTransport.Configuration) {
-        admins = configuration.admins
-        guard !configuration.isOpen else { return }
-        let configured = Set(configuration.peers.map(\.key))
-        suspended = entries.filter { !$0.value.isRevoked && !configured.contains($0.value.contact.key) }
-        for id in suspended.keys { entries[id] = nil }
+    /// Limits who may admit and revoke members, and suspends the trust in all but the configured keys, if given.
+    package mutating func restrict(admins: [PublicKey], to configured: [PublicKey]?) {
+        self.admins = admins.sorted { $0.id < $1.id }
+        guard let configured else { return }
+        suspended = SortedMap()
+        for (id, entry) in entries where !entry.isRevoked && !configured.contains(entry.contact.key) {
+            suspended[id] = entries.removeValue(forKey: id)
+        }
     }
 
     /// Whether a key is one of the admins, and not revoked.
-    func isAdmin(_ key: PublicKey) -> Bool { admins.contains(key) && entry(of: key)?.isRevoked != true }
+    package func isAdmin(_ key: PublicKey) -> Bool { admins.contains(key) && entry(of: key)?.isRevoked != true }
 
-    func isRevoked(_ key: PublicKey) -> Bool { entry(of: key)?.isRevoked == true }
+    package func isRevoked(_ key: PublicKey) -> Bool { entry(of: key)?.isRevoked == true }
 
-    func certificate(of key: PublicKey) -> TrustCertificate? { entry(of: key)?.certificate }
+    package func certificate(of key: PublicKey) -> TrustCertificate? { entry(of: key)?.certificate }
 
     /// Whether a certificate has an issuer with the right to make it, and says something new.
     ///
     /// A member may revoke its own key. An unknown key may not, because anyone could fill the table that way.
-    func needs(_ certificate: TrustCertificate) -> Bool {
+    package func needs(_ certificate: TrustCertificate) -> Bool {
         let isByAdmin = isAdmin(certificate.issuer)
         guard certificate.subject != own else {
             return isByAdmin && !certificate.isRevocation && !(ownCertificate.map { isAdmin($0.issuer) } ?? false)
@@ -153,7 +161,7 @@ extension Trust {
     }
 
     /// Keeps a certificate for other members, if it matches what this node knows about its subject.
-    mutating func store(_ certificate: TrustCertificate) {
+    package mutating func store(_ certificate: TrustCertificate) {
         if certificate.subject == own, !certificate.isRevocation { ownCertificate = certificate }
         guard entry(of: certificate.subject)?.isRevoked == certificate.isRevocation else { return }
         entries[certificate.subject.id]?.certificate = certificate
@@ -164,46 +172,21 @@ extension Trust {
 
 extension Trust: CustomStringConvertible {
     /// Starts a line with a certificate, which is a comment for builds without admins.
-    private static var certificatePrefix: String { "# certificate " }
+    package static var certificatePrefix: String { "# certificate " }
 
     /// A line for each node: its contact, `revoked KEY`, or `spent SERIAL EXPIRY KEY` for a used token.
     ///
     /// Comments with the signatures of admins follow.
     public var description: String {
-        let tokens = usedTokens.sorted { $0.key < $1.key }.map { "spent \($0.key) \($0.value.expiry) \($0.value.key)" }
-        let all = entries.merging(suspended) { entry, _ in entry }.sorted { $0.key < $1.key }.map(\.value)
-        let keys = all.filter { !$0.isRevoked }.map(\.contact.description) + revoked.map { "revoked \($0)" }
-        let certificates = (all.map(\.certificate) + [ownCertificate]).compactMap { certificate in
+        let tokens = usedTokens.map { "spent \($0.key) \($0.value.expiry) \($0.value.key.description)" }
+        var merged = entries
+        for (id, entry) in suspended where !merged.contains(id) { merged[id] = entry }
+        let all = merged.values
+        let keys =
+            all.filter { !$0.isRevoked }.map { $0.contact.description } + revoked.map { "revoked \($0.description)" }
+        let certificates = (all.map { $0.certificate } + [ownCertificate]).compactMap { certificate in
             certificate.map { Self.certificatePrefix + Base32.text($0.bytes) }
         }
         return (keys + tokens + certificates).map { $0 + "\n" }.joined()
-    }
-
-    /// Parses the format of ``description``, ignoring empty lines and other lines that start with `#`.
-    ///
-    /// - Throws: ``TransportError/notAContact(text:)`` with the first invalid line.
-    public init(own: PublicKey, text: some StringProtocol) throws(TransportError) {
-        self.init(own: own)
-        for line in text.split(whereSeparator: \.isNewline) {
-            let words = line.split(separator: " ")
-            if line.hasPrefix("#") {
-                guard words.count == 3, line.hasPrefix(Self.certificatePrefix), let bytes = Base32.bytes(words[2]),
-                    bytes.count > 64
-                else { continue }
-                guard let certificate = TrustCertificate(bytes: bytes) else { throw .notAContact(text: String(line)) }
-                // Peers close the link on a forged certificate.
-                if certificate.isGenuine { store(certificate) }
-            } else if words.count == 2, words[0] == "revoked", let key = try? PublicKey(words[1]) {
-                revoke(key)
-            } else if words.count == 4, words[0] == "spent", let serial = UInt64(words[1]),
-                let expiry = UInt64(words[2]), let key = try? PublicKey(words[3])
-            {
-                usedTokens[serial] = UsedToken(key: key, expiry: expiry)
-            } else if words.count == 1 {
-                learn(try Contact(words[0]))
-            } else if !words.isEmpty {
-                throw .notAContact(text: String(line))
-            }
-        }
     }
 }

@@ -2,7 +2,7 @@ package import MeshCore
 
 /// The framing inside a TLS session: a four-byte little-endian length, a one-byte kind, and a body.
 package enum LinkFrame {
-    package enum Kind: UInt8 {
+    package enum Kind: UInt8, Sendable {
         /// The first frame in each direction.
         case hello = 1
         case message
@@ -20,7 +20,7 @@ package enum LinkFrame {
         case copied
         /// Signed admissions and revocations; sent only to peers whose hello says that they read them.
         case certificates
-        /// A ``LogReport``; sent only to peers whose hello says that they check their log.
+        /// A report on the sender's log; sent only to peers whose hello says that they check their log.
         case logReport
         /// A message of the overlay; sent only to peers whose hello says that they run one.
         case overlay
@@ -46,10 +46,10 @@ package enum LinkFrame {
     }
 
     /// Parses a header into the kind and the length of the body; `nil` for an unknown kind.
-    static func header(_ bytes: [UInt8]) -> (kind: Kind, length: Int)? {
+    package static func header(_ bytes: [UInt8]) -> (kind: Kind, length: Int)? {
         let length = (0..<4).reduce(0 as UInt32) { $0 | UInt32(bytes[$1]) << UInt32($1 * 8) }
         guard length > 0, let kind = Kind(rawValue: bytes[4]) else { return nil }
-        return (kind, Int(length) - 1)
+        return (kind: kind, length: Int(clamping: length) - 1)
     }
 
     /// Appends a message to a link's frames, without an intermediate copy.

@@ -1,4 +1,3 @@
-import COpenSSL
 public import MeshCore
 
 /// A signed invitation: the issuing member trusts a node that presents the token before it expires.
@@ -15,41 +14,43 @@ public struct JoinToken: Hashable, Sendable {
     public let isReusable: Bool
     /// Distinguishes the token from others.
     let serial: UInt64
-    private let signature: [UInt8]
+    package var signature: [UInt8] = []
 
     private static let signedBytes = 1 + PublicKey.byteCount + 8 + 1 + 8
-    static let byteCount = signedBytes + 64
+    private static let byteCount = signedBytes + 64
     /// The maximum size of a token of any future version.
-    static let byteLimit = 1_024
+    package static let byteLimit = 1_024
 
-    /// Issues a token.
-    ///
-    /// - Parameters:
-    ///   - issuer: The inviting member, to which the joining node must connect.
-    ///   - lifetime: How long the token is valid.
-    ///   - now: The current wall-clock time.
-    ///   - isReusable: Whether several nodes may join with the token.
-    public init(by issuer: Identity, for lifetime: Interval, at now: Instant, isReusable: Bool = false) {
-        self.issuer = issuer.publicKey
-        self.expiry = UInt64(max(0, (now + lifetime).nanoseconds / 1_000_000_000))
-        self.isReusable = isReusable
-        self.serial = UInt64.random(in: 0...UInt64.max)
-        let content = Self.content(issuer.publicKey, expiry, isReusable, serial)
-        self.signature = issuer.sign(Self.signingContext + content)
+    /// Why bytes with a valid signature are no token.
+    package enum DecodingError: Error {
+        case newerVersion
+        case malformed
     }
 
-    /// Decodes a token and verifies its signature.
+    /// Creates a token that still needs the issuer's ``signature`` of its ``signedMessage``.
+    package init(unsignedBy issuer: PublicKey, until end: Instant, isReusable: Bool, serial: UInt64) {
+        self.issuer = issuer
+        self.expiry = UInt64(max(0, end.nanoseconds / 1_000_000_000))
+        self.isReusable = isReusable
+        self.serial = serial
+    }
+
+    package var signedMessage: [UInt8] { Self.signingContext + Self.content(issuer, expiry, isReusable, serial) }
+
+    /// Returns what decides whether an encoded token is genuine; `nil` if it cannot be.
     ///
     /// Every version of the format begins with its version number and the issuer's key, and ends with a signature over
     /// all preceding bytes.
-    ///
-    /// - Throws: ``IdentityError/notAToken`` without a valid signature.
-    package init(bytes: [UInt8]) throws(IdentityError) {
-        guard bytes.count > 33 + 64, let issuer = PublicKey(Array(bytes[1..<33])),
-            issuer.verifies(Array(bytes.suffix(64)), of: Self.signingContext + bytes.dropLast(64))
-        else { throw .notAToken }
-        guard bytes[0] <= 1 else { throw .file(.newer("this join token")) }
-        guard bytes[0] == 1, bytes.count == Self.byteCount, bytes[41] < 2 else { throw .notAToken }
+    package static func check(of bytes: [UInt8]) -> SignatureCheck? {
+        guard bytes.count > 33 + 64 else { return nil }
+        return PublicKey(Array(bytes[1..<33]))?.check(Array(bytes.suffix(64)), of: signingContext + bytes.dropLast(64))
+    }
+
+    /// Decodes a token that has passed its ``check(of:)``.
+    package init(verified bytes: [UInt8]) throws(DecodingError) {
+        guard bytes.first ?? 0 <= 1 else { throw .newerVersion }
+        guard bytes.count == Self.byteCount, bytes[0] == 1, bytes[41] < 2, let issuer = PublicKey(Array(bytes[1..<33]))
+        else { throw .malformed }
         self.issuer = issuer
         self.expiry = bytes[33..<41].reduce(0) { $0 << 8 | UInt64($1) }
         self.isReusable = bytes[41] == 1
@@ -57,14 +58,9 @@ public struct JoinToken: Hashable, Sendable {
         self.signature = Array(bytes[Self.signedBytes...])
     }
 
-    /// Parses the string form and verifies the signature.
-    ///
-    /// - Throws: ``IdentityError/notAToken`` without a valid signature.
-    public init(_ text: some StringProtocol) throws(IdentityError) {
-        guard text.hasPrefix(Self.prefix), let bytes = Base32.bytes(text.dropFirst(Self.prefix.count)) else {
-            throw .notAToken
-        }
-        try self.init(bytes: bytes)
+    /// Returns the encoding in a token's string form; `nil` if it has none.
+    package static func bytes(in text: some StringProtocol) -> [UInt8]? {
+        text.hasPrefix(prefix) ? Base32.bytes(text.dropFirst(prefix.count)) : nil
     }
 
     package var bytes: [UInt8] { Self.content(issuer, expiry, isReusable, serial) + signature }

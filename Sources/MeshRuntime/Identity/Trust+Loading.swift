@@ -1,0 +1,36 @@
+extension Trust {
+    /// Parses the format of `description`, ignoring empty lines and other lines that start with `#`.
+    ///
+    /// - Throws: ``TransportError/notAContact(text:)`` with the first invalid line.
+    public init(own: PublicKey, text: some StringProtocol) throws(TransportError) {
+        self.init(own: own)
+        for line in text.split(whereSeparator: \.isNewline) {
+            let words = line.split(separator: " ")
+            if line.hasPrefix("#") {
+                guard words.count == 3, line.hasPrefix(Self.certificatePrefix), let bytes = Base32.bytes(words[2]),
+                    bytes.count > 64
+                else { continue }
+                guard let certificate = TrustCertificate(bytes: bytes) else { throw .notAContact(text: String(line)) }
+                // Peers close the link on a forged certificate.
+                if certificate.isGenuine { store(certificate) }
+            } else if words.count == 2, words[0] == "revoked", let key = try? PublicKey(words[1]) {
+                revoke(key)
+            } else if words.count == 4, words[0] == "spent", let serial = UInt64(words[1]),
+                let expiry = UInt64(words[2]), let key = try? PublicKey(words[3])
+            {
+                noteUsedToken(serial, by: key, expiry: expiry)
+            } else if words.count == 1 {
+                learn(try Contact(words[0]))
+            } else if !words.isEmpty {
+                throw .notAContact(text: String(line))
+            }
+        }
+    }
+}
+
+extension Trust {
+    /// Applies the settings that limit whom the node trusts, and who may change that.
+    mutating func restrict(by configuration: TCPTransport.Configuration) {
+        restrict(admins: Array(configuration.admins), to: configuration.isOpen ? nil : configuration.peers.map(\.key))
+    }
+}
