@@ -116,6 +116,6 @@ extension Mesh {
             try file.append(bytes[...])
             progress(file.byteCount)
         }
-        return try file.commit(backup)
+        return try file.commit(backup, uptime: try? await status.uptime)
     }
 }

@@ -1,5 +1,5 @@
 import Glibc
-import MeshCore
+package import MeshCore
 
 /// A backup file under construction, which gets its name only when it is whole and durable.
 package final class BackupFile {
@@ -33,11 +33,14 @@ package final class BackupFile {
 
     /// Makes the file durable under its name, or under another if it must not replace the backup there.
     ///
+    /// - Parameters:
+    ///   - summary: What the file contains.
+    ///   - uptime: How long the node that made the backup has been running; `nil` if that is unknown.
     /// - Returns: The summary with the path that was used.
-    package func commit(_ summary: Backup) throws -> Backup {
+    package func commit(_ summary: Backup, uptime: Interval? = nil) throws -> Backup {
         var summary = summary
         summary.path = try Self.holdsBackup(path) && !summary.isComplete ? path + ".unconfirmed" : path
-        if try Self.holdsBackup(summary.path) { try keepPreviousIfNeeded(&summary) }
+        if try Self.holdsBackup(summary.path) { try keepPreviousIfNeeded(&summary, uptime) }
         guard fsync(descriptor) == 0, unsafe rename(temporaryPath, summary.path) == 0 else {
             throw Self.failure(FileError(errno, at: summary.path), summary.path)
         }
@@ -46,12 +49,20 @@ package final class BackupFile {
     }
 
     /// Gives the backup that is about to be replaced a second name, if it has something that the new one lacks.
-    private func keepPreviousIfNeeded(_ summary: inout Backup) throws {
+    private func keepPreviousIfNeeded(_ summary: inout Backup, _ uptime: Interval?) throws {
         let path = summary.path
+        let start = uptime.map { SystemClock.now.wall - $0 }
         do {
+            let old = try Backup.verify(path)
             summary.keptReason =
-                try summary.shortfall(against: Backup.verify(path))
-                ?? BackupComparison.shortfall(of: temporaryPath, against: path)
+                try summary.shortfall(against: old) ?? BackupComparison.shortfall(of: temporaryPath, against: path)
+            // Indices and terms recur after a rollback, but the committed log of one process only grows.
+            let isOfSameProcess =
+                old.node == summary.node && !old.gaps.contains(OfflineBackup.gap)
+                && start.map { $0 <= old.time } == true
+            if summary.keptReason == nil, !isOfSameProcess {
+                summary.keptReason = try BackupLog(reading: temporaryPath).shortfall(against: BackupLog(reading: path))
+            }
         } catch {
             summary.keptReason = "it cannot be compared: \(error)"
         }

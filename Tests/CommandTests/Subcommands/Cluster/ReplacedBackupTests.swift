@@ -5,7 +5,10 @@ import Testing
 struct ReplacedBackupTests {
     @Test(
         "A write that a rollback has lost keeps the earlier backup, even if others have taken its place",
-        arguments: [("set a KEY v", "gossip writes"), ("channel append a notes s KEY", "edits of the channel notes")])
+        arguments: [
+            ("set a KEY v", "gossip writes"), ("channel append a notes s KEY", "edits of the channel notes"),
+            ("propose a put KEY v", "values of the store"), ("propose a put k KEY", "values of the store"),
+        ])
     func rollback(write: String, reason: String) throws {
         let nodes = try NodeProcesses(["a"])
         func run(_ line: String, key: String = "") throws -> String {
@@ -15,6 +18,8 @@ struct ReplacedBackupTests {
             return result.error
         }
         _ = try run(write, key: "first")
+        // The uptime is in whole seconds, so an earlier backup could be of the previous process.
+        try #require(nodes.eventually { nodes.json("/status", of: "a")?["uptime"]?.int ?? 0 >= 2 })
         _ = try run("backup a saved")
         try nodes.copy("a", to: "older")
         _ = try run(write, key: "lost")

@@ -21,7 +21,7 @@ enum BackupSubcommand {
             those that this node has not joined, with every write that was acknowledged before the command began.
             If that cannot be confirmed, for example because a member is down, the backup is still saved and the
             reasons are printed. It then never replaces an existing backup, but becomes FILE.unconfirmed.
-            A replaced backup with a longer log, or gossip writes or edits that the new one lacks, stays as FILE.kept-N.
+            A replaced backup with data that the cluster may have lost since stays as FILE.kept-N.
             A backup with --offline is always unconfirmed.
             A closed channel is included only if this node may read it; the report says if any were omitted.
             FILE appears atomically, only its owner can read it, and it contains no private key. FILE can be - for
@@ -122,7 +122,12 @@ enum BackupSubcommand {
         }
         var backup = try reader.finish()
         backup.path = path
-        return try file?.commit(backup) ?? backup
+        return try file?.commit(backup, uptime: offline == nil ? try? uptime(of: folder) : nil) ?? backup
+    }
+
+    private static func uptime(of folder: NodeFolder) throws -> Interval? {
+        var client = try ControlClient(folder: folder.path, timeout: .seconds(10))
+        return try JSON(parsing: client.expect("GET", "/status"))["uptime"]?.int.map { .seconds(Int64($0)) }
     }
 
     /// Refuses a file below the log folder of any node, which manages the files there and loses them together.
