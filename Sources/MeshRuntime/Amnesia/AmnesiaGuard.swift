@@ -80,6 +80,8 @@ final class AmnesiaGuard: @unchecked Sendable {
         redialTime = isWaiting ? transport.limits.lastRetry : nil
         self.trusted = Set(trusted.map(\.key.id))
         joined = self.trusted.subtracting(transport.peers.map(\.key.id))
+        // Channels and services take requests before the loop first consults the guard.
+        writeRefusal = history.recoveredPeers.intersection(self.trusted).min().map { Self.refusal(afterRecoveryOf: $0) }
     }
 
     /// The time by which to delay the election timer; `nil` if the node may campaign.
@@ -158,8 +160,10 @@ final class AmnesiaGuard: @unchecked Sendable {
         hold.awaited = voters.isEmpty ? trusted.subtracting([status.id]) : voters
         hold.deadline = now + waitTime
         hold.isUnproven = !presumesFirstStart && status.term == .zero && !status.isAmnesiac
+        // Age alone is no evidence: a single node that was merely stopped must serve at once.
+        let isSuspect = history.doubt == .copied || (history.doubt == .old && !hold.awaited.isEmpty)
         hold.awaitsMembers =
-            history.doubt != nil && redialTime != nil && status.configuration.voters == [status.id]
+            isSuspect && redialTime != nil && status.configuration.voters == [status.id]
             && status.lastIndex > .zero && !status.isAmnesiac
         if hold.awaitsMembers { reportWaitForMembers() } else { history.doubt = nil }
     }
@@ -280,7 +284,7 @@ final class AmnesiaGuard: @unchecked Sendable {
         history.recoveredPeers.subtract(revoked)
         let member = status.configuration.members.first { history.recoveredPeers.contains($0.id) }
         // A refusal that the operator has seen must outlast a crash.
-        if member != nil, writeRefusal == nil { try? history.saveIfChanged() }
+        if member != nil { try? history.saveIfChanged() }
         writeRefusal = member.map { Self.refusal(afterRecoveryOf: $0.id) }
         if let writeRefusal { problems.raise(.memberRecovered, writeRefusal) } else { problems.clear(.memberRecovered) }
     }

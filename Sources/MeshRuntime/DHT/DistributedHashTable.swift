@@ -69,6 +69,7 @@ public struct DistributedHashTable: Sendable {
     }
 
     private func perform(_ write: DHT.Write, timeout: Interval) async throws(Failure) -> Receipt {
+        if let refusal = host.writeRefusal { throw .node(refusal) }
         let outcome = try await request(timeout) { .write(id: $0, write, timeout: timeout) }
         guard case .stored(let record, let replicas) = outcome else { throw .unconfirmed(silent: []) }
         return Receipt(sequence: record.sequence, replicas: replicas)

@@ -35,6 +35,10 @@ where Log.Stable == MeshNode.Stable {
         _ handler: RequestHandler, _ logging: Mesh.Logging?, _ restart: NodeRestart,
         _ channels: ChannelHost, _ services: ServiceHost
     ) {
+        var handler = handler
+        handler.writeRefusal = restart.amnesiaGuard?.writeRefusal
+        channels.refuseEdits(because: handler.writeRefusal)
+        services.refuseWrites(because: handler.writeRefusal)
         // From here on, requests are queued for the first iteration.
         mailbox.open(transport.alarm)
         channels.open { mailbox.post(.sendEnvelopes($0)) }
@@ -94,6 +98,7 @@ where Log.Stable == MeshNode.Stable {
         if case let refusal = restart.amnesiaGuard?.writeRefusal, refusal != handler.writeRefusal {
             handler.writeRefusal = refusal
             channels.refuseEdits(because: refusal)
+            services.refuseWrites(because: refusal)
         }
         takeArrived(at: now)
         let isAmnesiac = driver.machine.raft?.isAmnesiac == true

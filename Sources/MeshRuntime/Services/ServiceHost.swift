@@ -19,6 +19,7 @@ final class ServiceHost: Sendable {
     }
 
     private struct State {
+        var writeRefusal: String?
         var identity: Identity?
         /// `nil` while the node is not running.
         var send: (@Sendable ([ChannelEnvelope]) -> Void)?
@@ -38,6 +39,12 @@ final class ServiceHost: Sendable {
     init(_ configuration: Mesh.Configuration) { self.configuration = configuration }
 
     func sign(as identity: Identity) { state.withLock { $0.identity = identity } }
+
+    /// Why the node accepts no writes; `nil` if it does.
+    var writeRefusal: MeshError? { state.withLock { $0.writeRefusal }.map { .configuration($0) } }
+
+    /// Refuses further writes with an explanation, or with `nil` accepts them again.
+    func refuseWrites(because reason: String?) { state.withLock { $0.writeRefusal = reason } }
 
     /// The node's identity; `nil` for an in-process node, which cannot run services.
     var identity: Identity? { state.withLock { $0.identity } }

@@ -136,6 +136,7 @@ public struct VaultStore: Sendable {
     }
 
     func send(_ request: Vault.Request) async throws(VaultError) -> (success: Vault.Success, outcome: Vault.Outcome) {
+        if request.kind.isWrite, let refusal = mesh.services.writeRefusal { throw VaultError(refusal) }
         let output: Vault.Output
         do throws(MeshError) {
             // The machine has its own timeout, which restarts whenever a chunk is transferred.

@@ -52,7 +52,9 @@ struct MembershipRightsTests {
         // The refusal outlasts both the recovered node and a restart.
         for name in ["c", "a"] { nodes.kill(name) }
         try nodes.start("a")
-        for line in ["propose a put k w", "set a k w", "channel append a notes s w"] {
+        for line in [
+            "channel append a notes s w", "dht put a k w", "vault put a k w", "propose a put k w", "set a k w",
+        ] {
             let result = try MeshCommand.run(line.split(separator: " ").map(String.init), folder: nodes.folder)
             #expect(result.status != 0 && result.error.contains("accepts no writes"), "\(result)")
         }

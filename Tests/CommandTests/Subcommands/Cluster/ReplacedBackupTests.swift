@@ -1,4 +1,5 @@
 import Foundation
+import MeshCore
 import Testing
 
 @Suite("A backup replaces another only if it has all of its data")
