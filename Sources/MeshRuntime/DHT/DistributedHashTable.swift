@@ -69,7 +69,6 @@ public struct DistributedHashTable: Sendable {
     }
 
     private func perform(_ write: DHT.Write, timeout: Interval) async throws(Failure) -> Receipt {
-        if let refusal = host.writeRefusal { throw .node(refusal) }
         let outcome = try await request(timeout) { .write(id: $0, write, timeout: timeout) }
         guard case .stored(let record, let replicas) = outcome else { throw .unconfirmed(silent: []) }
         return Receipt(sequence: record.sequence, replicas: replicas)
@@ -162,6 +161,7 @@ public struct DistributedHashTable: Sendable {
         _ timeout: Interval, _ command: (UInt64) -> DHT.Command,
         reply: @escaping @Sendable (Result<DHT.Outcome, Failure>) -> Void
     ) {
+        if let refusal = host.writeRefusal, case .write = command(0) { return reply(.failure(.node(refusal))) }
         let running: Service<DHT.Node>
         do throws(Failure) { running = try service } catch { return reply(.failure(error)) }
         // The machine counts its timeout in ticks, which a busy node delivers late.
