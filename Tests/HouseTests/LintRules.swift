@@ -33,6 +33,12 @@ enum LintRules {
                 rule: "unsafe", path: "Sources/MeshCore/Basics/Mutant.swift",
                 reason: "the mutant switch is a process-wide global that exists only under the Mutants trait"),
             Exception(
+                rule: "no existentials", path: "Sources/MeshDriver/NodeDriver.swift",
+                reason: "the observer has a concrete type in Embedded Swift, and its released type elsewhere"),
+            Exception(
+                rule: "no existentials", path: "Sources/MeshDriver/Compatibility.swift",
+                reason: "the observer's released name does not exist in Embedded Swift"),
+            Exception(
                 rule: "no @testable", path: "Sources/Starter/Tests/starterTests/ScenarioTests.swift",
                 reason: "a new package has a single executable target, whose tests need its internals"),
             Exception(
