@@ -23,8 +23,27 @@ package struct Orphan: Hashable, Sendable, CustomStringConvertible {
 /// What an operator needs to know about a database.
 extension SharedDatabase {
     /// The reasons why remote changes wait, such as a table or column that does not exist locally.
+    ///
+    /// This includes the columns for which a peer has other merge rules, although their changes are applied.
     public var blockedReasons: [String] {
-        get throws(TablesError) { try waitingChanges.map { $0.reason } }
+        get throws(TablesError) {
+            try (waitingChanges.map { $0.reason } + columnsWithOtherRules.map { "the same rules for \($0)" }).sorted()
+        }
+    }
+
+    /// The columns for which the last remote change had another merge rule, as in `notes.views`.
+    package var columnsWithOtherRules: [String] {
+        get throws(TablesError) {
+            try withCurrentState { () throws(TablesError) in
+                var names: [String] = []
+                for table in tables where table.description.presence == .present {
+                    for id in table.presentColumns where table.records[id].hasOtherRule {
+                        names.append("\(table.name).\(table.columns[id].names.current)")
+                    }
+                }
+                return names.sorted()
+            }
+        }
     }
 
     /// The remote changes that wait, in the order of their reasons.
@@ -52,10 +71,8 @@ extension SharedDatabase {
         if table.isRebuilding { return ["the rebuild of \(table.name)"] }
         guard table.description.presence == .present else { return [] }
         var reasons = table.isBehind || table.layout == nil ? table.obstacle.map { [$0] } ?? [] : []
-        for (column, record) in zip(table.columns, table.records) {
-            let name = "\(table.name).\(column.names.current)"
-            if column.presence == .awaited { reasons.append("the column \(name)") }
-            if column.presence == .present, record.hasOtherRule { reasons.append("the same rules for \(name)") }
+        for column in table.columns where column.presence == .awaited {
+            reasons.append("the column \(table.name).\(column.names.current)")
         }
         return reasons
     }

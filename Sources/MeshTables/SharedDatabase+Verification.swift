@@ -74,6 +74,16 @@ extension SharedDatabase {
         }
     }
 
+    /// The shared tables that have no digest, because they cannot be read or are being rebuilt.
+    package var unreadableTables: [String] {
+        get throws(TablesError) {
+            try withCurrentState { () throws(TablesError) in
+                tables.filter { $0.layout == nil && ($0.description.presence == .present || $0.isRebuilding) }
+                    .map { $0.name }
+            }
+        }
+    }
+
     /// The shared tables that have rows with NULL in their key, which are not shared, and the number of those rows.
     package var unsharedRowCounts: [(table: String, count: Int)] {
         get throws(TablesError) {

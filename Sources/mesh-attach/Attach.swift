@@ -118,7 +118,8 @@ enum Attach {
             Console.print("\(parked.table): \(row) is parked: \(parked.reason)")
         }
         for orphan in try database.orphans { Console.print(orphan) }
-        for reason in try database.blockedReasons { Console.print("remote changes are waiting for \(reason)") }
+        for changes in try database.waitingChanges { Console.print("remote changes are waiting for \(changes.reason)") }
+        for column in try database.columnsWithOtherRules { Console.print(StatusLog.otherRuleNotice(for: column)) }
     }
 
     private static func fail(_ text: String) -> Never {

@@ -102,8 +102,32 @@ class VerificationTests(NotesTest):
         self.assertRegex(report, "tags was not compared: .* does not share it")
         self.assertIn("tags also has 1 row with NULL in the key", report)
 
+    def test_a_comparison_that_leaves_tables_out_verifies_neither_side(self):
+        self.attach("a", "--tables", "notes,tags", "--verify-interval", "0")
+        self.attach("b", "--tables", "notes", "--verify-interval", "0")
+        self.await_rows(NOTES, [("n1", "milk")])
+        self.assertIn("equal in", self.command("b", "--verify"))
+        self.assertIsNone(self.status("a")["peers"][0]["verified_at"])
+        self.command("a", "--verify", status=1)
+        peer = self.status("a")["peers"][0]
+        self.assertEqual((peer["verified_at"], peer["uncompared_tables"]), (None, ["tags"]))
+        self.assertIn("not verified yet\n  tags was not compared", self.command("a", "--status"))
+        self.assertRegex(self.command("a", "--metrics"), r"mesh_attach_uncompared_tables\{.*\} 1")
+        self.execute("a", "ALTER TABLE notes ADD COLUMN colour")
+        self.command("b", "--verify", status=1)
+        self.assertIn("not verified, last found equal", self.command("b", "--status"))
+
 
 class StatusTests(NotesTest):
+    def test_other_merge_rules_are_not_reported_as_waiting(self):
+        self.attach("a", "--tables", "notes", "--counters", "notes.views")
+        self.attach("b", "--tables", "notes")
+        self.await_rows(NOTES, [("n1", "milk")])
+        self.await_log("b", "a peer has another merge rule for notes.views")
+        status = self.status("b")
+        self.assertEqual((status["waiting"], status["different_rules"]), ([], ["notes.views"]))
+        self.assertNotIn("waiting", self.command("b", "--conflicts"))
+
     def test_status_log_and_metrics_show_what_needs_attention(self):
         self.assertIn("not attached", self.command("a", "--status", status=1))
         self.execute("a", "INSERT INTO notes VALUES ('n2', 'tea', 0)")

@@ -24,6 +24,7 @@ struct AttachmentStatus {
 
     private let tables: [String]
     private let waiting: [WaitingChanges]
+    private let otherRules: [String]
     private let counts: RowCounts
     /// Whether an attachment is running; only it knows the remaining fields.
     var isAttached: Bool = false
@@ -35,6 +36,7 @@ struct AttachmentStatus {
     init(_ database: SharedDatabase, _ counts: RowCounts) throws {
         self.tables = try database.sharedTables
         self.waiting = try database.waitingChanges
+        self.otherRules = try database.columnsWithOtherRules
         self.counts = counts
     }
 
@@ -55,11 +57,16 @@ struct AttachmentStatus {
             let batches = Console.count(peer.batches, "batch", plural: "batches")
             let lag = peer.batches == 0 ? "up to date" : "\(batches) unacknowledged, lag \(peer.lag) s"
             let age = peer.verification.equalTime.map { Int(Clocks.unixTime) - Int($0) }
-            lines.append("\(peer.location): \(lag), \(age.map { "verified \($0) s ago" } ?? "not verified yet")")
+            let verdict = age.map {
+                peer.verification.isEqual ? "verified \($0) s ago" : "not verified, last found equal \($0) s ago"
+            }
+            lines.append("\(peer.location): \(lag), \(verdict ?? "not verified yet")")
             if let reason = peer.incompatibility { lines.append("  \(reason)") }
             lines += peer.verification.differentTables.map { "  \($0) differs, and cannot be repaired" }
+            lines += peer.verification.uncomparedTables.map { "  \($0.name) was not compared: \($0.reason)" }
         }
         lines += waiting.map { "remote changes are waiting for \($0.reason)" }
+        lines += otherRules.map { StatusLog.otherRuleNotice(for: $0) }
         lines.append(counts.summary)
         if isAttached {
             let (missed, differing) = (Console.count(missedChanges, "missed change"), differingRows)
@@ -76,12 +83,14 @@ struct AttachmentStatus {
                 "incompatibility": peer.incompatibility.map { .text($0) } ?? .null,
                 "verified_at": peer.verification.equalTime.map { .number($0) } ?? .null,
                 "different_tables": .texts(peer.verification.differentTables),
+                "uncompared_tables": .texts(peer.verification.uncomparedTables.map { $0.name }),
             ]
         }
         return [
             "format": .count(Self.version), "attached": .flag(isAttached), "error": error.map { .text($0) } ?? .null,
             "tables": .texts(tables), "peers": .list(peers),
             "waiting": .list(waiting.map { ["reason": .text($0.reason), "batches": .count($0.count)] }),
+            "different_rules": .texts(otherRules),
             "conflicts": .count(counts.conflicts), "parked_rows": .count(counts.parkedRows),
             "orphans": .count(counts.orphans), "missed_changes": .count(missedChanges),
             "differing_rows": .count(differingRows),
@@ -115,6 +124,10 @@ struct AttachmentStatus {
             perPeer("different_tables", "Tables that still differ after their repair.") {
                 $0.verification.differentTables.count
             },
+            perPeer("uncompared_tables", "Tables that the last comparison left out.") {
+                $0.verification.uncomparedTables.count
+            },
+            single("different_rules", "Columns for which a peer has another merge rule.", otherRules.count),
             family("waiting", "1 for each reason for which remote changes are waiting.", reasons),
             single("conflicts", "Values that lost to a concurrent write.", counts.conflicts),
             single("parked_rows", "Rows that are withheld from their table.", counts.parkedRows),

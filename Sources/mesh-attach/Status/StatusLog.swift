@@ -10,9 +10,14 @@ final class StatusLog {
     /// The time since which changes have waited for each reason, and the reasons that have been printed.
     private var waitingTimes: [String: Double] = [:]
     private var printedReasons: Set<String> = []
+    private var otherRules: [String] = []
     private var counts: RowCounts = RowCounts()
     private var areCountsStale: Bool = true
     private let budget: WorkBudget = WorkBudget()
+
+    static func otherRuleNotice(for column: String) -> String {
+        "a peer has another merge rule for \(column); its changes are applied, but the merged values can differ"
+    }
 
     /// Prints an error unless it repeats the previous one.
     func report(_ error: any Error) {
@@ -38,6 +43,9 @@ final class StatusLog {
                 Console.print("remote changes are waiting for \(changes.reason)")
             }
         }
+        let columns = try database.columnsWithOtherRules
+        for column in columns where !otherRules.contains(column) { Console.print(Self.otherRuleNotice(for: column)) }
+        otherRules = columns
         _ = try rowCounts(database)
     }
 

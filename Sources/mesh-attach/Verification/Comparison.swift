@@ -11,6 +11,13 @@ final class Comparison {
         var otherColumns: [String] = []
         /// The tables that the peer does not share.
         var unshared: [String] = []
+        /// The tables of this database that have no digest.
+        var unreadable: [String] = []
+
+        var uncompared: [(name: String, reason: String)] {
+            otherColumns.map { ($0, "it has other columns there") } + unshared.map { ($0, "it is not shared there") }
+                + unreadable.map { ($0, "it cannot be read here") }
+        }
     }
 
     /// What a step has produced.
@@ -65,6 +72,7 @@ final class Comparison {
             compare(digests)
             if !uncompared.isEmpty { return [send(compareRequest, session: request.session)] }
             unrepaired = outcome.different.filter { !unrepairable.contains($0) }
+            outcome.unreadable = try database.unreadableTables
             if unrepaired.isEmpty || repairCount == Self.repairLimit { return [.finished(outcome)] }
             repairCount += 1
             next = nil

@@ -8,9 +8,10 @@ final class ComparisonResponder {
 
     let session: UInt64
     private(set) var activeTime: Double = Clocks.now
-    /// Whether the initiator has sent all its digests, and each has matched.
+    /// Whether the initiator has sent all its digests, and they match all shared tables of this database.
     private(set) var isEqual: Bool = false
     private var hasMismatch: Bool = false
+    private var comparedTables: Set<String> = []
     private var digests: LocalContents.Digests?
     private var rows: RowSketch?
 
@@ -34,7 +35,9 @@ final class ComparisonResponder {
             guard digests.progress == progress else { return .ahead(digests.progress) }
             let mine = theirs.compactMap { other in digests.tables.first { $0.table == other.table } }
             hasMismatch = hasMismatch || mine != theirs
-            isEqual = isLast && !hasMismatch
+            comparedTables.formUnion(mine.map { $0.table })
+            let isComplete = try comparedTables.count == digests.tables.count && database.unreadableTables.isEmpty
+            isEqual = isLast && !hasMismatch && isComplete && !comparedTables.isEmpty
             return .digests(mine)
         case .encode(let table, let first, let count):
             guard try database.sharedTables.contains(table), first == 0 || rows?.table == table else {

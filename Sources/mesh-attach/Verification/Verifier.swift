@@ -156,7 +156,7 @@ final class Verifier {
                 differingRows += count
                 lines.append(("\(table) differs from that of \(peer): sent \(rows) again", true))
             }
-            if responder.isEqual { complete(slot.peer, VerificationRecord(equalTime: Clocks.unixTime)) }
+            if responder.isEqual { complete(slot.peer, VerificationRecord(equalTime: Clocks.unixTime, isEqual: true)) }
         }
     }
 
@@ -177,9 +177,12 @@ final class Verifier {
         case .finished(let outcome):
             comparisons[peer] = nil
             report(outcome, of: comparison, previous: records[peer]?.differentTables ?? [])
-            let isEqual = outcome.different.isEmpty && outcome.otherColumns.isEmpty
+            let isEqual = outcome.different.isEmpty && outcome.uncompared.isEmpty && !outcome.equal.isEmpty
             let equalTime = isEqual ? Clocks.unixTime : records[peer]?.equalTime
-            complete(peer, VerificationRecord(equalTime: equalTime, differentTables: outcome.different))
+            let record = VerificationRecord(
+                equalTime: equalTime, differentTables: outcome.different, uncomparedTables: outcome.uncompared,
+                isEqual: isEqual)
+            complete(peer, record)
         }
     }
 
@@ -198,6 +201,7 @@ final class Verifier {
         }
         for table in outcome.otherColumns { fail("\(table) was not compared: it has other columns in \(peer)") }
         for table in outcome.unshared { fail("\(table) was not compared: \(peer) does not share it") }
+        for table in outcome.unreadable { fail("\(table) was not compared: it cannot be read in this database") }
         if outcome.equal.isEmpty, outcome.different.isEmpty { return fail("no table was compared with \(peer)") }
         guard !outcome.equal.isEmpty else { return }
         let names = outcome.equal.map { $0.table }.joined(separator: ", ")
