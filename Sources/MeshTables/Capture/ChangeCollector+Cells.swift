@@ -65,13 +65,41 @@ extension ChangeCollector {
             row[shown: field.id] = try database.value(of: field.id, rule: field.rule, in: row.state)
             if row[shown: field.id] != .some(value) { try addWrite(of: value, field, row, to: &entries) }
         } else if value.isEquivalent(to: fill.declared) {
-            if winner == nil { entries.append(try entry(value, field, rank: .declaredDefault)) }
+            var first = try entry(value, field, rank: .declaredDefault)
+            first.provenance = try provenance(of: field, row)
+            // A backfill can compute the default, too.
+            let isComputed = first.provenance.source > .zero && !row.state.hasSlot(of: first)
+            if winner == nil || isComputed { entries.append(first) }
         } else if winner?.version.author != version.author {
             // A higher rank would replace the zero to which the increments of an inserted row are added.
             let isPlain = value == fill.frequent || row.state.has(.count, field.id)
-            entries.append(try entry(value, field, rank: isPlain ? .preexisting : .backfill))
+            var first = try entry(value, field, rank: isPlain ? .preexisting : .backfill)
+            first.provenance = try provenance(of: field, row)
+            entries.append(first)
             backfills.insert("\(row.table.name).\(field.name)")
         }
+    }
+
+    /// Returns what the first value of a new column may have been computed from.
+    private func provenance(of field: TableLayout.Field, _ row: Row) throws(TablesError) -> Provenance {
+        guard let migration = migrations[row.table.id], !row.state.has(.count, field.id) else { return Provenance() }
+        let isComputed = isNoted || !migration.droppedColumns.isEmpty
+        var provenance = Provenance(seen: Provenance.unknown, source: isComputed ? Provenance.unknown : .zero)
+        // The author of a write to the new column knew its own writes to the dropped ones.
+        let writer = row.state.winner(.value, field.id).flatMap { $0.rank == .write ? $0.version.author : nil }
+        for entry in row.state.entries where entry.column != Entry.wholeRow {
+            let (id, column) = (entry.column, row.table.columns[entry.column])
+            let isDropped = migration.droppedColumns.contains(id)
+            guard isDropped || column.presence == .present && migration.newColumns[id] == nil else { continue }
+            let stamp = entry.rank == .write ? entry.version.stamp : entry.provenance.source
+            provenance.seen = max(provenance.seen, stamp)
+            // A table that could not be written has not shown the write.
+            guard isDropped, stamp > provenance.source, entry.version.author != writer, let shown = row[shown: id],
+                try database.value(of: id, rule: column.rule, in: row.state)?.isEquivalent(to: shown) == true
+            else { continue }
+            provenance.source = stamp
+        }
+        return provenance
     }
 
     /// Adds the entries for a changed cell.
@@ -81,6 +109,7 @@ extension ChangeCollector {
         let (state, old) = (row.state, row[shown: field.id] ?? .null)
         let tag = state.insertion?.tag ?? 0
         var entry = try entry(value, field)
+        entry.provenance.source = state.source(of: field.id)
         if case .integer(let new) = value {
             let hasBase = state.winner(.value, field.id)?.value.integer != nil
             if field.rule == .counter, old == .null || hasBase && old.integer != nil {

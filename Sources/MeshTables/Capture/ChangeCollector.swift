@@ -12,6 +12,8 @@ final class ChangeCollector {
         var hasLostTriggers: Bool = false
         /// The new columns by ID, with their declared default and their most frequent value.
         var newColumns: [Int: (declared: SQLValue, frequent: SQLValue)] = [:]
+        /// The IDs of the dropped columns, from which the new ones may have been computed.
+        var droppedColumns: [Int] = []
         /// The IDs of the columns whose affinity changed.
         var convertedColumns: [Int] = []
         /// The record that the table had under another primary key.
@@ -30,6 +32,8 @@ final class ChangeCollector {
     private(set) var currentRow: (table: Table, values: [SQLValue])?
     /// Whether that row was changed by a rebuild, which may have copied it before remote changes arrived.
     private var isRebuilt: Bool = false
+    /// Whether a trigger has noted that row, as it does for a backfill.
+    private(set) var isNoted: Bool = false
     /// Whether triggers have noted all that happened to that row.
     private var isFullyNoted: Bool = true
     /// By table ID: whether all rows were touched; `nil` until it is needed.
@@ -121,6 +125,7 @@ final class ChangeCollector {
         let migration = migrations[table.id]
         let unnotedVersion = touch.isNoted ? nil : migration?.unnotedVersion
         version = unnotedVersion ?? database.version(isInherited: touch.isInherited)
+        isNoted = touch.isNoted
         isFullyNoted = touch.isNoted && migration?.hasLostTriggers != true
         inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
         isRebuilt = !touch.isNoted && migrations[table.id]?.wasUnshared == false && !database.transaction.isUpgrade

@@ -142,6 +142,7 @@ extension SharedDatabase {
                     "the column \(table.name).\(table.columns[id].names.current) is gone, and its merge rule with it")
             }
             table.columns[id].presence = .dropped
+            migration.droppedColumns.append(id)
             table.records[id].dropTime = max(transaction.latest, HybridLogicalClock.Stamp(1))
         }
         for (index, column) in definition.columns.enumerated() {

@@ -48,6 +48,7 @@ struct Entry: Equatable {
     var version: WriteVersion
     var tag: UInt64 = 0
     var value: SQLValue = .null
+    var provenance: Provenance = Provenance()
 
     /// Whether the entry only counts while the insertion that `tag` identifies does.
     var belongsToInsertion: Bool { kind == .count || kind == .element }
@@ -56,7 +57,7 @@ struct Entry: Equatable {
     var overwritten: Entry {
         var entry = self
         entry.isLive = false
-        if kind == .value { (entry.value, entry.tag) = (.null, 0) }
+        if kind == .value { (entry.value, entry.tag, entry.provenance) = (.null, 0, Provenance()) }
         return entry
     }
 
@@ -77,6 +78,9 @@ struct Entry: Equatable {
         if version.stamp != other.version.stamp { return version.stamp > other.version.stamp }
         if isLive != other.isLive { return !isLive }
         if rank != other.rank { return rank > other.rank }
+        if provenance != other.provenance {
+            return (provenance.source, provenance.seen) > (other.provenance.source, other.provenance.seen)
+        }
         return tag != other.tag ? tag > other.tag : other.value.precedes(value)
     }
 
@@ -88,11 +92,19 @@ struct Entry: Equatable {
         if rank != other.rank { return rank > other.rank }
         return rank == .write ? version > other.version : version < other.version
     }
+
+    /// Whether this default value may be what a migration made of an edit that the winner of its cell has not seen.
+    func mayBeEdit(unknownTo winner: Entry) -> Bool {
+        guard winner.rank == .write else { return provenance.source > .zero }
+        return provenance.source > (winner.provenance.source > .zero ? winner.provenance.source : winner.version.stamp)
+    }
 }
 
 extension [Entry] {
     /// The kind that stands for a value equal to that of the previous entry, as copies of one file produce.
     private static let repeatedValue: UInt8 = 7
+    /// The kind that stands for a value that is followed by its provenance.
+    private static let derivedValue: UInt8 = 6
 
     /// Whether the entries are an insertion and the values that came with it.
     var isOneInsertion: Bool {
@@ -104,10 +116,12 @@ extension [Entry] {
         for index in indices {
             let entry = self[index]
             let hasSameVersion = index > 0 && self[index - 1].version == entry.version
+            let isDerived = entry.kind == .value && entry.provenance != Provenance()
             let isRepeated =
-                entry.kind == .value && index > 0 && self[index - 1].column == entry.column
+                entry.kind == .value && !isDerived && index > 0 && self[index - 1].column == entry.column
                 && self[index - 1].value == entry.value
-            var header = (isRepeated ? Self.repeatedValue : entry.kind.rawValue) | entry.rank.rawValue << 3
+            let kind = isDerived ? Self.derivedValue : isRepeated ? Self.repeatedValue : entry.kind.rawValue
+            var header = kind | entry.rank.rawValue << 3
             if entry.isLive { header |= 0x20 }
             if hasSameVersion { header |= 0x40 }
             if entry.tag != 0 { header |= 0x80 }
@@ -116,6 +130,7 @@ extension [Entry] {
             if !hasSameVersion { entry.version.encode(into: &writer) }
             if entry.tag != 0 { writer.number(entry.tag) }
             if !isRepeated { entry.value.encode(into: &writer) }
+            if isDerived { entry.provenance.encode(into: &writer) }
         }
     }
 
@@ -128,8 +143,9 @@ extension [Entry] {
         for _ in 0..<count {
             let header = try reader.byte()
             let isRepeated = header & 7 == Self.repeatedValue
+            let isDerived = header & 7 == Self.derivedValue
             let column = try reader.number()
-            guard let kind = isRepeated ? .value : Entry.Kind(rawValue: header & 7),
+            guard let kind = isRepeated || isDerived ? .value : Entry.Kind(rawValue: header & 7),
                 let rank = Entry.Rank(rawValue: header >> 3 & 3), column <= columnCount,
                 (column == 0) == (kind.rawValue < Entry.Kind.value.rawValue)
             else { throw .invalid("the kind or column of an entry") }
@@ -142,7 +158,7 @@ extension [Entry] {
             append(
                 Entry(
                     column: Int(column) - 1, kind: kind, rank: rank, isLive: header & 0x20 != 0, version: version,
-                    tag: tag, value: value))
+                    tag: tag, value: value, provenance: isDerived ? try Provenance(from: &reader) : Provenance()))
         }
     }
 }

@@ -31,13 +31,21 @@ struct RowState: Equatable {
         return entries[start..<end]
     }
 
-    /// Returns the live entry of a kind that beats the others.
+    /// Returns the live entry of a kind that beats the others, apart from outdated backfills.
     func winner(_ kind: Entry.Kind, _ column: Int) -> Entry? {
         var best: Entry?
         for entry in self[column] where entry.kind == kind && entry.isLive {
+            if entry.provenance.seen > .zero, entry.rank < .write, entry.provenance.isOutdated(by: source(of: column)) {
+                continue
+            }
             if best.map({ entry.beats($0) }) ?? true { best = entry }
         }
         return best
+    }
+
+    /// Returns the latest write to a dropped column from which a value of a cell was computed, or zero.
+    func source(of column: Int) -> HybridLogicalClock.Stamp {
+        self[column].reduce(.zero) { $1.isLive ? max($0, $1.provenance.source) : $0 }
     }
 
     func has(_ kind: Entry.Kind, _ column: Int) -> Bool { self[column].contains { $0.kind == kind } }
@@ -119,7 +127,8 @@ struct RowState: Equatable {
             guard let winner = winner(.value, column) else { continue }
             let (isCounter, isSet) = (has(.count, column), has(.element, column))
             losers += self[column].filter { entry in
-                guard entry.kind == .value, entry.isLive, entry.rank > .declaredDefault else { return false }
+                guard entry.kind == .value, entry.isLive else { return false }
+                if entry.rank == .declaredDefault, !entry.mayBeEdit(unknownTo: winner) { return false }
                 if isCounter, entry.rank < .write, entry.value == 0 { return false }
                 if isSet, entry.rank == .write, entry.value.startsArray, winner.value.startsArray { return false }
                 return entry.value != winner.value || entry.tag != winner.tag
