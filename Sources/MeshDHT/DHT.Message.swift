@@ -15,6 +15,10 @@ extension DHT {
         /// The sequence number that a compare-and-swap wants to reserve, or 0.
         package var reserves: UInt64 = 0
 
+        package init(call: UInt64, target: Hash256, asker: PeerKey? = nil) {
+            (self.call, self.target, self.asker) = (call, target, asker)
+        }
+
         package func list<Sink: FieldSink>(into sink: inout Sink) {
             sink.fields(call, target, asker)
             sink.fields(known, subscribes, reserves)

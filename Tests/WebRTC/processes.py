@@ -12,13 +12,13 @@ def program(name):
     return os.path.join(os.environ["MESH_BUILD"], name)
 
 
-def until(condition, describe=lambda: "", timeout=TIMEOUT):
+def until(condition, describe=lambda: "", timeout=TIMEOUT, pause=0.02):
     """Returns the first true result of a function."""
     deadline = time.monotonic() + timeout
     while not (result := condition()):
         if time.monotonic() > deadline:
             raise AssertionError(f"not true after {timeout} s: {describe()}")
-        time.sleep(0.02)
+        time.sleep(pause)
     return result
 
 

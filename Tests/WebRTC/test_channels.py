@@ -11,10 +11,37 @@ import chromium
 from aiortc import RTCConfiguration, RTCPeerConnection, RTCSessionDescription
 from processes import TIMEOUT, Process, program
 
+# The arguments are the offer or null, the ICE servers, and the type of candidate to wait for.
+CREATE = """
+    window.peer = new RTCPeerConnection({iceServers: args[1]});
+    window.channels = [{id: 0}, {id: 1, ordered: false, maxRetransmits: 0}]
+        .map(options => peer.createDataChannel("", {negotiated: true, ...options}));
+    window.isOpen = new Promise(resolve => channels[1].onopen = resolve);
+    if (args[0]) await peer.setRemoteDescription({type: "offer", sdp: args[0]});
+    await peer.setLocalDescription();
+    while (!peer.localDescription.sdp.includes(`typ ${args[2]}`)) await new Promise(go => setTimeout(go, 10));
+    return peer.localDescription.sdp;
+"""
+# The arguments are the answer or null, and a number of messages besides the smallest and the largest.
+EXCHANGE = """
+    if (args[0]) await peer.setRemoteDescription({type: "answer", sdp: args[0]});
+    await isOpen;
+    const echo = (channel, sizes) => new Promise(resolve => {
+        const sent = sizes.map((size, index) => new Uint8Array(size).map((_, place) => index + place));
+        let [count, equal] = [0, 0];
+        channel.onmessage = ({data}) => {
+            if (indexedDB.cmp(data, sent[count++]) === 0) equal++;
+            if (count === sent.length) resolve(equal);
+        };
+        for (const message of sent) channel.send(message);
+    });
+    return [await echo(channels[0], [1, 262144, ...Array(args[1]).fill(16384)]), await echo(channels[1], [900])];
+"""
+
 
 class Echo(Process):
-    def __init__(self, test, role, **options):
-        super().__init__(test, program("webrtc-echo"), role, **options)
+    def __init__(self, test, role, *servers, prefix=(), **options):
+        super().__init__(test, *prefix, program("webrtc-echo"), role, *servers, **options)
 
     def description(self):
         """The description, with the candidates that followed it."""
@@ -100,40 +127,16 @@ class AiortcTests(unittest.IsolatedAsyncioTestCase):
 
 
 class ChromiumTests(unittest.TestCase):
-    CREATE = """
-        window.peer = new RTCPeerConnection({iceServers: []});
-        window.channels = [{id: 0}, {id: 1, ordered: false, maxRetransmits: 0}]
-            .map(options => peer.createDataChannel("", {negotiated: true, ...options}));
-        window.isOpen = new Promise(resolve => channels[1].onopen = resolve);
-        if (args[0]) await peer.setRemoteDescription({type: "offer", sdp: args[0]});
-        await peer.setLocalDescription();
-        while (!peer.localDescription.sdp.includes("a=candidate")) await new Promise(go => setTimeout(go, 10));
-        return peer.localDescription.sdp;
-    """
-    EXCHANGE = """
-        if (args[0]) await peer.setRemoteDescription({type: "answer", sdp: args[0]});
-        await isOpen;
-        const echo = (channel, sizes) => new Promise(resolve => {
-            const sent = sizes.map((size, index) => new Uint8Array(size).map((_, place) => index + place));
-            let [count, equal] = [0, 0];
-            channel.onmessage = ({data}) => {
-                if (indexedDB.cmp(data, sent[count++]) === 0) equal++;
-                if (count === sent.length) resolve(equal);
-            };
-            for (const message of sent) channel.send(message);
-        });
-        return [await echo(channels[0], [1, 262144, ...Array(198).fill(16384)]), await echo(channels[1], [900])];
-    """
-
     def test_either_side_offers_and_messages_return_in_order(self):
         browser = chromium.start(self.addCleanup)
         for role in ("offer", "answer"):
             with self.subTest(native=role):
                 echo = Echo(self, role)
-                description = chromium.run(browser, self.CREATE, echo.description() if role == "offer" else None)
+                offer = echo.description() if role == "offer" else None
+                description = chromium.run(browser, CREATE, offer, [], "host")
                 self.assertIn(".local", description)
                 echo.take(description)
-                counts = chromium.run(browser, self.EXCHANGE, None if role == "offer" else echo.description())
+                counts = chromium.run(browser, EXCHANGE, None if offer else echo.description(), 198)
                 self.assertEqual(counts, [200, 1])
                 self.assertEqual(echo.fingerprints()[1], fingerprint(description))
                 chromium.run(browser, "peer.close()")

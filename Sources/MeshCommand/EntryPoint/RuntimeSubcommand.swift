@@ -3,7 +3,7 @@
 enum RuntimeSubcommand: String, CaseIterable {
     case test, maelstrom
     case `init`, node, status, peers, token, join, keys, leave, remove, sync, pause, resume
-    case recover, backup, restore, wal, hub
+    case recover, backup, restore, wal, hub, invite, signal, doctor
     case propose, entries, set, get, watch, send, dm, interactive, events, channel, attach
     case dht, vault
 
@@ -34,6 +34,9 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .restore: RestoreSubcommand.definition
         case .sync: SyncSubcommand.definition
         case .peers: PeersSubcommand.definition
+        case .invite: InviteSubcommand.definition
+        case .signal: SignalSubcommand.definition
+        case .doctor: DoctorSubcommand.definition
         case .pause: PauseSubcommand.pause
         case .resume: PauseSubcommand.resume
         case .send: SendSubcommand.definition
@@ -64,7 +67,7 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .test: .customProtocols
         case .maelstrom: .builtInProtocols
         case .`init`, .node, .status, .token, .join, .keys, .leave, .remove, .sync, .recover, .wal: .cluster
-        case .peers, .pause, .resume, .backup, .restore, .hub: .cluster
+        case .peers, .pause, .resume, .backup, .restore, .hub, .invite, .signal, .doctor: .cluster
         case .propose, .entries, .set, .get, .watch, .send, .dm, .interactive, .events, .channel, .attach: .data
         case .dht, .vault: .data
         }

@@ -23,6 +23,8 @@ final class ChannelHost: Sendable {
         var greeted: Set<NodeID> = []
         /// The keys of the trusted peers, if they have changed.
         var keys: [NodeID: PublicKey]?
+        /// The keys of the guests in the node's room, if they have changed.
+        var guests: [PublicKey]?
         /// Whether all channels are paused, if that has changed.
         var isPaused: Bool?
         /// All nodes whose keys were revoked, if the list has grown.
@@ -148,6 +150,15 @@ final class ChannelHost: Sendable {
             if linked.count > state.linked.peers.count { state.linked.time = SystemClock.now.elapsed }
             state.linked.peers = linked
             state.input.linked = state.linked
+        }
+        wakeup.signal()
+    }
+
+    /// Replaces the guests, for whom the node also hosts the channels that it does not use itself.
+    func update(guests: [PublicKey]) {
+        state.withLock { state in
+            state.input.guests = guests
+            if state.send != nil { startThread(&state) }
         }
         wakeup.signal()
     }

@@ -8,6 +8,8 @@ struct ChannelLoop: ~Copyable {
     private static let coalescing: (channelCount: Int, resolution: Interval) = (16, .milliseconds(50))
     /// The maximum size of ``dormant``.
     private static let dormantLimit: Int = 1_024
+    /// The number of channels from which a node joins no more for its guests.
+    private static let guestChannelLimit: Int = 256
 
     /// The maximum number of channels with open files, each of which takes four descriptors.
     private static let openLimit: Int = 64
@@ -106,7 +108,11 @@ struct ChannelLoop: ~Copyable {
 
     private mutating func updatePeers(_ input: ChannelHost.LoopInbox, at now: ClockReading) {
         for peer in input.greeted { peers.answersProbes[peer] = nil }
-        guard input.linked != nil || input.revoked != nil || input.isPaused != nil || input.keys != nil else { return }
+        guard
+            input.linked != nil || input.revoked != nil || input.isPaused != nil || input.keys != nil
+                || input.guests != nil
+        else { return }
+        if let guests = input.guests { peers.guests = guests.map { Channel.Identity($0) } }
         if let keys = input.keys, let own = host.signer.identity?.publicKey {
             self.keys = keys
             peers.identities = (keys.values + [own]).sorted { $0.id < $1.id }.map { Channel.Identity($0) }
@@ -227,6 +233,7 @@ struct ChannelLoop: ~Copyable {
         if name.count > Channel.Address.nameLimit, channels[name] == nil {
             acceptInvitation(message, to: name, at: now)
         }
+        if channels[name] == nil, hostsForGuest(name, peer) { _ = try? channel(name, rejoins: false, at: now) }
         if channels[name] == nil, !peers.isPaused, joinsOnContact(name) {
             switch message {
             case .here:
@@ -240,6 +247,20 @@ struct ChannelLoop: ~Copyable {
         guard let channel = channels[name] else { return }
         channel.receive(message, from: peer, at: now)
         markDue(channel)
+        if !peers.guests.isEmpty, case .push = message, channel.closed == nil, channel.isSyncing { bridge(envelope) }
+    }
+
+    /// Passes a push from a guest on to the members, or the reverse: its sender takes all its peers to be linked.
+    private func bridge(_ envelope: ChannelEnvelope) {
+        let guests = peers.guests.map(\.id)
+        let targets = guests.contains(envelope.peer) ? peers.linked : guests
+        peers.outgoing += targets.shuffled().prefix(RoomHost.fanout).map { ChannelEnvelope(envelope.content, $0) }
+    }
+
+    /// Whether to join an open channel because a guest uses it, who reaches the other members only through this node.
+    private func hostsForGuest(_ name: Bytes, _ peer: NodeID) -> Bool {
+        peers.guests.contains { $0.id == peer } && !peers.isPaused && name.count <= Channel.Address.nameLimit
+            && channels.count < Self.guestChannelLimit
     }
 
     /// Whether to join a channel once a peer has data: the checkpoint author must be a member of its channels.

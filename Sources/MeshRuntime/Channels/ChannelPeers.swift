@@ -10,6 +10,8 @@ final class ChannelPeers {
     var revoked: [NodeID] = []
     /// The keys of this node and of its trusted peers, which links authenticate, by ascending ID.
     var identities: [Channel.Identity] = []
+    /// The guests in the node's room, who sync but never count as holders of data that a node needs or hands over.
+    var guests: [Channel.Identity] = []
     /// Whether the node has paused all channels.
     var isPaused: Bool = false
     /// The number of attempts to leave the cluster that are in progress.

@@ -201,12 +201,13 @@ final class HostedChannel {
         // In-process nodes have no keys, and their signatures do not start with one.
         if !peers.identities.isEmpty {
             let author = host.configuration.checkpointKey(of: name).map { [Channel.Identity($0)] } ?? []
-            driver?.take(.command(.identify(author + peers.identities)), at: now)
+            driver?.take(.command(.identify(author + peers.guests + peers.identities)), at: now)
         }
-        driver?.take(.command(.reach(isSyncing ? peers.linked : [])), at: now)
+        let reachable = peers.linked + peers.guests.map(\.id)
+        driver?.take(.command(.reach(isSyncing ? reachable : [])), at: now)
         driver?.take(.command(.dismiss(peers.revoked)), at: now)
-        guard let driver, gate.update(hasPeers: isSyncing && !peers.linked.isEmpty) else { return }
-        if ReconciliationGate.needsRound(driver.machine, linked: peers.linked) { driver.take(.timer(.round), at: now) }
+        guard let driver, gate.update(hasPeers: isSyncing && !reachable.isEmpty) else { return }
+        if ReconciliationGate.needsRound(driver.machine, linked: reachable) { driver.take(.timer(.round), at: now) }
     }
 
     func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {

@@ -90,14 +90,15 @@ extension Mesh.Peer {
         func text(_ value: (some CustomStringConvertible)?) -> JSON { value.map { .text("\($0)") } ?? .null }
         let address = contact?.address.map { JSON.text("\($0)") } ?? metadata.map { .bytes($0.address) }
         let milliseconds = latency.map { JSON.digits("\(Double($0.nanoseconds / 1_000) / 1_000)") }
-        return .object([
-            ("id", .node(id)), ("connection", .text(connection.rawValue)), ("status", text(status)),
-            ("heartbeat", text(heartbeat)), ("key", text(contact?.key)), ("address", address ?? .null),
-            ("region", metadata.map { .bytes($0.region) } ?? .null),
-            ("capabilities", .list(metadata?.capabilities.map { .bytes($0) } ?? [])),
-            ("latency", milliseconds ?? .null), ("lastSeen", .time(lastSeen)), ("lastSync", .time(lastSync)),
-            ("failures", .count(failedAttempts)), ("lastFailure", text(lastFailure)),
-        ])
+        return .object(
+            [
+                ("id", .node(id)), ("connection", .text(connection.rawValue)), ("status", text(status)),
+                ("heartbeat", text(heartbeat)), ("key", text(contact?.key)), ("address", address ?? .null),
+                ("region", metadata.map { .bytes($0.region) } ?? .null),
+                ("capabilities", .list(metadata?.capabilities.map { .bytes($0) } ?? [])),
+                ("latency", milliseconds ?? .null), ("lastSeen", .time(lastSeen)), ("lastSync", .time(lastSync)),
+                ("failures", .count(failedAttempts)), ("lastFailure", text(lastFailure)),
+            ] + (usesWebRTC ? [("transport", .text("webrtc"))] : []))
     }
 }
 

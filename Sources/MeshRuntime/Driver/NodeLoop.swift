@@ -16,6 +16,7 @@ where Log.Stable == MeshNode.Stable {
     private let services: ServiceHost
     private let overlay: OverlayHost?
     private var peers: PeerTable = PeerTable()
+    private var room: GuestTable
     /// Whether the links or the members have changed since the links of broadcasts were last updated.
     private var hasNewTopology: Bool = false
     /// Whether a message of the failure detector may have added a link of broadcasts since then.
@@ -33,7 +34,7 @@ where Log.Stable == MeshNode.Stable {
     init(
         _ driver: consuming NodeDriver<MeshNode, Log>, _ transport: consuming TransportType, _ mailbox: RequestQueue,
         _ handler: RequestHandler, _ logging: Mesh.Logging?, _ restart: NodeRestart,
-        _ channels: ChannelHost, _ services: ServiceHost
+        _ channels: ChannelHost, _ services: ServiceHost, _ room: GuestTable
     ) {
         var handler = handler
         handler.writeRefusal = restart.amnesiaGuard?.writeRefusal
@@ -58,6 +59,7 @@ where Log.Stable == MeshNode.Stable {
         self.restart = restart
         self.channels = channels
         self.services = services
+        self.room = room
     }
 
     /// Runs until the application stops the node, its peers exclude it, or the disk fails.
@@ -79,6 +81,7 @@ where Log.Stable == MeshNode.Stable {
         mailbox.close()
         channels.close()
         services.close()
+        room.host?.close()
         handler.end(failure ?? .notRunning)
         return failure
     }
@@ -106,6 +109,8 @@ where Log.Stable == MeshNode.Stable {
         for peer in transport.takeRelinked() where peers.reachable.contains(peer) { channels.greet(peer) }
         var envelopes = transport.takeOwnMessages()
         envelopes.removeAll { peers.suspension.contains($0.from) }
+        room.unwrap(&envelopes) { transport.overview.connections[$0] != nil }
+        if room.host != nil { serveGuests(&envelopes, at: now) }
         services.take(from: &envelopes)
         services.refreshMembers(at: now.elapsed, node: driver.machine) {
             transport.overview.connections.values.map(\.contact.key)
@@ -124,6 +129,7 @@ where Log.Stable == MeshNode.Stable {
             channels.update(revoked: revoked)
             restart.amnesiaGuard?.revoked.formUnion(revoked)
             services.invalidateMembers()
+            for peer in revoked { removeGuest(peer, "its key is revoked", at: now) }
             for peer in revoked { handler.notifier.problems.clear(.revokedByMember, subject: "\(peer)") }
             for peer in revoked where driver.machine.heartbeat?.status(of: peer) != nil {
                 step(.heartbeat(.removePeer(peer)), at: now)
@@ -147,7 +153,7 @@ where Log.Stable == MeshNode.Stable {
         // The first wait may have consumed a request's wakeup.
         let isDue =
             restartIfNeeded(at: now) || hasNewTopology || !arrived.isEmpty || !handler.commands.isEmpty
-            || mailbox.hasRequests || handler.isFinished || services.needsMembers
+            || mailbox.hasRequests || handler.isFinished || services.needsMembers || room.host?.hasEvents == true
         transport.wait(until: isDue ? .zero : nextDeadline, into: &arrived)
     }
 
@@ -172,6 +178,7 @@ where Log.Stable == MeshNode.Stable {
     private mutating func didRestart(at now: ClockReading) {
         handler.didRestart(at: now.elapsed)
         for peer in peers.reachable { monitorHeartbeats(of: peer, at: now) }
+        for guest in room.guests.values { startMessages(with: guest, at: now) }
         hasNewTopology = true
     }
 
@@ -187,7 +194,8 @@ where Log.Stable == MeshNode.Stable {
     }
 
     private mutating func send(_ message: MeshNode.Message, to peer: NodeID) {
-        if !peers.suspension.contains(peer) { transport.send(message, to: peer) }
+        guard !peers.suspension.contains(peer) else { return }
+        if room.contains(peer) { room.send(message, to: peer) } else { transport.send(message, to: peer) }
     }
 
     private func log(_ text: @autoclosure () -> String, at now: ClockReading) {
@@ -289,7 +297,7 @@ where Log.Stable == MeshNode.Stable {
             case .revokeUnlessNeeded(let key, let reply): reply(.success(transport.apply(.revoke(key))))
             case .sendEnvelopes(let envelopes):
                 for envelope in envelopes where !peers.suspension.contains(envelope.peer) {
-                    transport.send(own: envelope.content, to: envelope.peer)
+                    if let envelope = room.route(envelope) { transport.send(own: envelope.content, to: envelope.peer) }
                 }
             case .setPaused(let isPaused, let reply): setPaused(isPaused, at: now, reply)
             case .suspend(let peer, let isSuspended, let reply): reply(setSuspended(isSuspended, peer, at: now))
@@ -346,7 +354,8 @@ where Log.Stable == MeshNode.Stable {
     private mutating func updateTopology(at now: ClockReading) {
         hasSwimInput = false
         let hasChanged = exchange(&hasNewTopology, with: false)
-        for command in peers.broadcastCommands(for: driver.machine, isSparse: hasLinksOnDemand) {
+        for command in peers.broadcastCommands(for: driver.machine, guests: room.messaging, isSparse: hasLinksOnDemand)
+        {
             step(command, at: now)
         }
         guard hasChanged, let overlay else { return }
@@ -401,6 +410,8 @@ where Log.Stable == MeshNode.Stable {
 
 extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
     private mutating func didConnect(_ peer: NodeID, at now: ClockReading) {
+        removeGuest(peer, "it has become a member", at: now)
+        room.forgetGateway(of: peer)
         if !peers.linked.contains(peer) { peers.linked.append(peer) }
         peers.lastSeen[peer] = now.wall
         hasNewTopology = true
@@ -497,5 +508,58 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         for peer in peers.open where !peers.suspension.contains(peer) && !peers.linked.contains(peer) {
             didConnect(peer, at: now)
         }
+    }
+}
+
+// MARK: - Guests
+
+extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
+    /// Takes what the room has received, and adds the guests' envelopes to those of the members.
+    private mutating func serveGuests(_ envelopes: inout [(content: [UInt8], from: NodeID)], at now: ClockReading) {
+        func isHeard(_ peer: NodeID) -> Bool { room.contains(peer) && !peers.suspension.isTotal }
+        for event in room.host?.takeEvents() ?? [] {
+            switch event {
+            case .joined(let guest): addGuest(guest, at: now)
+            case .left(let peer, let reason): removeGuest(peer, reason, at: now)
+            case .message(let message, from: let peer) where isHeard(peer):
+                counters.received += 1
+                driver.take(.receive(message, from: peer), at: now)
+            case .envelope(let content, from: let peer) where isHeard(peer): envelopes.append((content, peer))
+            case .service(let content, to: driver.machine.id, from: let peer) where isHeard(peer):
+                envelopes.append(([ServiceHost.frameMarker] + content, peer))
+            case .service(let content, to: let member, from: let peer)
+            where isHeard(peer) && room.members.contains(member):
+                transport.send(own: GuestTable.forwarding(content, of: peer, to: member).content, to: member)
+            case .message, .envelope, .service: break
+            }
+        }
+        guard room.needsAnnouncement(leader: driver.machine.raft?.leader, at: now.elapsed) else { return }
+        let trusted = transport.overview.connections
+        let members = driver.machine.clusterMembers(among: Array(trusted.keys))
+        room.announce(members: members.compactMap { trusted[$0]?.contact.key })
+    }
+
+    private mutating func addGuest(_ guest: Guest, at now: ClockReading) {
+        let id = guest.key.id
+        guard transport.overview.connections[id] == nil, !handler.revoked.contains(id) else { return }
+        room.add(guest)
+        channels.update(guests: room.guests.values.map(\.key))
+        startMessages(with: guest, at: now)
+        handler.notifier.publish(Mesh.Notice(.guestJoined, peer: id, text: guest.role.rawValue))
+    }
+
+    private mutating func startMessages(with guest: Guest, at now: ClockReading) {
+        guard guest.hasMessages else { return }
+        step(.gossip(.addPeer(guest.key.id)), at: now)
+        step(.gossip(.reconcile(with: guest.key.id, hashOnly: false)), at: now)
+        step(.broadcast(.addLink(guest.key.id)), at: now)
+    }
+
+    private mutating func removeGuest(_ peer: NodeID, _ reason: String, at now: ClockReading) {
+        guard room.remove(peer) else { return }
+        channels.update(guests: room.guests.values.map(\.key))
+        step(.gossip(.removePeer(peer)), at: now)
+        step(.broadcast(.removeLink(peer)), at: now)
+        handler.notifier.publish(Mesh.Notice(.guestLeft, peer: peer, text: reason))
     }
 }

@@ -33,12 +33,12 @@ struct PeerTable: Sendable {
     ///
     /// The failure detector offers every live member as a link, even one that it reaches only through others. A direct
     /// message to such a member would be dropped, and relayed only after its timeout.
-    func broadcastCommands(for node: borrowing MeshNode, isSparse: Bool) -> [MeshNode.Command] {
+    func broadcastCommands(for node: borrowing MeshNode, guests: [NodeID], isSparse: Bool) -> [MeshNode.Command] {
         // An overlay chooses its own links, and a custom transport may report none.
         guard node.hyparview == nil, !linked.isEmpty, let current = node.broadcast.map({ Set($0.links) }) else {
             return []
         }
-        var wanted = Set(linked)
+        var wanted = Set(linked + guests)
         node.swim?.forEachMember { id, status, _ in
             if !status.isLive {
                 wanted.remove(id)

@@ -11,6 +11,13 @@ extension Mesh {
         var guarded = configuration
         let slot = AmnesiaGuard.Slot()
         guarded.amnesiaGuard = slot
+        let room = configuration.room.map { RoomHost($0, transport.identity) }
+        guarded.roomHost = room
+        if room != nil {
+            // The tabs of a small room forward nothing, because each author reaches all the others.
+            guarded.channels.fanout = max(configuration.channels.fanout, RoomHost.fanout)
+            guarded.node.gossip?.fanout = max(configuration.node.gossip?.fanout ?? 0, RoomHost.fanout)
+        }
         let timeToLive = (configuration.node.broadcast ?? Broadcast.Settings()).timeToLive
         if configuration.overlay != nil {
             guarded.node.broadcast?.timeToLive = max(timeToLive, Overlay.Settings.broadcastTimeToLive)
@@ -20,6 +27,7 @@ extension Mesh {
                 throw .configuration("the id of the node must match its key: \(transport.identity.publicKey.id)")
             }
             var transport = transport
+            transport.room = room
             transport.overlay = configuration.overlay.map { .init(settings: $0, plainTimeToLive: timeToLive) }
             if let folder = configuration.folder {
                 transport.history = try IncarnationHistory(

@@ -36,10 +36,16 @@ extension Mesh {
         ///
         /// It needs ``Mesh/init(_:over:)``.
         public var overlay: OverlaySettings?
+        /// Links the node with browser tabs and other nodes by WebRTC; `nil`, the default, loads no library for it.
+        ///
+        /// It needs ``Mesh/init(_:over:)``.
+        public var room: WebRTCRoom.Settings?
         /// The node's problems; each ``Mesh`` puts its own registry into its copy of the configuration.
         var problems: ProblemRegistry = ProblemRegistry()
         /// Set by the initializer for TCP.
         var amnesiaGuard: AmnesiaGuard.Slot?
+        /// Set by that initializer too, if there is a ``room``.
+        var roomHost: RoomHost?
 
         /// Creates the default configuration, with Raft, failure detection, the gossip state and messaging.
         ///
@@ -87,6 +93,9 @@ extension Mesh {
             if let error = overlay?.machineSettings.validationError { throw .configuration(error) }
             guard overlay == nil || amnesiaGuard != nil else {
                 throw .configuration("an overlay needs the TCP transport; create the node with Mesh(_:over:)")
+            }
+            guard room == nil || roomHost != nil else {
+                throw .configuration("a room needs the TCP transport; create the node with Mesh(_:over:)")
             }
             if let problem = node.validationErrors.first { throw .configuration(problem.text) }
         }

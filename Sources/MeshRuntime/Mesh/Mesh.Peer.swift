@@ -36,6 +36,8 @@ extension Mesh {
         public let failedAttempts: Int
         /// Why the last link or attempt ended; `nil` while there is a link.
         public let lastFailure: String?
+        /// Whether the link runs through the node's ``Mesh/room``, because TCP does not reach the peer.
+        public let usesWebRTC: Bool
         /// Whether the peer's release has closed channels; `nil` without a link over TCP.
         let supportsClosedChannels: Bool?
     }
@@ -75,7 +77,7 @@ extension NodeInspection {
                 metadata: node.swim?.metadata(of: id), latency: connection?.latency,
                 lastSeen: [peers.lastSeen[id], connection?.lastSeen].compactMap { $0 }.max(), lastSync: lastSyncs[id],
                 failedAttempts: connection?.failedAttempts ?? 0, lastFailure: connection?.lastFailure,
-                supportsClosedChannels: connection?.supportsClosedChannels)
+                usesWebRTC: connection?.usesWebRTC == true, supportsClosedChannels: connection?.supportsClosedChannels)
         }
     }
 }

@@ -66,6 +66,7 @@ public final class Mesh: Sendable {
         self.drive = { mesh, started in
             do throws(MeshError) {
                 try mesh.configuration.check()
+                try mesh.configuration.roomHost?.prepare()
                 guard let folder = mesh.configuration.folder else {
                     let restart = try mesh.makeRestart()
                     let node = restart.makeNode(MeshNode.Stable(), at: SystemClock.now)
@@ -284,7 +285,10 @@ extension Mesh {
         restart.amnesiaGuard = configuration.amnesiaGuard?.take(reportingTo: problems)
         let notifier = Notifier(events: events, notices: noticeHub, problems: problems)
         let handler = RequestHandler(configuration, notifier, SecureInbox(services, mailbox))
-        var loop = NodeLoop(driver, transport, mailbox, handler, configuration.logging, restart, channels, services)
+        let (alarm, guests) = (transport.alarm, GuestTable(configuration.roomHost, id: id))
+        var loop = NodeLoop(
+            driver, transport, mailbox, handler, configuration.logging, restart, channels, services, guests)
+        configuration.roomHost?.open(for: self, waking: alarm)
         started(nil)
         let failure = loop.run()
         restart.recorder?.end(at: SystemClock.now)

@@ -23,6 +23,8 @@ final class Link {
     let session: TLSSession
     let startTime: Instant
     var phase: Phase
+    /// Whether the socket is the end of a ``Tunnel``, so that ``remote`` is no address.
+    var isTunnel: Bool = false
     /// The key that the peer has proved it owns.
     var key: PublicKey?
     /// A random number that identifies the peer's incarnation.

@@ -74,7 +74,9 @@ extension TCPTransport {
         overlay?.changed.append(id)
         // An overlay closes the connections that it has only tried out.
         let isFailure = overlay == nil || closeReason.refusal != .unneeded
-        if isFailure, peer.link == nil || peer.link === link { peer.lastFailure = closeReason.text }
+        // A refusal through a tunnel says more than the TCP attempts that fail beside it.
+        let isTelling = link.isTunnel || peer.nextTunnel == nil || peer.refusal == nil
+        if isFailure, isTelling, peer.link == nil || peer.link === link { peer.lastFailure = closeReason.text }
         // Only a peer that may revoke this node can make it stop.
         if case .refused(.revoked) = closeReason, link.key == peer.contact.key, mayRevoke(peer.contact.key) {
             events.append(.shutOut(by: id))
@@ -84,13 +86,15 @@ extension TCPTransport {
         #if MUTANTS
         if RuntimeMutant.failedDialKept.isEnabled, peer.dial === link { return }
         #endif
+        if peer.dial === link || link.isTunnel && link.isInitiator, peer.link == nil,
+            let reason = closeReason.refusal, reason.isPermanent, peer.refusal != reason
+        {
+            peer.refusal = reason
+            events.append(.refused(id, reason))
+        }
         if peer.dial === link {
             peer.dial = nil
-            if peer.link == nil, let reason = closeReason.refusal, reason.isPermanent, peer.refusal != reason {
-                peer.refusal = reason
-                events.append(.refused(id, reason))
-            }
-            if peer.link == nil { retryLater(peer, at: now) }
+            if peer.lacksTCPLink { retryLater(peer, at: now) }
         }
         guard peer.link === link else { return }
         peer.link = nil
@@ -136,7 +140,7 @@ extension TCPTransport {
         }
         next = min(next, resolveSuccessors(at: now, into: &events))
         var dialCount = handshakes.count { $0.isInitiator }
-        for peer in peers.values where peer.link == nil && peer.dial == nil && peer.contact.address != nil {
+        for peer in peers.values where peer.lacksTCPLink && peer.dial == nil && peer.contact.address != nil {
             if suspension.contains(peer.contact.key.id) { continue }
             if let overlay {
                 guard overlay.wantsConnection(to: peer.contact.key.id) else { continue }
@@ -155,6 +159,7 @@ extension TCPTransport {
             }
             if peer.dial == nil { next = min(next, peer.nextDial) }
         }
+        next = min(next, dialTunnels(at: now))
         if !suspension.isTotal { next = min(next, searchMembers(at: now, dialCount: dialCount)) }
         // These attempts may have set an earlier time.
         nextCheck = min(nextCheck, next)

@@ -41,7 +41,7 @@ extension TCPTransport {
         nextCheck = min(nextCheck, now + .milliseconds(100))
     }
 
-    private mutating func add(
+    mutating func add(
         _ descriptor: Int32, remote: SocketAddress, isInitiator: Bool, target: PublicKey?, at now: Instant
     ) -> Link {
         generation &+= 1
@@ -206,7 +206,7 @@ extension TCPTransport {
         }
         guard !suspension.contains(key.id) else { return disconnect(link, .suspended, at: now, into: &events) }
         guard let peer = peers[key.id], admits(link, hello, as: peer, at: now, into: &events) else { return }
-        updateAddress(key.id, hello, seenAt: link.remote)
+        if !link.isTunnel || !hello.host.isEmpty { updateAddress(key.id, hello, seenAt: link.remote) }
         link.instance = hello.instance
         link.wireVersion = min(hello.wireVersion, wireVersion)
         link.hasHistory = hello.starts != nil
@@ -215,7 +215,11 @@ extension TCPTransport {
             // side.
             let isDialedByLargerID = link.isInitiator == (identity.publicKey.id > key.id)
             let isNewer = other.isInitiator == link.isInitiator || other.instance != link.instance
-            guard isDialedByLargerID || isNewer else { return disconnect(link, .duplicate, at: now, into: &events) }
+            // Before all that, they prefer TCP to a tunnel.
+            let areAlike = link.isTunnel == other.isTunnel || other.instance != link.instance
+            guard areAlike ? isDialedByLargerID || isNewer : other.isTunnel else {
+                return disconnect(link, .duplicate, at: now, into: &events)
+            }
             // A connected peer stays connected, over the new link.
             peer.link = link
             relinked.insert(key.id)
@@ -236,7 +240,7 @@ extension TCPTransport {
         sendTrust(to: link, hello)
         peer.pendingMessages.drain(&link.outgoing)
         markDirty(link)
-        openDatagrams(link, port: hello.datagramPort == 0 ? nil : hello.datagramPort)
+        openDatagrams(link, port: hello.datagramPort == 0 || link.isTunnel ? nil : hello.datagramPort)
         handshakes.removeAll { $0 === link }
         if peer.dial === link { peer.dial = nil }
         peer.failures = 0

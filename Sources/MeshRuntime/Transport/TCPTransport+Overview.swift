@@ -33,7 +33,7 @@ extension TCPTransport {
             lastFailure: state == .connected ? nil : peer.lastFailure,
             supportsClosedChannels: peer.link.map {
                 TrustFlags(rawValue: $0.trustFlags).contains(.supportsClosedChannels)
-            })
+            }, usesWebRTC: peer.link?.isTunnel == true)
     }
 
     /// Closes the suspended links and refuses new ones, and at once dials the peers that are no longer suspended.

@@ -98,6 +98,8 @@ extension TCPTransport {
         public var limits = Limits()
         /// Set from the node's configuration.
         var overlay: OverlayHost.Configuration?
+        /// Set from the node's configuration.
+        var room: RoomHost?
 
         public init(identity: Identity, listen: Address? = nil, peers: [Contact] = []) {
             self.identity = identity

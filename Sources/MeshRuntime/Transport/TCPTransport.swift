@@ -91,6 +91,8 @@ public struct TCPTransport: ~Copyable, Transport {
     var buffer = [UInt8](repeating: 0, count: 16 << 10)
     /// Chooses the links, and routes the frames for other peers; `nil` if every pair of nodes is linked.
     var overlay: OverlayHost?
+    /// Provides tunnels to the members that TCP does not reach; `nil` without WebRTC.
+    let room: RoomHost?
 
     /// The connection state of a trusted node.
     final class Peer {
@@ -100,6 +102,8 @@ public struct TCPTransport: ~Copyable, Transport {
         var dial: Link?
         var failures = 0
         var nextDial: Instant
+        /// When to start a tunnel; `nil` unless the peer is in the room and has no link.
+        var nextTunnel: Instant?
         /// The resolved addresses; empty before the first resolution.
         var endpoints: [SocketAddress] = []
         var isLookedUp = false
@@ -118,6 +122,9 @@ public struct TCPTransport: ~Copyable, Transport {
             self.contact = contact
             self.nextDial = nextDial
         }
+
+        /// Whether to dial, which continues while the link runs through a tunnel, because TCP is cheaper.
+        var lacksTCPLink: Bool { link?.isTunnel != false }
 
         /// Forces another resolution, because the name may have a new address.
         func clearEndpoints() {
@@ -176,6 +183,7 @@ public struct TCPTransport: ~Copyable, Transport {
         limits = configuration.limits
         self.context = context
         resolver = Resolver(alarm, names: configuration.names)
+        room = configuration.room
         token = configuration.token
         isOpen = configuration.isOpen
         configured = Set(configuration.peers.filter { $0.address != nil }.map(\.key.id))
@@ -314,6 +322,7 @@ public struct TCPTransport: ~Copyable, Transport {
                 alarm.reset()
                 takeResolverAnswers(at: now, into: &events)
                 takeNeighbours(into: &events)
+                acceptTunnels(at: now)
                 isSignaled = true
             case Self.listenerTag: accept(at: now, into: &events)
             case Self.datagramTag: readDatagrams(at: now, into: &events)

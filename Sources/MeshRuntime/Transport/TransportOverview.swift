@@ -12,6 +12,7 @@ public struct TransportOverview: Sendable {
         let lastFailure: String?
         /// `nil` without a link.
         let supportsClosedChannels: Bool?
+        var usesWebRTC: Bool = false
     }
 
     /// The connections to all trusted peers.

@@ -53,7 +53,7 @@ enum ModuleGraph {
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": [
             "MeshCore", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault", "MeshDriver", "MeshHTTP", "CLinux",
-            "COpenSSL", "MeshPortable",
+            "COpenSSL", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshWebSocket", "MeshWebRTC",
         ],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],

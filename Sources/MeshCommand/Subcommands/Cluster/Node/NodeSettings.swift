@@ -27,6 +27,7 @@ struct NodeSettings: Sendable {
     var token: JoinToken?
     var region = ""
     var overlay: OverlayOptions = OverlayOptions()
+    var room: RoomOptions = RoomOptions()
     var electionTimeout = Mesh.Configuration.raft.electionTimeoutMin
     var requestTimeout = Interval.seconds(10)
     /// The file in which all inputs are recorded.
@@ -53,7 +54,7 @@ struct NodeSetting: Sendable {
     var option: Option { Option(name: "--\(name)", value: value, summary: summary) }
 
     static let all: [NodeSetting] =
-        general + OverlayOptions.definitions + FailureDetectionSettings.definitions + channels
+        general + OverlayOptions.definitions + FailureDetectionSettings.definitions + channels + RoomOptions.definitions
 
     private static let general: [NodeSetting] = [
         NodeSetting(
@@ -214,6 +215,7 @@ extension NodeSettings {
         }
         try failureDetection.check()
         try overlay.check()
+        try room.check()
     }
 
     private mutating func readFile(_ path: String) throws {
@@ -221,7 +223,9 @@ extension NodeSettings {
         let lines = String(decoding: try Files.bytes(path), as: UTF8.self).split(
             separator: "\n", omittingEmptySubsequences: false)
         for (index, line) in lines.enumerated() {
-            let text = line.prefix { $0 != "#" }.trimmingPrefix { $0 == " " }
+            // A room's link has a "#" of its own, so only one after a space starts a comment there.
+            let marker: String = line.split(separator: " ").first == "room" ? " #" : "#"
+            let text = line[..<(line.firstRange(of: marker)?.lowerBound ?? line.endIndex)].trimmingPrefix { $0 == " " }
             let parts = text.split(separator: " ", maxSplits: 1)
             guard let name = parts.first else { continue }
             let source = "\(path), line \(index + 1)"
@@ -293,6 +297,7 @@ extension NodeSettings {
         configuration.storage.segmentBytes = segmentBytes ?? Self.segmentBytes(onDiskOf: folder.path)
         if !levels.isEmpty { configuration.logging = Mesh.Logging(levels, write: NodeLog.writer(isJSON: isJSON)) }
         configuration.overlay = overlay.settings(region: region)
+        configuration.room = room.settings
         configuration.channels = channels
         configuration.checkpoints = checkpoints
         configuration.node.swim = failureDetection.swim

@@ -1,0 +1,130 @@
+import MeshCore
+import MeshRoom
+
+/// The guests of a node's loop, and the routes of the frames for them.
+///
+/// A guest reaches the DHT and the vault of the other members through its gateway, the node that is in its room. Those
+/// members need not be in the room themselves.
+struct GuestTable {
+    /// The first byte of a frame between a gateway and another member; a direction and the guest's id follow.
+    private static let marker: UInt8 = UInt8(ascii: "G")
+    private static let fromGuest: UInt8 = 0, toGuest: UInt8 = 1
+    private static let gatewayLimit: Int = 4_096
+
+    let host: RoomHost?
+    private(set) var guests: [NodeID: Guest] = [:]
+    /// The other members of the cluster, as the guests know them.
+    private(set) var members: Set<NodeID> = []
+    private let id: NodeID
+    /// The members through which the guests of other nodes have last sent.
+    private var gateways: [NodeID: NodeID] = [:]
+    /// What the guests were last told.
+    private var announcement: Room.Frame?
+    private var leader: NodeID?
+    private var nextMembersCheck: Instant = .zero
+
+    init(_ host: RoomHost?, id: NodeID) {
+        self.host = host
+        self.id = id
+    }
+
+    func contains(_ peer: NodeID) -> Bool { !guests.isEmpty && guests[peer] != nil }
+
+    mutating func add(_ guest: Guest) {
+        guests[guest.key.id] = guest
+        if let announcement { host?.send(announcement, to: guest.key.id) }
+        nextMembersCheck = .zero
+    }
+
+    mutating func remove(_ peer: NodeID) -> Bool { guests.removeValue(forKey: peer) != nil }
+
+    /// The guests that take part in gossip and broadcasts.
+    var messaging: [NodeID] { guests.compactMap { $0.value.hasMessages ? $0.key : nil } }
+
+    /// Tells the room when the leader has changed; returns whether ``announce(members:)`` is due.
+    mutating func needsAnnouncement(leader new: NodeID?, at now: Instant) -> Bool {
+        if exchange(&leader, with: new) != new { host?.post(.network(.leader(new))) }
+        guard !guests.isEmpty, nextMembersCheck <= now else { return false }
+        nextMembersCheck = now + .seconds(1)
+        return true
+    }
+
+    /// Tells the guests when the other members have changed.
+    mutating func announce(members others: [PublicKey]) {
+        guard let host else { return }
+        members = Set(others.map(\.id))
+        let keys = (others + [host.identity.publicKey]).sorted { $0.id < $1.id }
+        let frame = Room.Frame(.members, Bytes(keys.flatMap(\.bytes)))
+        guard exchange(&announcement, with: frame) != frame else { return }
+        for guest in guests.keys { host.send(frame, to: guest) }
+    }
+
+    // MARK: - Sending
+
+    func send(_ message: MeshNode.Message, to guest: NodeID) {
+        var body: [UInt8] = []
+        LinkFrame.appendContent(message, to: &body)
+        host?.send(Room.Frame(.message, Bytes(body)), to: guest)
+    }
+
+    /// Sends an envelope that is for a guest of this node; returns any other as the transport must send it.
+    func route(_ envelope: ChannelEnvelope) -> ChannelEnvelope? {
+        guard !guests.isEmpty || !gateways.isEmpty else { return envelope }
+        let (peer, isOfService) = (envelope.peer, envelope.content.first == ServiceHost.frameMarker)
+        guard contains(peer) else {
+            guard isOfService, let gateway = gateways[peer] else { return envelope }
+            return Self.wrapped(envelope.content.dropFirst(), Self.toGuest, guest: peer, to: gateway)
+        }
+        if isOfService {
+            send(service: envelope.content.dropFirst(), from: id, to: peer)
+        } else {
+            host?.send(Room.Frame(.custom, Bytes(envelope.content)), to: peer)
+        }
+        return nil
+    }
+
+    /// Returns the envelope that takes a guest's message for a service to another member.
+    static func forwarding(_ content: [UInt8], of guest: NodeID, to member: NodeID) -> ChannelEnvelope {
+        wrapped(content[...], fromGuest, guest: guest, to: member)
+    }
+
+    private static func wrapped(
+        _ content: ArraySlice<UInt8>, _ direction: UInt8, guest: NodeID, to member: NodeID
+    ) -> ChannelEnvelope {
+        var writer = WireWriter(appendingTo: [marker, direction])
+        writer.fixed64(guest.rawValue)
+        return ChannelEnvelope(writer.take() + content, member)
+    }
+
+    private func send(service content: ArraySlice<UInt8>, from member: NodeID, to guest: NodeID) {
+        var writer = WireWriter()
+        writer.fixed64(member.rawValue)
+        host?.send(Room.Frame(.service, Bytes(writer.take() + content)), to: guest)
+    }
+
+    // MARK: - Receiving
+
+    /// Passes the replies of other members on to this node's guests, and unwraps what their guests have sent.
+    mutating func unwrap(_ arrived: inout [(content: [UInt8], from: NodeID)], isMember: (NodeID) -> Bool) {
+        guard arrived.contains(where: { $0.content.first == Self.marker }) else { return }
+        arrived = arrived.compactMap { content, member in
+            guard content.first == Self.marker else { return (content, member) }
+            var reader = WireReader(Bytes(content, in: 1..<content.count))
+            guard let direction = try? reader.byte(), let number = try? reader.fixed64(), number != 0 else {
+                return nil
+            }
+            let (guest, rest) = (NodeID(number), reader.rest().slice)
+            if direction == Self.toGuest, contains(guest) { send(service: rest, from: member, to: guest) }
+            // A member must not speak in the name of another.
+            guard direction == Self.fromGuest, gateways[guest] != nil || guest != id && !isMember(guest) else {
+                return nil
+            }
+            if gateways.count >= Self.gatewayLimit { gateways = [:] }
+            gateways[guest] = member
+            return ([ServiceHost.frameMarker] + rest, guest)
+        }
+    }
+
+    /// Stops treating a node as another member's guest, because it has a link of its own.
+    mutating func forgetGateway(of peer: NodeID) { gateways[peer] = nil }
+}

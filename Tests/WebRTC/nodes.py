@@ -1,0 +1,63 @@
+"""Real nodes and hubs in a temporary folder."""
+
+import json
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from processes import TIMEOUT, Process, program, until
+
+
+class NodeTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.nodes = {}
+
+    def mesh(self, *words, status=0, **options):
+        """Runs a command, checks its exit status and returns its output."""
+        result = subprocess.run(
+            [program("mesh"), *words],
+            cwd=self.folder,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=TIMEOUT,
+            **options,
+        )
+        if status is not None:
+            self.assertEqual(result.returncode, status, f"mesh {' '.join(words)[:200]}: {result.stdout}{self.logs()}")
+        return result.stdout.strip()
+
+    def logs(self):
+        return "".join(f"\n{name}: {line}" for name, node in self.nodes.items() for line in node.lines[-25:])
+
+    def hub(self, *options, host="127.0.0.1", prefix=()):
+        """Starts a hub, and returns it with its link."""
+        address = f"{host}:3000"
+        hub = Process(self, *prefix, program("mesh-hub"), "--listen", address, "--url", f"http://{address}", *options)
+        return hub, next(word for word in hub.line("#room=").split() if "#room=" in word)
+
+    def start(self, name, *options, prefix=()):
+        command = [*prefix, program("mesh"), "node", "run", name, "--segment", "65536", "--log", "transport=info"]
+        self.nodes[name] = Process(self, *command, *options, cwd=self.folder)
+        self.nodes[name].line(" runs in ")
+
+    def transports(self, name):
+        """How a node is linked with each of its members."""
+        peers = json.loads(self.mesh("peers", name, "--json"))["peers"]
+        return sorted(peer.get("transport", "tcp") for peer in peers if peer["connection"] == "connected")
+
+    def eventually(self, condition):
+        return until(condition, self.logs, pause=0.2)
+
+    def doctor(self, name, part):
+        """Waits until the doctor's findings contain a text, and returns them."""
+        said = []
+
+        def ask():
+            said[:] = [self.mesh("doctor", name, status=None)]
+            return part in said[0]
+
+        until(ask, lambda: f"{part}: {said[0]}{self.logs()}", pause=0.5)
+        return said[0]
