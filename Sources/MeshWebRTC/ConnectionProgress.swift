@@ -25,6 +25,9 @@ package struct ConnectionProgress: Hashable, Sendable {
         guard !remoteCandidates.isEmpty else { return "the peer sent no address; its network may block UDP" }
         let found = "no route between \(Self.summary(localCandidates)) here and \(Self.summary(remoteCandidates)) there"
         func has(_ kind: Candidate.Kind) -> Bool { localCandidates.contains { $0.kind == kind } }
+        if has(.relayed), remoteCandidates.contains(where: { $0.kind == .relayed }) {
+            return found + "; the TURN server does not relay, so check its log, its firewall and its denied peers"
+        }
         if has(.relayed) { return found + "; the peer cannot reach the TURN server, and may need one over TCP" }
         if let turn = servers.first(where: { $0.kind != .stun }) {
             return found + "; \(turn) gave no address, so it is unreachable or refuses the credentials"

@@ -99,7 +99,6 @@ export const tests = {
                 entries,
             );
         };
-        await mesh("channel", "join", "a", "doc");
         await append("first");
         await converge();
         await hub.kill();

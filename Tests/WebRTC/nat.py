@@ -46,7 +46,8 @@ class Namespace:
         """Joins this namespace, as NETWORK.2, to its gateway, NETWORK.1."""
         self.run(f"ip link add {name} type veth peer name {gateway_name} netns {gateway.pid}")
         for side, interface, number in ((gateway, gateway_name, 1), (self, name, 2)):
-            side.run(f"ip link set {interface} addrgenmode none up; ip address add {network}.{number}/24 dev {interface}")
+            side.run(f"ip link set {interface} addrgenmode none up")
+            side.run(f"ip address add {network}.{number}/24 dev {interface}")
         self.run(f"ip route replace default via {network}.1")
 
 
@@ -63,6 +64,8 @@ class NATTests(NodeTest):
             router.connect("wan", public, self.internet, f"port{index}")
             host.connect("eth0", private, router, "lan")
             router.run("nft -f -", input=RULES.format(**kind))
+        # Packets for private addresses must vanish: coturn ends an allocation when it cannot send one.
+        self.internet.run("ip route add default via 203.0.113.254")
         self.addCleanup(here.run, "ip link delete eth0")
         options = f"""-n --listening-ip {SERVER} --listening-ip {SECOND_SERVER} --relay-ip {SERVER} --no-tls --no-dtls
             --no-cli --lt-cred-mech --user user:secret --realm test --log-file stdout --relay-threads 1

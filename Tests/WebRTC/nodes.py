@@ -32,10 +32,10 @@ class NodeTest(unittest.TestCase):
     def logs(self):
         return "".join(f"\n{name}: {line}" for name, node in self.nodes.items() for line in node.lines[-25:])
 
-    def hub(self, *options, host="127.0.0.1", prefix=()):
+    def hub(self, *options, host="127.0.0.1", scheme="http", prefix=()):
         """Starts a hub, and returns it with its link."""
-        address = f"{host}:3000"
-        hub = Process(self, *prefix, program("mesh-hub"), "--listen", address, "--url", f"http://{address}", *options)
+        command = [*prefix, program("mesh-hub"), "--listen", f"{host}:3000", "--url", f"{scheme}://{host}:3000"]
+        hub = Process(self, *command, *options, cwd=self.folder)
         return hub, next(word for word in hub.line("#room=").split() if "#room=" in word)
 
     def start(self, name, *options, prefix=()):

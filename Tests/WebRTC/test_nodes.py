@@ -4,9 +4,11 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 
 from nodes import NodeTest
+from processes import TIMEOUT
 
 LINK = "http://127.0.0.1:3000/#room=test&secret=" + "5" * 64
 MANUAL = ("--room", LINK, "--signalling", "manual")
@@ -68,6 +70,26 @@ class LinkTests(NodeTest):
         self.mesh("keys", "a", "--revoke", self.mesh("keys", "b"))
         self.nodes["b"].line("no longer a member")
 
+    def test_nodes_link_through_a_hub_with_tls_and_again_after_a_stop_a_crash_and_a_pause(self):
+        request = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=hub -addext subjectAltName=IP:127.0.0.1"
+        files = "-keyout key.pem -out hub.pem"
+        subprocess.run(f"{request} {files}".split(), cwd=self.folder, check=True, capture_output=True)
+        _, link = self.hub("--certificate", "hub.pem", "--key", "key.pem", scheme="https")
+        room = ("--room", link, "--hub-authority", "hub.pem")
+        self.mesh("init", "a", "b")
+        self.start("a", *room)
+        self.start("b", "--room", link)
+        self.doctor("b", "certificate")
+        for end in (signal.SIGTERM, signal.SIGTERM, signal.SIGKILL):
+            self.nodes["b"].process.send_signal(end)
+            self.assertEqual(self.nodes["b"].process.wait(TIMEOUT), 0 if end == signal.SIGTERM else -end)
+            self.start("b", *room)
+            self.eventually(lambda: self.transports("b") == ["webrtc"])
+        self.mesh("pause", "b")
+        self.eventually(lambda: self.transports("a") == [])
+        self.mesh("resume", "b")
+        self.mesh("propose", "b", "put", "colour", "blue")
+
     def test_an_offer_and_an_answer_link_two_nodes_without_a_hub(self):
         self.mesh("init", "a", "b")
         self.start("a", *MANUAL, "--webrtc-ports", "50000-50009")
@@ -105,7 +127,16 @@ class SettingsTests(NodeTest):
         self.assertIn("libssl", maps)
         self.assertIsNone(re.search("libnice|libusrsctp|libglib", maps))
         self.assertIn("in no room", self.mesh("invite", "a", status=2))
-        self.assertEqual([finding["good"] for finding in json.loads(self.mesh("doctor", "a", "--json"))["findings"]], [True])
+        findings = json.loads(self.mesh("doctor", "a", "--json"))["findings"]
+        self.assertEqual([finding["good"] for finding in findings], [True])
+
+    def test_the_doctor_explains_a_missing_tcp_link(self):
+        self.mesh("init", "b", "c")
+        self.start("b")
+        self.doctor("b", "nothing listens at its address")
+        self.mesh("doctor", "b", status=1)
+        self.start("c")
+        self.doctor("b", ": TCP")
 
     def test_a_missing_library_names_its_package(self):
         said = self.mesh("node", "run", "a", "--room", LINK, status=2, env={**os.environ, "MESH_LIBNICE": "/missing"})

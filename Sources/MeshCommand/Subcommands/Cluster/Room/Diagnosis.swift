@@ -67,11 +67,11 @@ struct Diagnosis {
             address.isEmpty && failure == nil
             ? "its address is unknown, and it has not connected; name it in \"peers\", or use \"discover\""
             : "no link" + (address.isEmpty ? "" : " to \(Bytes(address))") + ": \(failure ?? "no answer yet"); "
-                + (remedy ?? "a firewall or a NAT may be in the way, or its host is down")
+                + (remedy ?? "check that it runs, and that no firewall or NAT is in the way")
         if let reason = entry(of: id, in: "failures")?["reason"]?.displayText {
             text += ". WebRTC: \(reason)"
         } else if room != nil, path == nil {
-            text += ". WebRTC: it is not in the room; give it a link from \"mesh invite --role member\""
+            text += ". WebRTC: it is not in the room; if it runs, give it a link from \"mesh invite --role member\""
         }
         add(false, id, text)
     }
