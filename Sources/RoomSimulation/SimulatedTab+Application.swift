@@ -143,7 +143,9 @@ extension SimulatedTab {
             call("dht.put", [.field("key", value), .field("value", value)], then: .announce(token, to: receiver))
         case .vault:
             call("vault.put", [.field("name", value), .field("value", value)], then: .grant(token, to: receiver))
-        case .media: adapters.changeTracks()
+        case .media:
+            adapters.changeTracks()
+            if settings.defect == .hidesTracks { adapters.items = [] }
         }
         if kind == .dht || kind == .vault { outputs.append(.sent(number, to: receiver)) }
     }

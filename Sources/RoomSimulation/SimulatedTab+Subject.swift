@@ -26,6 +26,7 @@ extension SimulatedTab: Subject {
     enum Defect: Int, Sendable {
         case acceptsAnySignature = 1
         case readersMayWrite, losesRecords, everyTabCreatesRaft, passesNeverExpire
+        case repeatsMessages, offersOutOfTurn, hidesTracks
     }
 
     /// The settings of the `room` protocol in a scenario.

@@ -143,6 +143,10 @@ package struct SimulatedTab: StateMachine {
     }
 
     private mutating func perform(_ item: CBOR, at now: Instant, _ outbox: inout Effects) {
+        if settings.defect == .offersOutOfTurn, item[at: 0].isWord("rtc.linked") {
+            _ = adapters.perform(.item("rtc.offer", [item[at: 1]]))
+        }
+        if settings.defect == .repeatsMessages, item[at: 1].isWord("message") { handle(item) }
         guard !adapters.perform(item) else { return }
         let bits = random.bits(.simulatedAnswer, answerCount)
         guard var answer = SimulatedKeys(key: settings.key(of: id)).answer(item, entropy: bits) else {

@@ -13,6 +13,7 @@ enum HubProgram {
             return Console.print("mesh-hub does the work of \"mesh hub\", see \"mesh hub --help\"")
         }
         do throws(SocketError) {
+            if words.first == "replay" { exit(try TabReplay.run(Array(words.dropFirst()))) }
             let options = try HubOptions(words)
             let listener = try Listener(host: options.host, port: options.port)
             let origin = options.url ?? origin(for: options, port: listener.port)

@@ -93,6 +93,9 @@ struct RoomScenarioTests {
             ("readers 1  defect 2", "broadcast 100%", "", "rights"),
             ("defect 3", "edit 100%", "timeline\n  at 3500ms  crash all for 100ms", "convergence"),
             ("visitors 1  defect 5", "edit 100%", "", "connected"),
+            ("defect 6", "broadcast 100%", "", "messages"),
+            ("defect 7", "media 100%", "", "offers"),
+            ("defect 8", "media 100%", "", "media"),
             ("blocked-pairs 100", "edit 100%", "", "connected"),
         ])
     func defects(settings: String, mix: String, rest: String, property: String) throws {
@@ -104,7 +107,7 @@ struct RoomScenarioTests {
     func undelivered() throws {
         let result = try report(
             tabs: 2, seconds: 23, settings: "blocked-pairs 100", mix: "send 100%", expect: ["always room-delivery"])
-        #expect(result.verdict != .held)
+        #expect(result.violation?.property.description == "room-delivery")
     }
 
     @Test("Two Raft groups in one room are not linearizable")

@@ -48,14 +48,17 @@ extension Room.Network {
     }
 
     /// The reachable peers that the topology links this node with: all, or those 2^k places away in order of id.
+    ///
+    /// Those places shift as a room grows, so a node with enough links wants only its two nearest peers.
     private var chosenPeers: [NodeID] {
         var ring = reachable
         guard ring.count >= settings.fullMeshLimit else { return ring }
         ring.insertInOrder(id)
         let place = ring.firstIndex(of: id) ?? 0
+        let hasEnough = links.count >= 2 * (Int.bitWidth - 1 - ring.count.leadingZeroBitCount)
         return ring.indices.filter { index in
-            let distance = abs(index - place)
-            return min(distance, ring.count - distance).nonzeroBitCount == 1
+            let distance = min(abs(index - place), ring.count - abs(index - place))
+            return hasEnough ? distance == 1 : distance.nonzeroBitCount == 1
         }.map { ring[$0] }
     }
 

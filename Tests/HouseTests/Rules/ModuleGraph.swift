@@ -39,7 +39,7 @@ enum ModuleGraph {
         "MeshHub": ["MeshCore", "MeshCryptography", "MeshSignalling"],
         "mesh-hub": [
             "MeshCore", "MeshCryptography", "MeshSignalling", "MeshHub", "MeshHTTP", "MeshWebSocket", "CLinux",
-            "COpenSSL",
+            "COpenSSL", "MeshTab",
         ],
         "MeshTab": [
             "MeshCore", "MeshCryptography", "MeshDriver", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshDHT",
