@@ -18,10 +18,11 @@ extension Tab {
         }
 
         /// The size at which a recording stops growing; it still replays up to there.
-        package static var byteLimit: Int { 64 << 20 }
+        package static var byteLimit: Int { 30 << 20 }
         private static var signature: Bytes { "mesh tab 1" }
 
         private var writer: WireWriter
+        private var isFull: Bool = false
 
         init(hasServices: Bool) {
             writer = WireWriter(appendingTo: Self.signature.storage)
@@ -31,7 +32,8 @@ extension Tab {
         var bytes: Bytes { Bytes(writer.bytes) }
 
         mutating func add(_ input: [UInt8], output: [UInt8]) {
-            guard writer.bytes.count < Self.byteLimit else { return }
+            if writer.bytes.count + input.count > Self.byteLimit { isFull = true }
+            guard !isFull else { return }
             writer.bytes(Bytes(input))
             writer.fixed32(Checksum.crc32c(output))
         }
