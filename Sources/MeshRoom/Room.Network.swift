@@ -36,6 +36,7 @@ extension Room {
         var own: OwnAnnouncement = OwnAnnouncement()
         var lastRouted: UInt64 = 0
         var hasChanged: Bool = false
+        var hasNewRoutes: Bool = false
         /// The number of frames that had no route, or no room in a queue.
         package internal(set) var droppedFrames: Int = 0
 
@@ -86,6 +87,8 @@ extension Room {
             case .leader(let leader): announce(leader: leader, group: own.group)
             case .group(let group): announce(leader: own.leader, group: group)
             }
+            // A newcomer verifies a burst of announcements, and must know the size of the room before it dials.
+            if hasNewRoutes, jobs.entries.isEmpty, isRunning { dialDueTargets() }
             if hasChanged { outputs.append(.changed) }
             hasChanged = false
             defer { outputs = [] }

@@ -214,6 +214,9 @@ package struct RoomChecker: Checker {
             (Self.convergence, !stored.isEmpty, "no write was confirmed", "add \"edit\" to the workload's mix"),
             (Self.delivery, hasCalmMessage, "no message was sent in a calm period", "let the clients run for longer"),
         ]
-        return cases.first { $0.0 == property && !$0.1 }.map { UntestedReason(reason: $0.2, advice: $0.3) }
+        for (tested, isTested, reason, advice) in cases where tested == property && !isTested {
+            return UntestedReason(reason: reason, advice: advice)
+        }
+        return nil
     }
 }

@@ -46,7 +46,7 @@ struct NetworkTests {
     @Test("A large room makes few links, and every peer reaches every other")
     func largeRoom() {
         var room = TestRoom(count: 24)
-        for node in 1..<24 { room.post(.dial(TestRoom.key(node - 1)), to: node) }
+        for node in 1..<24 { room.link(node, node - 1) }
         room.advance(ticks: 12)
         #expect(room.nodes.allSatisfy { $0.peers.count == 23 })
         #expect(room.openedCount < 24 * 23 / 2 * 3 / 4)

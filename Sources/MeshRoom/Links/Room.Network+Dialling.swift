@@ -63,6 +63,7 @@ extension Room.Network {
     }
 
     mutating func dialDueTargets() {
+        hasNewRoutes = false
         let chosen = chosenPeers
         for peer in chosen where !links.contains(peer) {
             if let member = members[peer] { want(member.profile.pass.holder) }

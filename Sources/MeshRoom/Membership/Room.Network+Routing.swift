@@ -62,8 +62,7 @@ extension Room.Network {
             members[peer]?.nextHop = hops[peer]
             members[peer]?.seenTick = tick
         }
-        hasChanged = true
-        dialDueTargets()
+        (hasChanged, hasNewRoutes) = (true, true)
     }
 
     mutating func send(_ frame: Room.Frame, to peer: NodeID) {

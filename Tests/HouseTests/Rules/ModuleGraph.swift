@@ -4,7 +4,7 @@ enum ModuleGraph {
     static let pure: [String] = [
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
-        "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshTab", "RoomSimulation",
+        "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshDriver", "MeshTab", "RoomSimulation",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
