@@ -151,6 +151,12 @@ public struct VaultDocument: Sendable {
 
     /// Replaces the advice about closed channels, which would not provide the keys.
     private static func translated(_ error: MeshError) -> VaultError {
+        if case .configuration(let text) = error, text.hasSuffix("\"mesh channel create\"") {
+            return VaultError(
+                .unavailable,
+                "this node has the document's keys but not its entries, which no vault backup contains; if it has "
+                    + "lost its log, start another member; otherwise \"mesh vault create\" starts an empty document")
+        }
         guard error.isForbidden else { return VaultError(error) }
         return VaultError(
             .accessDenied,

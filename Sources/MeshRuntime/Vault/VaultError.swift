@@ -37,6 +37,14 @@ public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
         (self.reason, self.description, self.isDefinite) = (reason, description, isDefinite)
     }
 
+    /// This error as that of a listing, which asks all members instead of the replicas of one object.
+    var ofListing: VaultError {
+        let cause = Vault.Failure(.unavailable).description
+        guard description.hasPrefix(cause) else { return self }
+        return VaultError(
+            reason, "too many members are down to find every object" + String(description.dropFirst(cause.count)))
+    }
+
     init(_ error: MeshError) {
         let reason: Reason = error.isForbidden ? .accessDenied : error == .tooLarge ? .tooLarge : .unavailable
         self.init(reason, "\(error)", isDefinite: error.isDefinite)

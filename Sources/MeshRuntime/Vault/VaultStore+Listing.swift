@@ -90,7 +90,10 @@ extension VaultStore {
         of owner: PublicKey?, reading kind: Vault.Request.Kind,
         _ body: ((success: Vault.Success, info: Info)?) async throws(VaultError) -> Void
     ) async throws(VaultError) -> Bool {
-        let (found, outcome) = try await send(Vault.Request(.list, owner: owner.map { PeerKey($0) }))
+        let (found, outcome): (Vault.Success, Vault.Outcome)
+        do { (found, outcome) = try await send(Vault.Request(.list, owner: owner.map { PeerKey($0) })) } catch {
+            throw error.ofListing
+        }
         var isConfirmed = outcome.isConfirmed
         let width = kind == .describe ? 64 : 16
         for start in stride(from: 0, to: found.ids.count, by: width) {

@@ -41,6 +41,7 @@ struct VaultCommandTests {
         #expect(try vault("get b diary --owner a").output == long)
         #expect(try vault("search b fident").output.hasPrefix("diary\tshared\t104000\t"))
         #expect(try vault("backup a saved").status == 0)
+        #expect(try vault("backup a b/log/saved").error.contains("is in the log folder of a node"))
         #expect(try vault("revoke a diary b").status == 0 && vault("put a diary confidential-2").status == 0)
         #expect(try vault("get b diary --owner a").status == 2 && vault("list b").output.isEmpty)
         #expect(try vault("restore a saved").status == 1 && vault("get a diary").output == "confidential-2")
@@ -137,7 +138,12 @@ struct VaultCommandTests {
         #expect(try vault("read a plans").output == "confidential-1\nconfidential-2\n")
         #expect(try vault("grant a plans b --document").status == 0)
         #expect(try vault("read b plans --owner a").output == "confidential-1\nconfidential-2\n")
-        for name in nodes.names { nodes.kill(name) }
+        #expect(try vault("restore c saved --key a").error.contains("has only the keys of a document"))
+        #expect(try vault("read c plans").error.contains("mesh vault create"))
+        for name in ["b", "c"] { nodes.kill(name) }
+        let alone = try nodes.mesh("vault", "backup", "a", "other", "--force")
+        #expect(alone.error.contains("too many members are down") && !alone.error.contains("--force"), "\(alone.error)")
+        nodes.kill("a")
         #expect(files(containing: "confidential").isEmpty)
     }
 }

@@ -131,7 +131,7 @@ enum BackupSubcommand {
     }
 
     /// Refuses a file below the log folder of any node, which manages the files there and loses them together.
-    private static func checkIsOutsideLogs(_ path: String, of folder: NodeFolder) throws {
+    static func checkIsOutsideLogs(_ path: String, of folder: NodeFolder) throws {
         let ownLog = URL(fileURLWithPath: folder.logPath).resolvingSymlinksInPath().path
         // Links are resolved only in a path that exists.
         var parent = URL(fileURLWithPath: path).resolvingSymlinksInPath().deletingLastPathComponent()

@@ -74,7 +74,8 @@ struct VaultRequest {
             throw UsageError(
                 message,
                 hint: "start the missing nodes, or \"mesh remove\" those that are gone for good"
-                    + (isDocument ? "" : "; if no node's disk was emptied or set back, --force is safe"))
+                    + (isDocument || arguments.has("--force")
+                        ? "" : "; if no node's disk was emptied or set back, --force is safe"))
         case .unavailable where arguments.value("--space") == "frozen" && arguments.operands[0] == "put":
             throw UsageError(message, hint: "a frozen object can be written only while all its replicas are up")
         case _: throw UsageError(message)

@@ -6,6 +6,10 @@ import MeshRuntime
 extension VaultSubcommand {
     @Sendable static func backup(_ request: VaultRequest, _ client: inout ControlClient) throws -> ExitStatus {
         let path = request.name
+        if path != "-" { try BackupSubcommand.checkIsOutsideLogs(path, of: NodeFolder(request.arguments.operands[1])) }
+        guard path != "-" || !Platform.isTerminal(STDOUT_FILENO) else {
+            throw UsageError("a backup is binary, and standard output is a terminal", hint: "name a file")
+        }
         // The operands are easily swapped, and the file could be a node's key.
         if path != "-", Files.exists(path), !isBackup(path) {
             throw UsageError("\(path) exists and is not a vault backup", hint: "choose another name, or remove it")
@@ -19,9 +23,7 @@ extension VaultSubcommand {
                 status.show { _ in "\(bytes.count >> 20) MiB" }
             }
         } catch let failure as ControlClient.Failure {
-            throw UsageError(
-                "no backup was written: \(failure)",
-                hint: "start the nodes that are down; with --force, a majority of the replicas is enough")
+            throw UsageError("no backup was written: \(failure)", hint: advice(for: failure))
         }
         status.clear()
         let backup = try parse(bytes, from: path)
@@ -41,6 +43,15 @@ extension VaultSubcommand {
         let text = "saved \(count) object\(count == 1 ? "" : "s") to \(path); restoring needs this node's key"
         Terminal.print(request.isJSON ? "\(summary)" : text)
         return .success
+    }
+
+    /// What helps against the failure of a backup; `--force` does only if enough replicas have answered.
+    private static func advice(for failure: ControlClient.Failure) -> String? {
+        let advice = "start the missing nodes, or \"mesh remove\" those that are gone for good"
+        if failure.reason.contains("cannot rule out") {
+            return advice + "; if no node's disk was emptied or set back, --force is safe"
+        }
+        return failure.reason.contains("no answer from") ? advice : nil
     }
 
     /// Whether a file is empty or starts like a backup.
@@ -85,6 +96,11 @@ extension VaultSubcommand {
                 let result = ChannelSubcommand.line(object["result"])
                 Terminal.print(request.isJSON ? "\(object)" : "\(name)\t\(result)")
                 if result == "kept" { keptCount += 1 }
+                if result == "restored", name.hasPrefix("document/") {
+                    Terminal.error(
+                        "mesh: note: \(name) has only the keys of a document; its entries are in no vault backup"
+                            + (oldKey == nil ? ", but on its members" : ", and cannot move to another owner"))
+                }
                 for grant in object["missingGrants"]?.array ?? [] where result == "restored" {
                     Terminal.error(
                         "mesh: note: \(name) had the \(ChannelSubcommand.line(grant["role"])) "
