@@ -59,6 +59,7 @@ extension Mesh {
                 throw .configuration(reasons.joined(separator: "; also, ") + "; to leave anyway, add --force")
             }
             try await vault.handOver()
+            try await dht.handOver()
             return []
         } catch {
             cancelDeparture()
@@ -76,6 +77,7 @@ extension Mesh {
         do { try await vault.handOver() } catch {
             losses.append("the remaining nodes may lack some of its vault objects, or be unable to decrypt them")
         }
+        do { try await dht.handOver() } catch { losses.append("the remaining nodes may lack some of its DHT values") }
         guard !Task.isCancelled else { throw .cancelled }
         guard !losses.isEmpty else { return [] }
         problems.raiseUntilAcknowledged(
@@ -89,6 +91,7 @@ extension Mesh {
 
     private func cancelDeparture(mayHaveLeft: Bool = false) {
         mailbox.cancelDeparture()
+        dht.cancelHandOver()
         channels.post(.cancelDeparture)
         if !mayHaveLeft { _ = try? problems.acknowledge(.dataLeftBehind, includesInherited: false) }
     }

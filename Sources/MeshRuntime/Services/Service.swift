@@ -10,11 +10,15 @@ final class Service<Machine: ServiceMachine>: AnyService {
     /// How long after a disk failure the log is not opened again.
     private static var retryDelay: Interval { .seconds(5) }
 
+    /// Sees a message before the machine does, and returns whether to withhold it.
+    typealias Interceptor = @Sendable (Machine.Message, _ peer: NodeID) -> Bool
+
     /// The input that has accumulated since the last iteration of the loop.
     struct Inbox: Sendable {
         var frames: [(content: [UInt8], peer: NodeID)] = []
         var byteCount: Int = 0
         var commands: [Machine.Command] = []
+        var inspections: [Reply<Machine>] = []
         /// The other nodes, if they have changed.
         var members: [KeyedNode]?
     }
@@ -29,6 +33,7 @@ final class Service<Machine: ServiceMachine>: AnyService {
         var members: [KeyedNode]?
         var pending: [UInt64: Pending] = [:]
         var onEvent: (@Sendable (Machine.Output) -> Void)?
+        var interceptor: Interceptor?
         var lastRequest: UInt64 = 0
         var hasThread: Bool = false
         var isClosed: Bool = false
@@ -104,6 +109,32 @@ final class Service<Machine: ServiceMachine>: AnyService {
 
     /// Sets the function that gets every such output on the service's thread, without loss; it must not block.
     func onEvent(_ handler: @escaping @Sendable (Machine.Output) -> Void) { state.withLock { $0.onEvent = handler } }
+
+    /// Returns something about the machine, once it has handled the input that arrived before this call.
+    func inspect<Value: Sendable>(_ body: @escaping @Sendable (Machine) -> Value) async throws(MeshError) -> Value {
+        try await Mesh.awaitReply { (reply: @escaping Reply<Value>) in
+            let refusal = enqueue { state in
+                state.inbox.inspections.append { reply($0.map(body)) }
+                return nil
+            }
+            if let refusal { reply(.failure(refusal)) }
+        }
+    }
+
+    /// Sets the function that sees the messages of other nodes on the service's thread; it must not block.
+    func intercept(_ interceptor: Interceptor?) { state.withLock { $0.interceptor = interceptor } }
+
+    var interceptor: Interceptor? { state.withLock { $0.interceptor } }
+
+    /// The members that the machine was last given.
+    var members: [KeyedNode] { state.withLock { $0.members ?? [] } }
+
+    /// Returns the frame that carries a message to this service on another node.
+    func envelope(_ message: Machine.Message, to peer: NodeID) -> ChannelEnvelope {
+        var writer = WireWriter(appendingTo: [ServiceHost.frameMarker, definition.tag])
+        message.encode(into: &writer)
+        return ChannelEnvelope(writer.take(), peer)
+    }
 
     /// The number of events that slow readers have missed.
     var lostEventCount: UInt64 { outputs.lostCount }
@@ -193,11 +224,12 @@ final class Service<Machine: ServiceMachine>: AnyService {
                 .serviceFailed, subject: definition.name, "\(definition.name) has stopped: \(error)")
         }
         outputs.end()
-        let pending = state.withLock { state in
-            (state.hasThread, state.inbox) = (false, Inbox())
+        let (pending, inbox) = state.withLock { state in
+            state.hasThread = false
             state.failure = error.map { (.storage($0), SystemClock.now.elapsed + Self.retryDelay) }
-            return exchange(&state.pending, with: [:])
+            return (exchange(&state.pending, with: [:]), exchange(&state.inbox, with: Inbox()))
         }
+        for reply in inbox.inspections { reply(.failure(error.map { .storage($0) } ?? .notRunning)) }
         for request in pending.values { request.reply(.failure(error.map { .storage($0) } ?? .outcomeUnknown)) }
     }
 }

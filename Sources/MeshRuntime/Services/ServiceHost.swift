@@ -63,6 +63,11 @@ final class ServiceHost: Sendable {
         return service
     }
 
+    /// Returns a service only if it has a log, or has been used in the node's current run.
+    func existingService<Machine: ServiceMachine>(_ definition: ServiceDefinition<Machine>) -> Service<Machine>? {
+        state.withLock { $0.services[definition.tag] } as? Service<Machine>
+    }
+
     private func instance(of definition: any AnyServiceDefinition) -> (any AnyService)? {
         state.withLock { state in
             guard state.send != nil, state.identity != nil else { return nil }

@@ -28,15 +28,18 @@ enum ServiceLoop {
         var settings = service.host.configuration.storage
         settings.segmentBytes = min(settings.segmentBytes, 8 << 20)
         settings.snapshotAfterBytes = min(settings.snapshotAfterBytes, 16 << 20)
-        let damage: FileError
-        do throws(FileError) { return try LogDriver(opening: path, settings: settings) } catch { damage = error }
-        guard case .storage(_, .damaged) = damage, Machine.Stable.amnesia != nil else { throw damage }
+        let refusal: FileError
+        do throws(FileError) { return try LogDriver(opening: path, settings: settings) } catch { refusal = error }
+        // The log of a newer release is intact, and must stay so.
+        guard case .storage(_, let damage) = refusal, case .damaged = damage, !damage.isNewer,
+            Machine.Stable.amnesia != nil
+        else { throw refusal }
         let log = try LogDriver<Machine.Stable>(salvaging: path, settings: settings)
         let name = service.definition.name
         service.host.configuration.problems.raise(
             .serviceLogDamaged, subject: name, severity: .warning,
-            "the log of \(name) was damaged, and continues without the records after the damage; check the disk: "
-                + "\(damage)")
+            "the log of \(name) was damaged (\(path): \(damage)); it continues without the records after the damage, "
+                + "and the other replicas supply those that they have; check the disk")
         return log
     }
 
@@ -60,13 +63,16 @@ enum ServiceLoop {
                 if !exchange(&hasStarted, with: true) { driver.take(.restarted, at: now) }
                 if let command = Machine.command(members: members) { driver.take(.command(command), at: now) }
             }
+            let interceptor = service.interceptor
             for (frame, peer) in inbox.frames {
                 guard let message = decode(frame, from: peer, for: service) else { continue }
+                if interceptor?(message, peer) == true { continue }
                 driver.take(.receive(message, from: peer), at: now)
             }
             for command in inbox.commands { driver.take(.command(command), at: now) }
             // Release what needs no sync first. Answers of the provider may lead to further records.
             release(&driver, service, provider, connection)
+            for reply in inbox.inspections { reply(.success(driver.machine)) }
             repeat {
                 try driver.settle(at: SystemClock.now)
                 release(&driver, service, provider, connection)
@@ -106,10 +112,7 @@ enum ServiceLoop {
             switch effect {
             case .send(let message, to: let peer) where peer == connection.identity.publicKey.id:
                 driver.take(.receive(message, from: peer), at: SystemClock.now)
-            case .send(let message, to: let peer):
-                var writer = WireWriter(appendingTo: [ServiceHost.frameMarker, service.definition.tag])
-                message.encode(into: &writer)
-                envelopes.append(ChannelEnvelope(writer.take(), peer))
+            case .send(let message, to: let peer): envelopes.append(service.envelope(message, to: peer))
             case .output(let output):
                 guard let request = Machine.cryptographyRequest(in: output) else {
                     service.deliver(output)

@@ -16,9 +16,9 @@ enum LeaveSubcommand {
             again. To stop a node temporarily, terminate its process instead.
             The node refuses to leave, and keeps running, unless a majority of the remaining voters is up. Otherwise
             they could not commit anything, not even the admission of another node.
-            It also refuses unless other nodes confirm that they have stored its gossip state, its channels and its
-            vault objects, and while one of its channels is damaged or its log has diverged. It must own no private
-            vault object.
+            It also refuses unless other nodes confirm that they have stored its gossip state, its channels, its DHT
+            values and its vault objects, and while one of its channels is damaged or its log has diverged. It must own
+            no private vault object.
             With --force it still hands over what it can, and prints what it leaves behind; the other nodes then warn.
             """,
         exitStatuses: [

@@ -49,6 +49,24 @@ struct DHTCommandTests {
         #expect(query.status == 1 && query.error.contains("no answer from"), "\(query.error)")
     }
 
+    @Test("A node that leaves hands over the values of which it has the only copy")
+    func leaving() throws {
+        let nodes = try NodeProcesses(["a", "b", "c"])
+        for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
+        let keys = (0..<12).map { "key\($0)" }
+        // With twelve keys, it is unlikely that the node that stays is the replica of all.
+        for key in keys {
+            let put = try nodes.mesh("dht", "put", "a", key, "v", "--replicas", "1", "--timeout", "60s")
+            #expect(put.status == 0, "\(put.error)")
+        }
+        for (name, voterCount) in [("c", 2), ("b", 1)] {
+            #expect(try nodes.eventually { try nodes.mesh("leave", name).status == 0 })
+            #expect(nodes.hasVoters(voterCount, at: "a"))
+        }
+        let lost = try keys.first { try nodes.mesh("dht", "get", "a", $0, "--timeout", "20s").output != "v" }
+        #expect(lost == nil)
+    }
+
     @Test("Clusters that trust each other keep their own tables and vaults, and can still seal messages")
     func separateClusters() throws {
         let nodes = try NodeProcesses([])
