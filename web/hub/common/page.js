@@ -153,7 +153,8 @@ const names = new Map();
  */
 export function nameOf(room, id) {
     const name = id === room.id ? room.name : room.peer(id)?.name;
-    if (name) names.set(id, shorten(name, 24));
+    // A peer without a name of its own goes by its id.
+    if (name && name !== id) names.set(id, shorten(name, 24));
     return names.get(id) ?? shorten(id, 8);
 }
 
