@@ -61,3 +61,16 @@ class NodeTest(unittest.TestCase):
 
         until(ask, lambda: f"{part}: {said[0]}{self.logs()}", pause=0.5)
         return said[0]
+
+
+class NoTCPTest(NodeTest):
+    def setUp(self):
+        super().setUp()
+        # Only the hub is reachable by TCP.
+        rules = "table inet test { chain input { type filter hook input priority 0; "
+        rules += "tcp flags == syn tcp dport != 3000 reject with tcp reset; }; }"
+        subprocess.run(["nft", rules], check=True)
+        self.addCleanup(self.allow_tcp)
+
+    def allow_tcp(self):
+        subprocess.run(["nft", "flush ruleset"], check=True)

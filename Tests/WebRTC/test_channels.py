@@ -61,11 +61,14 @@ def fingerprint(description):
 
 
 class AiortcTests(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        # The debug mode that unittest enables is slow, and warns about every wait for a process.
+        asyncio.get_running_loop().set_debug(False)
+
     async def connect(self, role, alter=lambda description: description):
         # Without the empty list, aiortc would use a public STUN server.
         self.peer = RTCPeerConnection(RTCConfiguration(iceServers=[]))
         self.addAsyncCleanup(self.peer.close)
-        asyncio.get_running_loop().set_debug(False)
         self.channels = [
             self.peer.createDataChannel("", negotiated=True, id=0),
             self.peer.createDataChannel("", negotiated=True, id=1, ordered=False, maxRetransmits=0),

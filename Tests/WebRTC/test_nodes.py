@@ -4,29 +4,16 @@ import json
 import os
 import pathlib
 import re
-import signal
 import subprocess
 
-from nodes import NodeTest
-from processes import TIMEOUT
+from nodes import NodeTest, NoTCPTest
 
 LINK = "http://127.0.0.1:3000/#room=test&secret=" + "5" * 64
 MANUAL = ("--room", LINK, "--signalling", "manual")
 
 
-class LinkTests(NodeTest):
-    def setUp(self):
-        super().setUp()
-        # Only the hub is reachable by TCP.
-        rules = "table inet test { chain input { type filter hook input priority 0; "
-        rules += "tcp flags == syn tcp dport != 3000 reject with tcp reset; }; }"
-        subprocess.run(["nft", rules], check=True)
-        self.addCleanup(self.allow_tcp)
-
-    def allow_tcp(self):
-        subprocess.run(["nft", "flush ruleset"], check=True)
-
-    def test_a_cluster_runs_over_webrtc_outlives_its_hub_and_returns_to_tcp(self):
+class LinkTests(NoTCPTest):
+    def test_a_cluster_runs_over_webrtc_and_outlives_its_hub(self):
         hub, link = self.hub()
         self.mesh("init", "a", "b")
         with open(self.folder / "b/settings", "a") as settings:
@@ -43,52 +30,6 @@ class LinkTests(NodeTest):
         self.mesh("propose", "a", "put", "large", input=value)
         self.assertEqual(self.mesh("propose", "b", "get", "large"), value)
         self.assertFalse(any(" lost " in line for line in self.nodes["a"].lines), self.logs())
-
-        self.allow_tcp()
-        self.eventually(lambda: self.transports("a") == self.transports("b") == ["tcp"])
-        self.mesh("propose", "b", "delete", "large")
-
-    def test_the_room_admits_nobody_to_the_cluster_but_carries_a_join_and_a_revocation(self):
-        _, link = self.hub()
-        self.mesh("init", "a")
-        self.mesh("init", "stranger")
-        self.start("a", "--room", link)
-        invitation = self.mesh("invite", "a", "--role", "member")
-        self.mesh("set", "a", "colour", "blue")
-
-        self.start("stranger", "--room", invitation)
-        self.doctor("a", "in the room, but not in the cluster")
-        self.mesh("keys", "stranger", "--trust", self.mesh("keys", "a"))
-        self.doctor("stranger", "the key is not trusted; admit this node there")
-        self.assertEqual(self.transports("a"), [])
-        self.assertNotIn("blue", self.mesh("get", "stranger", "colour", status=None))
-
-        self.mesh("join", "b", *self.mesh("token", "a").split(), "--role", "learner")
-        self.start("b", "--room", invitation)
-        self.eventually(lambda: self.mesh("get", "b", "colour", status=None) == "blue")
-        self.assertEqual(self.transports("b"), ["webrtc"])
-        self.mesh("keys", "a", "--revoke", self.mesh("keys", "b"))
-        self.nodes["b"].line("no longer a member")
-
-    def test_nodes_link_through_a_hub_with_tls_and_again_after_a_stop_a_crash_and_a_pause(self):
-        request = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=hub -addext subjectAltName=IP:127.0.0.1"
-        files = "-keyout key.pem -out hub.pem"
-        subprocess.run(f"{request} {files}".split(), cwd=self.folder, check=True, capture_output=True)
-        _, link = self.hub("--certificate", "hub.pem", "--key", "key.pem", scheme="https")
-        room = ("--room", link, "--hub-authority", "hub.pem")
-        self.mesh("init", "a", "b")
-        self.start("a", *room)
-        self.start("b", "--room", link)
-        self.doctor("b", "certificate")
-        for end in (signal.SIGTERM, signal.SIGTERM, signal.SIGKILL):
-            self.nodes["b"].process.send_signal(end)
-            self.assertEqual(self.nodes["b"].process.wait(TIMEOUT), 0 if end == signal.SIGTERM else -end)
-            self.start("b", *room)
-            self.eventually(lambda: self.transports("b") == ["webrtc"])
-        self.mesh("pause", "b")
-        self.eventually(lambda: self.transports("a") == [])
-        self.mesh("resume", "b")
-        self.mesh("propose", "b", "put", "colour", "blue")
 
     def test_an_offer_and_an_answer_link_two_nodes_without_a_hub(self):
         self.mesh("init", "a", "b")

@@ -105,7 +105,7 @@ final class RoomLoop {
                 guard !connection.progress.isOpen else { continue }
                 step(.connection(number, .closed(detail: "a new offer has replaced this one")))
             }
-            status.failures[Room.id(of: key)] = nil
+            (status.failures[Room.id(of: key)], hasNewStatus) = (nil, true)
             step(.dial(key))
         case .tunnel(let peer, let socket):
             let tunnel = Tunnel(to: peer, number: .random(in: .min ... .max), socket: socket)

@@ -16,7 +16,7 @@ enum SignalSubcommand {
             """,
         exitStatuses: [
             .success: "the signal was printed, or the nodes are linked",
-            .failure: "the nodes did not link within 15 s",
+            .failure: "the nodes refused each other, or did not link within 15 s",
             .usage: "invalid arguments, or the node is not running or does not signal manually",
         ],
         examples: [
@@ -42,16 +42,17 @@ enum SignalSubcommand {
             return .success
         }
         let peer = StatusTable.cell(answer["peer"])
-        for _ in 0..<150 {
-            let peers = try JSON(parsing: try client.expect("GET", "/room"))["peers"]?.array ?? []
-            if let path = peers.first(where: { $0["id"]?.string == peer })?["path"]?.string, path != "forwarded" {
+        var reason: String?
+        for _ in 0..<150 where reason == nil {
+            let room = try JSON(parsing: try client.expect("GET", "/room"))
+            func entry(in list: String) -> JSON? { room[list]?.array?.first { $0["id"]?.string == peer } }
+            if let path = entry(in: "peers")?["path"]?.string, path != "forwarded" {
                 Terminal.print("linked with \(peer): \(path)")
                 return .success
             }
+            reason = entry(in: "failures")?["reason"]?.displayText
             try await Task.sleep(for: .milliseconds(100))
         }
-        let failures = try JSON(parsing: try client.expect("GET", "/room"))["failures"]?.array ?? []
-        let reason = failures.first { $0["id"]?.string == peer }?["reason"]?.displayText
         Terminal.error(
             "mesh: no link with \(peer): " + (reason ?? "there is no route, or the answer is to an earlier offer"))
         return .failure
