@@ -111,7 +111,7 @@ async function measure(subject, count, result) {
 function summary(values) {
     const sorted = [...values].sort((first, second) => first - second);
     const at = (share) => sorted[Math.floor((sorted.length - 1) * share)]?.toFixed(1);
-    return `median ${at(0.5)} ms, 95th percentile ${at(0.95)} ms, worst ${at(1)} ms`;
+    return `best ${at(0)} ms, median ${at(0.5)} ms, 95th percentile ${at(0.95)} ms, worst ${at(1)} ms`;
 }
 
 const { values } = parseArgs({
