@@ -74,6 +74,7 @@ async function measure(subject, count, result) {
         ways = await tab.run(joinInPage(subject, address));
         if (index > 0)
             result.links.push((await settle(() => tab.run(() => window.firstLink), Boolean, PATIENCE)) ?? Infinity);
+        process.stderr.write(`${index + 1} `);
         await sleep(500);
     }
     await settle(
@@ -82,6 +83,7 @@ async function measure(subject, count, result) {
         QUIET,
     );
     for (const way of ways) {
+        process.stderr.write(`${way} `);
         for (let number = 0; number < MESSAGES; number++) {
             await tabs[number % count].run(
                 (way, number) => {
@@ -104,6 +106,7 @@ async function measure(subject, count, result) {
         result.ways[way].due += due;
         result.ways[way].delays.push(...delays);
     }
+    console.error();
     await browser.close();
     await close();
 }
