@@ -99,15 +99,16 @@ extension SharedDatabase {
     /// What is added to the ID of a column to store the origin of its reference in a lost row.
     private static let originOffset: Int = 1 << 20
 
-    /// Returns a value of a lost row, which is negated if it would refer to a row that has taken its parent's id.
+    /// Returns a value of a lost row, or a placeholder if it would refer to a row that has taken its parent's id.
     private func restorable(_ value: SQLValue, origin: SQLValue?, _ field: TableLayout.Field) throws(TablesError)
         -> SQLValue
     {
-        guard let origin, let id = value.referencedID?.integer, id > 0, let parent = field.idSource.flatMap(table),
+        guard let origin, let id = value.referencedID?.integer, let parent = field.idSource.flatMap(table),
+            let column = parent.layout?.definition.keyNames.first,
             let holder = try shownRow([.integer(id)], of: parent),
             try holder.id.parts(count: 1).origins != [origin.unsigned]
         else { return value }
-        return value.referring(to: .integer(-id))
+        return value.referring(to: try placeholder(for: id, in: parent.name, column: column))
     }
 
     /// Decodes values that are stored with their column IDs.

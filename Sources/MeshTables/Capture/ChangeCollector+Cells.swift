@@ -110,6 +110,9 @@ extension ChangeCollector {
         let tag = state.insertion?.tag ?? 0
         var entry = try entry(value, field)
         entry.provenance.source = state.source(of: field.id)
+        if entry.provenance.source > .zero {
+            entry.provenance.seen = state[field.id].reduce(entry.provenance.source) { max($0, $1.provenance.seen) }
+        }
         if case .integer(let new) = value {
             let hasBase = state.winner(.value, field.id)?.value.integer != nil
             if field.rule == .counter, old == .null || hasBase && old.integer != nil {

@@ -117,6 +117,21 @@ extension ChangeCollector {
         field.idSource.flatMap { touched[$0]?[[value.referencedID ?? value]]?.origin } != nil
     }
 
+    /// Whether a value is an id that concurrent changes have left without a row.
+    func isMissingID(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> Bool {
+        guard let parent = field.idSource.flatMap(database.table), let id = value.referencedID else { return false }
+        return try database.isMissingID(id, of: parent)
+    }
+
+    /// Whether a row was only updated, and has such an id in its key.
+    func isOrphan(_ touch: TouchedRows.Touch, _ layout: TableLayout) throws(TablesError) -> Bool {
+        guard !layout.hasAutomaticIDs, touch.insertion == nil, !touch.wasDeleted else { return false }
+        for (index, value) in zip(layout.key, touch.key) where try isMissingID(value, in: layout.fields[index]) {
+            return true
+        }
+        return false
+    }
+
     /// The result is the same before and after the row itself is collected.
     private func sharedID(
         _ number: SQLValue, _ touch: TouchedRows.Touch?, _ shown: Row?, _ table: Table

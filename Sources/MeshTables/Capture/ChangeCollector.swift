@@ -157,7 +157,9 @@ final class ChangeCollector {
         let (id, isNew) = try identity(of: touch, shown, table, layout)
         var predecessor = predecessor
         if let shown {
-            guard isNew, shown.id != id else { return try update(shown, to: values, layout, predecessor: predecessor) }
+            guard isNew, shown.id != id, try !isOrphan(touch, layout) else {
+                return try update(shown, to: values, layout, predecessor: predecessor)
+            }
             try delete(shown)
             // Only the parent in its key has changed, so the row stays in the tables of other computers.
             if touch.insertion == nil, !touch.wasDeleted { predecessor = shown.id }
@@ -272,6 +274,7 @@ final class ChangeCollector {
         let isConcurrent = isKnown && (row.state.isAlive || isPreexisting)
         try write(entries, to: row, predecessor: predecessor)
         if isConcurrent { database.transaction.markChanged(row) }
+        if layout.hasAutomaticIDs { try database.noteTakenID(values[layout.key[0]], of: row.table) }
         if isPreexisting { try database.deleteIfDeletedBefore(row) }
         try database.save(row)
     }
@@ -295,7 +298,7 @@ final class ChangeCollector {
                 if migration?.convertedColumns.contains(field.id) == true {
                     try settleType(of: new, field, row, &entries)
                 }
-                guard isReusedID(new, in: field) else { continue }
+                guard isReusedID(new, in: field), try !isMissingID(new, in: field) else { continue }
                 let tag = row.state.winner(.value, field.id)?.tag
                 if try sharedID(new, in: field).origin != tag { try addWrite(of: new, field, row, to: &entries) }
             } else if migration?.convertedColumns.contains(field.id) == true, let old,

@@ -150,9 +150,20 @@ extension SharedDatabase {
                     try connection.evaluate(default: child.index(of: name).flatMap { child.columns[$0].defaultValue }))
             }
         case .none:
+            guard old.count == 1, let id = old[0].integer, let origin = change.origin, parentIndices == change.table.key
+            else { return [] }
+            guard isTaken else {
+                guard let parent = sharedTable(named: key.parent) else { return [] }
+                for found in rows {
+                    let values = Array(found[..<child.columns.count])
+                    if let shared, try !isConcerned(values, of: shared, by: change, key, isTaken: false) { continue }
+                    try noteMissingID(old[0], origin: origin, of: parent, isShared: shared != nil)
+                    break
+                }
+                return []
+            }
             // The id now belongs to a row that the child's author did not mean, and which must not adopt it.
-            guard isTaken, old.count == 1, let id = old[0].integer, id > 0 else { return [] }
-            reference = [.integer(-id)]
+            reference = [try placeholder(for: id, in: key.parent, column: key.parentColumns[0])]
         }
         guard reference != old else { return [] }
         var actions: [Action] = []
@@ -225,6 +236,7 @@ extension SharedDatabase {
                 for (action, reason) in refused {
                     let name = "the row \(action.locator.listed) of \(child.name)"
                     notify("\(name) could not follow \(key.parent): \(reason)")
+                    if action.cause.new == nil { try listRefusal(of: action, reason, key, shared) }
                     guard let parent = action.cause.row, action.cause.new != nil else { continue }
                     let old = action.cause.table.key.map { action.cause.old[$0] }.listed
                     try recordConflict(parent, explanation: "\(name) still refers to \(old): \(reason)")
@@ -234,6 +246,24 @@ extension SharedDatabase {
             pending = refused.map { $0.action }.reversed()
         }
         return caused
+    }
+
+    /// Lists a child that had to keep its reference to a deleted row, unless it is listed as an orphan.
+    @_optimize(none)
+    private func listRefusal(of action: Action, _ reason: String, _ key: ForeignKey, _ shared: Table?)
+        throws(TablesError)
+    {
+        let cause = action.cause
+        guard let origin = cause.origin, let parent = sharedTable(named: key.parent) else { return }
+        let id = cause.old[cause.table.key[0]]
+        guard let shared, let layout = shared.layout, try shownRow([id], of: parent) != nil else {
+            return try noteMissingID(id, origin: origin, of: parent, isShared: shared != nil)
+        }
+        guard let row = try shownRow(layout.key(of: action.values), of: shared) else { return }
+        let explanation = "its row of \(parent.name) is deleted, and it refers to another with the id \(id): \(reason)"
+        let query = "SELECT 1 FROM mesh_conflicts WHERE t = ? AND k = ? AND c = ?"
+        guard try !connection.hasRows(query, [shared.sqlID, row.id.value, SQLValue(explanation)]) else { return }
+        try recordConflict(row, explanation: explanation)
     }
 
     @_optimize(none)
@@ -260,12 +290,13 @@ extension SharedDatabase {
         if new == nil, let row = try shownRow(childKey, of: shared) {
             var shown = row.shown
             if action.cause.origin != nil, let id = shared.description.column(named: key.childColumns[0]),
-                let value = row[shown: id], let number = value.referencedID?.integer, number > 0,
+                let value = row[shown: id], let number = value.referencedID?.integer,
                 try connection.hasRows(
                     "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", [value])
             {
                 // Restoring the row must not give it to the parent that has taken the id.
-                shown[id] = value.referring(to: .integer(-number))
+                shown[id] = value.referring(
+                    to: try placeholder(for: number, in: key.parent, column: key.parentColumns[0]))
             }
             try recordLostRow(shown, row)
             // The conflicts of its cells end with the row.

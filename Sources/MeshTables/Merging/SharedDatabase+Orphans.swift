@@ -93,11 +93,19 @@ extension SharedDatabase {
         }
         let earlier = transaction.earlierProgress
         let context = earlier.includes(write.version) ? nil : row.remoteContext
-        guard write.tag != 0, try number(of: write.tag) != nil || hasReturned || context?.covers(earlier) == false,
-            let firstID = write.value.referencedID, let id = shown?.referencedID,
-            let parent = try shownRow([id], of: table),
-            case let meant = EncodedKey([firstID], origins: [write.tag]), parent.id != meant,
-            case let original = try self.row(meant, of: table), !original.wasDuplicate
+        guard try number(of: write.tag) != nil || hasReturned || context?.covers(earlier) == false,
+            let firstID = write.value.referencedID, let id = shown?.referencedID
+        else { return nil }
+        let meant = EncodedKey([firstID], origins: [write.tag])
+        guard let parent = try shownRow([id], of: table) else {
+            let isDeleted = try self.row(meant, of: table).state.has(.deletion, Entry.wholeRow)
+            if isDeleted || write.tag != 0 {
+                try noteMissingID(id, origin: write.tag, of: table, isShared: true)
+            }
+            return nil
+        }
+        guard write.tag != 0, parent.id != meant, case let original = try self.row(meant, of: table),
+            !original.wasDuplicate
         else { return nil }
         if hasReturned, !original.state.isAlive, try !parent.id.parts(count: 1).origins.isEmpty {
             return (parent, original)

@@ -11,7 +11,9 @@ extension SharedDatabase {
             try addRowsOfBehindTables()
             for table in tables { try KeyChange(from: table, in: self)?.forwardChanges() }
             try addParkedRows()
-            guard !transaction.changedRows.isEmpty || !transaction.formerNumbers.isEmpty else { return }
+            guard
+                !transaction.changedRows.isEmpty || !transaction.formerNumbers.isEmpty || !transaction.reusedIDs.isEmpty
+            else { return }
             try resolveNumberCollisions()
             try addChildrenOfRenumberedRows()
             try addParkedRows()
@@ -65,6 +67,7 @@ extension SharedDatabase {
         }
         changes += try mistakenParents(of: transaction.takeChangedRows { _ in true })
         changes += try missingParentsOfReturnedRows()
+        changes += try takeReusedIDs()
         try publish()
         // The triggers have noted the writes above, whereas the following ones are local changes.
         try connection.run("DELETE FROM mesh_notes")

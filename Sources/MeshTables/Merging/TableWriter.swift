@@ -225,11 +225,11 @@ final class TableWriter {
         let row = target.row
         do throws(TablesError) {
             if row.shownKey == nil {
-                if parked[row.id] != nil, let former = row[shown: table.key[0]] {
+                if parked[row.id] != nil, row[shown: table.key[0]] != .none {
                     try database.keepingChildren(of: table) { () throws(TablesError) in
                         try run(insertion, target.values)
                     }
-                    recordParking(target.values, id: former, isReturn: true)
+                    recordParking(of: row, target.values, isReturn: true)
                 } else {
                     try run(insertion, target.values)
                 }
@@ -314,8 +314,8 @@ final class TableWriter {
         }
         if let key = row.shownKey {
             try database.keepingChildren(of: table) { () throws(TablesError) in try run(deletion, key) }
-            recordParking(shownValues(of: row), id: key[0], isReturn: false)
-            // A row that was in the table keeps its id, by which its children are found when it returns.
+            recordParking(of: row, shownValues(of: row), isReturn: false)
+            // A row that was in the table keeps its id, which shows on its return that it may have children.
             (row.shownKey, row.shown) = (nil, [])
             row[shown: table.key[0]] = .some(key[0])
         }
@@ -349,21 +349,21 @@ final class TableWriter {
         if let values, change.isRenumbering { try recordArrival(of: row, values, isRenumbered: true) }
     }
 
-    /// Negates the references to a row while it is parked, because SQLite may give its id to another.
-    private func recordParking(_ values: [SQLValue], id: SQLValue, isReturn: Bool) {
-        guard isParent, layout.hasAutomaticIDs, let id = id.integer, id > 0 else { return }
-        var negated = values
-        negated[layout.key[0]] = .integer(-id)
+    /// Replaces the references to a row while it is parked, because SQLite may give its id to another.
+    private func recordParking(of row: Row, _ values: [SQLValue], isReturn: Bool) {
+        guard isParent, layout.hasAutomaticIDs else { return }
+        var absent = values
+        absent[layout.key[0]] = SharedDatabase.placeholder(forParked: row)
         var change = ParentChange(
-            layout.definition, old: isReturn ? negated : values, new: isReturn ? values : negated, context: nil)
-        (change.isRenumbering, change.isParking) = (true, true)
+            layout.definition, old: isReturn ? absent : values, new: isReturn ? values : absent, context: nil)
+        (change.isRenumbering, change.isParking, change.row) = (true, true, row)
         parentChanges.append(change)
     }
 
     private func recordArrival(of row: Row, _ values: [SQLValue], isRenumbered: Bool) throws(TablesError) {
-        guard isParent, layout.hasAutomaticIDs,
-            isRenumbered || row.remoteContext?.covers(database.transaction.earlierProgress) == false
-        else { return }
+        guard isParent, layout.hasAutomaticIDs else { return }
+        try database.noteTakenID(values[layout.key[0]], of: table)
+        guard isRenumbered || row.remoteContext?.covers(database.transaction.earlierProgress) == false else { return }
         var change = ParentChange(layout.definition, old: values, new: nil, context: row.remoteContext)
         (change.isArrival, change.isLocal) = (true, isRenumbered)
         change.origin = try row.id.parts(count: 1).origins.first ?? 0

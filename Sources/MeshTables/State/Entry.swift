@@ -96,6 +96,10 @@ struct Entry: Equatable {
     /// Whether this default value may be what a migration made of an edit that the winner of its cell has not seen.
     func mayBeEdit(unknownTo winner: Entry) -> Bool {
         guard winner.rank == .write else { return provenance.source > .zero }
+        // The migration may also have read a column that it has kept.
+        if provenance.source > .zero, winner.provenance.seen > .zero, provenance.seen > winner.provenance.seen {
+            return true
+        }
         return provenance.source > (winner.provenance.source > .zero ? winner.provenance.source : winner.version.stamp)
     }
 }

@@ -5,11 +5,11 @@ struct Provenance: Equatable {
     /// The timestamp that stands for no particular write.
     static var unknown: HybridLogicalClock.Stamp { HybridLogicalClock.Stamp(1) }
 
-    /// The latest write to any column; zero unless the value is the first of a new column.
+    /// The latest write to any column; zero unless the value is the first of a new column or replaces a computed one.
     var seen: HybridLogicalClock.Stamp = .zero
     /// The latest write to the columns that the migration dropped; zero if nothing suggests that it computed the value.
     ///
-    /// A later write of the cell keeps this timestamp.
+    /// A later write of the cell keeps both timestamps.
     var source: HybridLogicalClock.Stamp = .zero
 
     /// Whether another migration has converted a write that this one cannot have seen.

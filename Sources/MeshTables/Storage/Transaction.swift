@@ -49,6 +49,10 @@ final class Transaction {
     var touchedTables: Set<Int64> = []
     /// The rows that are no longer parked, whose parents may have been deleted meanwhile.
     var returnedRows: [Row] = []
+    /// The names of the settings for the ids to which orphans refer; `nil` until they are needed.
+    var missingIDs: Set<String>?
+    /// Those of the ids that rows have just taken.
+    var reusedIDs: [(table: Table, id: SQLValue)] = []
     /// The ids that renumbered rows had before.
     var formerNumbers: [(table: Table, number: SQLValue)] = []
     /// Whether any row was ever renumbered; `nil` until it is needed.

@@ -81,6 +81,20 @@ import Testing
         #expect(try lost(computers) == [["k", 0]])
     }
 
+    @Test func `An edit of a kept column that becomes the default is listed if a write beats it`() throws {
+        let computers = try computers()
+        try computers.commit("a", "UPDATE t SET price = 0 WHERE id = 'l'")
+        try computers.sync()
+        try computers.commit("a", Self.fill)
+        try computers.commit("b", "UPDATE t SET price = 0 WHERE id = 'k'")
+        try computers.sync()
+        try computers.run("a", "UPDATE t SET cents = 5 WHERE id < 'm'")
+        try computers.sync()
+        try computers.run("b", Self.fill)
+        try computers.expect(Self.cents, "5 5 300")
+        #expect(try lost(computers) == [["k", 0]])
+    }
+
     @Test func `An edit of a column that stays does not replace a generated value`() throws {
         let computers = try computers()
         for name in ["a", "b"] {

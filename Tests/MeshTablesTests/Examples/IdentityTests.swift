@@ -173,7 +173,7 @@ import Testing
         try computers.run("a", "DELETE FROM orders")
         if isLater { try computers["b"].apply(computers["a"].batches(after: computers["b"].progress)) }
         try computers.commit("a", "INSERT INTO orders (who) VALUES ('second')")
-        try computers.expect("SELECT * FROM orders, notes", "1|second|n|-1")
+        try computers.expect("SELECT * FROM orders, notes", "1|second|n|8000000000000001")
     }
 
     @Test func `A row that was deleted and changed is restored whole where it was deleted`() throws {
@@ -257,7 +257,8 @@ import Testing
         try computers.commit("b", "INSERT INTO c VALUES ('k', 1)")
         try computers.expect("SELECT count(*) FROM c", "0")
         // The first computer that has both changes runs the action.
-        #expect(try (computers["a"].conflicts + computers["b"].conflicts).map { $0.lost } == [["k", -1]])
+        #expect(
+            try (computers["a"].conflicts + computers["b"].conflicts).map { $0.lost } == [["k", 8_000_000_000_000_001]])
     }
 
     @Test func `A row that replaces one of an append-only table is listed`() throws {

@@ -1,0 +1,81 @@
+import MeshCore
+import MeshTables
+import Testing
+
+/// References to a row that is deleted or parked, and whose id another row takes.
+@Suite struct OrphanTests {
+    private static let parents: String = "SELECT t, name FROM p LEFT JOIN u ON u.id = p.u ORDER BY t"
+    private static let plain: String = "id INTEGER PRIMARY KEY, u INTEGER REFERENCES u, t, v"
+    private static let insertion: String = "INSERT INTO u (name) VALUES ('cy');"
+
+    private func computers(_ columns: String, shared: [SharedTable] = ["u", "p"]) throws -> Computers {
+        let computers = try Computers(
+            "CREATE TABLE u (id INTEGER PRIMARY KEY, name UNIQUE); CREATE TABLE p (\(columns))", shared)
+        try computers.run("a", "INSERT INTO u (name) VALUES ('ann'), ('bob'); INSERT INTO u VALUES (-2, 'bot')")
+        try computers.sync()
+        return computers
+    }
+
+    private func makeOrphan(_ computers: Computers) throws {
+        try computers.commit("a", "DELETE FROM u WHERE id = 2")
+        try computers.commit("b", "INSERT INTO p (u, t) VALUES (2, 'old')")
+    }
+
+    @Test(arguments: [plain, "u INTEGER REFERENCES u, t, v, PRIMARY KEY (u, t)"], ["a", "b"])
+    func `A later insertion does not become the parent of an orphan`(columns: String, name: String) throws {
+        for edit in ["", "UPDATE p SET v = 1;"] {
+            let computers = try computers(columns)
+            try makeOrphan(computers)
+            try computers.sync()
+            try computers.run(name, Self.insertion + edit + "INSERT INTO p (u, t) VALUES (2, 'new')")
+            try computers.expect(Self.parents, "new|cy old|")
+            #expect(try computers["a"].orphans.count == 1 && computers["b"].orphans.count == 1)
+        }
+    }
+
+    @Test func `Inserting the missing id on purpose gives an orphan a parent`() throws {
+        let computers = try computers(Self.plain)
+        try makeOrphan(computers)
+        try computers.sync()
+        try computers.run("b", "INSERT INTO u VALUES (2, 'robert')")
+        try computers.expect(Self.parents, "old|robert")
+    }
+
+    @Test(arguments: ["", ", CHECK (u >= 0)"])
+    func `An orphan gets an id that no row has`(check: String) throws {
+        let computers = try computers(Self.plain + check)
+        try makeOrphan(computers)
+        try computers.run("a", Self.insertion + "INSERT INTO u VALUES (8000000000000002, 'far')")
+        try computers.expect(Self.parents, "old|")
+    }
+
+    @Test(arguments: [false, true])
+    func `An orphan that a constraint keeps at its id is listed`(isLater: Bool) throws {
+        let computers = try computers(Self.plain + ", CHECK (u < 100)")
+        try makeOrphan(computers)
+        if isLater { try computers.sync() }
+        try computers.run("a", Self.insertion)
+        try computers.expect(Self.parents, "old|cy")
+        for name in ["a", "b"] { #expect(try computers[name].conflicts.map { $0.table } == ["p"]) }
+    }
+
+    @Test(arguments: ["a", "b"])
+    func `An unshared orphan whose id is reused is listed`(name: String) throws {
+        let computers = try computers(Self.plain, shared: ["u"])
+        try makeOrphan(computers)
+        try computers.sync()
+        try computers.run(name, Self.insertion)
+        try computers.sync()
+        #expect(try computers["b"].conflicts.map { $0.key } == [[2]] && computers["a"].conflicts.isEmpty)
+    }
+
+    @Test func `Parking leaves the references to a negative id alone`() throws {
+        let computers = try computers(Self.plain, shared: ["u"])
+        for name in ["a", "b"] { try computers.run(name, "INSERT INTO p (u, t) VALUES (2, 'x'), (-2, 'y')") }
+        try computers.commit("a", "UPDATE u SET name = 'z' WHERE id = 2")
+        try computers.commit("b", "UPDATE u SET name = 'z' WHERE id = 1")
+        try computers.expect(Self.parents, "x| y|bot")
+        try computers.run("a", "UPDATE u SET name = 'ann' WHERE id = 1")
+        try computers.expect(Self.parents, "x|z y|bot")
+    }
+}
