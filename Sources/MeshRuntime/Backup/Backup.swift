@@ -22,6 +22,10 @@ public struct Backup: Hashable, Sendable {
     public internal(set) var gaps: [String] = []
     /// The nodes with closed channels that ``node`` may not read, and that the backup therefore omits.
     public internal(set) var withholdingNodes: [NodeID] = []
+    /// A sentence for each other kind of data that a node has and no backup can contain, with what to do about it.
+    ///
+    /// These are withdrawn edits, and the copy of a closed channel from which ``node`` was removed.
+    public internal(set) var omissions: [String] = []
     /// The keys of the current and former members, which a restored cluster should revoke.
     public internal(set) var memberKeys: [PublicKey] = []
     /// The size of the file.
@@ -37,7 +41,7 @@ public struct Backup: Hashable, Sendable {
 
     /// Whether the backup certainly contains every write that was acknowledged before it began.
     ///
-    /// This does not cover the closed channels of ``withholdingNodes``.
+    /// This does not cover the closed channels of ``withholdingNodes``, or the ``omissions``.
     public var isComplete: Bool { gaps.isEmpty }
 
     /// Describes something that an earlier backup has and this one lacks; `nil` if the summaries show nothing.

@@ -42,7 +42,7 @@ package struct BackupContents {
         case .channel(let name): (channelName, channelRecords) = (name, [])
         case .channelRecord(let record): channelRecords.append(record)
         case .channelEnd: channels[channelName] = channelRecords
-        case .origin, .gap, .end, .withheld: break
+        case .origin, .gap, .end, .withheld, .omission: break
         }
     }
 

@@ -87,6 +87,23 @@ extension BackupItem {
         .gap("the large gossip value \(key) has arrived only in part, and cannot be read after a restore")
     }
 
+    /// The omission of the withdrawn edits that a node keeps; `name` is `nil` if the backup may not reveal it.
+    static func omission(withdrawnEditsOf node: NodeID, in name: Bytes?) -> BackupItem {
+        let channel = name.flatMap { ClosedChannelName(qualified: $0) }.map { "the \($0)" } ?? "a closed channel"
+        return .omission("\(node) may have the only copy of its withdrawn edits in \(channel); \(withdrawalRemedy)")
+    }
+
+    /// The omission of the copy that a node keeps of a closed channel from which it was removed.
+    static func omission(removedCopyOf name: Bytes, on node: NodeID) -> BackupItem {
+        let channel = ClosedChannelName(qualified: name)?.description ?? "channel \(name)"
+        return .omission(
+            "\(node) was removed from the \(channel); back that up through one of its members, which may lack the "
+                + "latest edits of \(node); \(withdrawalRemedy)")
+    }
+
+    private static let withdrawalRemedy: String =
+        "keep its folder: they return only if the creator makes it a writer again while it is in the cluster"
+
     /// The items of one channel.
     static func items(of name: Bytes, _ machine: Channel.Node, _ stable: Channel.Stable) -> [BackupItem] {
         let entryCount = machine.streams.reduce(0) { $0 + (machine.content(of: $1)?.log.entries.count ?? 0) }

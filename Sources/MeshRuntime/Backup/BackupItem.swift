@@ -19,6 +19,8 @@ enum BackupItem: Sendable {
     case end(storeKeyCount: Int?, gossipKeyCount: Int)
     /// A node with closed channels that the node that made the backup may not read; it may appear anywhere too.
     case withheld(by: NodeID)
+    /// Other data of a node that no backup can contain, and what to do about it; it may appear anywhere too.
+    case omission(String)
 }
 
 extension BackupItem: WireCodable {
@@ -67,6 +69,9 @@ extension BackupItem: WireCodable {
         case .withheld(let node):
             writer.byte(10)
             writer.node(node)
+        case .omission(let text):
+            writer.byte(11)
+            writer.block(Bytes(text))
         }
     }
 
@@ -97,6 +102,7 @@ extension BackupItem: WireCodable {
             let (hasStore, count) = (try reader.flag(), Int(try Self.number(&reader)))
             self = .end(storeKeyCount: hasStore ? count : nil, gossipKeyCount: Int(try Self.number(&reader)))
         case 10: self = .withheld(by: try reader.node())
+        case 11: self = .omission(reader.rest().description)
         case let tag: throw .unknownTag(UInt64(tag))
         }
         try reader.finish()
@@ -146,6 +152,7 @@ struct BackupSummarizer {
         case .channelEnd(let entryCount):
             guard let name = channel.take() else { throw .invalid("the end of a channel that has not begun") }
             summary.channels[name] = entryCount
+        case .omission(let text): summary.omissions.append(text)
         case .gap(let text): summary.gaps.append(text)
         case .withheld(let node): if !summary.withholdingNodes.contains(node) { summary.withholdingNodes.append(node) }
         case .end(let storeKeyCount, let gossipKeyCount):

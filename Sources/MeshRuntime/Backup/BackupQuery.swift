@@ -19,6 +19,8 @@ enum BackupQuery: Sendable {
         case withheldDamage
         /// The node warns that acknowledged writes or edits may be lost.
         case unacknowledgedLoss
+        /// The node may have the only copy of its withdrawn edits in a channel; `nil` if the asker may not read that.
+        case withdrawnEdits(Bytes?)
     }
 
     private static let bucketCount: Int = 4_096
@@ -49,6 +51,11 @@ enum BackupQuery: Sendable {
             if channels.contains(where: { $0.machine == nil && $0.readers?.contains(asker) == false }) {
                 try await emit(Holding.withheldDamage.bytes)
             }
+            let withdrawn = channels.filter(\.hasOnlyCopyOfWithdrawnEdits).map { channel -> Bytes? in
+                asker == mesh.id || channel.readers?.contains(asker) == true ? channel.name : nil
+            }
+            for case let name? in withdrawn { try await emit(Holding.withdrawnEdits(name).bytes) }
+            if withdrawn.contains(where: { $0 == nil }) { try await emit(Holding.withdrawnEdits(nil).bytes) }
             for channel in channels where channel.readers?.contains(asker) != false {
                 let holding = Holding.channel(
                     channel.name, heads: channel.machine?.heads,
@@ -130,6 +137,10 @@ extension BackupQuery.Holding {
         case .withheld: writer.byte(2)
         case .withheldDamage: writer.byte(3)
         case .unacknowledgedLoss: writer.byte(4)
+        case .withdrawnEdits(let name):
+            writer.byte(5)
+            writer.flag(name != nil)
+            if let name { writer.bytes(name) }
         }
         return Bytes(writer.take())
     }
@@ -147,6 +158,7 @@ extension BackupQuery.Holding {
         case 2: self = .withheld
         case 3: self = .withheldDamage
         case 4: self = .unacknowledgedLoss
+        case 5: self = .withdrawnEdits(try reader.flag() ? try BackupItem.channelName(&reader) : nil)
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }

@@ -10,6 +10,11 @@ package struct OfflineBackup {
     package static let gap: String =
         "it was made from the folder of a stopped node: writes that had not reached that node are missing"
 
+    /// What a message may promise of such a backup, after it has named a node's folder.
+    package static let advice: String =
+        "\"mesh backup --offline\" saves its store, gossip state and readable channels, but no withdrawn edits, "
+        + "closed channels from which it was removed, vault or DHT"
+
     /// - Parameter folder: The folder of the node's log.
     package init(_ folder: String, _ configuration: Mesh.Configuration, _ transport: TCPTransport.Configuration) {
         (self.folder, self.configuration, self.transport) = (folder, configuration, transport)
@@ -49,9 +54,24 @@ package struct OfflineBackup {
         let records = (try? MembershipFile(in: folder).read())?.latest[own.id]
         for channel in try ChannelFolder.all(below: folder) {
             for item in items(of: channel, mark: records?[channel.name]?.progress) { try await sink(item) }
+            if mayKeepWithdrawnEdits(in: channel.name) {
+                try await sink(.omission(withdrawnEditsOf: own.id, in: channel.name))
+            }
         }
         let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
         try await sink(.end(storeKeyCount: node.raft.flatMap(Self.storeKeyCount), gossipKeyCount: gossipKeyCount))
+    }
+
+    /// Whether the node keeps withdrawn edits of a channel, or has a file of such edits that cannot be read.
+    private func mayKeepWithdrawnEdits(in name: Bytes) -> Bool {
+        let (root, shortName) = ChannelDirectory.location(of: name, in: folder)
+        let path = ChannelDirectory.path(of: shortName, in: "\(root)/channel-states") + ".withdrawn"
+        do {
+            guard let content = try WholeFile.read(path) else { return false }
+            return try WithdrawnEdits.decoded(content, of: path)?.kept.isEmpty != true
+        } catch {
+            return true
+        }
     }
 
     /// - Parameter mark: How much of the channel the node has told its peers that it has.
@@ -59,7 +79,7 @@ package struct OfflineBackup {
         let name = channel.name
         do {
             let (machine, stable) = try channel.load(on: transport.identity.publicKey, configuration.storage)
-            guard !machine.hasRemoved(machine.id) else { return [.withheld(by: machine.id)] }
+            guard !machine.hasRemoved(machine.id) else { return [.omission(removedCopyOf: name, on: machine.id)] }
             let hasLoss =
                 channel.isRecovering || (channel.expectsRecords && stable.records.isEmpty)
                 || mark?.isReached(by: machine) == false

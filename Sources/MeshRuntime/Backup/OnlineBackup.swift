@@ -178,7 +178,13 @@ extension OnlineBackup {
         let stored = try await BackupQuery.stored(nil, of: mesh)
         let readers = Dictionary(uniqueKeysWithValues: stored.map { ($0.name, $0.readers ?? []) })
         for problem in stored.compactMap(\.syncProblem) { try await sink(.gap(problem)) }
+        for channel in stored where channel.machine?.hasRemoved(mesh.id) == true {
+            try await sink(.omission(removedCopyOf: channel.name, on: mesh.id))
+        }
         for survey in surveys {
+            for case .withdrawnEdits(let name) in survey.holdings ?? [] {
+                try await sink(.omission(withdrawnEditsOf: survey.node, in: name))
+            }
             for case .withheld in survey.holdings ?? [] { try await sink(.withheld(by: survey.node)) }
             for case .withheldDamage in survey.holdings ?? [] {
                 try await sink(.gap("\(survey.node) cannot read a closed channel: edits that only it has are missing"))

@@ -15,6 +15,8 @@ struct ChannelCensus: Sendable {
         case copies
         /// Asks for the version and revision of each record that the asker may not see, if the peer has its batches.
         case hiddenCopies
+        /// Asks the node itself to publish its progress, and for one item if it has the only copy of withdrawn edits.
+        case withdrawnEdits
     }
 
     /// The channels that have data on the node and on no other, in ascending order.
@@ -24,13 +26,21 @@ struct ChannelCensus: Sendable {
     /// The number of its closed channels with data that this node knows only under their encrypted names, and
     /// of which no peer has confirmed a copy.
     private(set) var unknownCount: Int = 0
+    /// Whether the node itself has answered; if not, only its earlier reports count, and old releases make none.
+    private(set) var hasAnswered: Bool = false
+    /// Whether it has answered that it may have the only copy of its withdrawn edits.
+    private(set) var hasWithdrawnEdits: Bool = false
 
     init(of node: NodeID, on mesh: Mesh) async throws(MeshError) {
         guard node != mesh.id else { return }
         let memberships = mesh.channels.memberships
-        var table = memberships.records(of: node, visibleTo: mesh.id)
-        let linked = try await mesh.inspect { $0.peers.reachable }.filter { $0 != node }
-        let answers = await Self.ask(.records, about: node, linked.map { ($0, []) }, on: mesh)
+        let earlier = memberships.records(of: node, visibleTo: mesh.id)
+        let linked: [(NodeID, [MembershipRecord])] = try await mesh.inspect { $0.peers.reachable }.map { ($0, []) }
+        async let ownAnswers = Self.ask(.withdrawnEdits, about: node, linked.filter { $0.0 == node }, on: mesh)
+        let answers = await Self.ask(.records, about: node, linked.filter { $0.0 != node }, on: mesh)
+        let ownAnswer: [Bytes]? = await ownAnswers[node]
+        (hasAnswered, hasWithdrawnEdits) = (ownAnswer != nil, ownAnswer?.isEmpty == false)
+        var table = earlier.merging(memberships.records(of: node, visibleTo: mesh.id)) { $1 }
         for item in answers.values.joined() {
             var reader = WireReader(item)
             for record in (try? MembershipRecord.decode(from: &reader))?.records ?? []
@@ -149,6 +159,9 @@ struct ChannelCensus: Sendable {
             }
         case .copies:
             for name in await channels(reaching: records, of: node, for: asker, on: mesh) { try await emit(name) }
+        case .withdrawnEdits:
+            let stored = try await BackupQuery.stored(nil, of: mesh)
+            if stored.contains(where: \.hasOnlyCopyOfWithdrawnEdits) { try await emit(Bytes("1")) }
         case .hiddenCopies:
             let visible = mesh.channels.memberships.records(of: node, visibleTo: asker)
             let hidden = mesh.channels.memberships.records(of: node, visibleTo: mesh.id).values.filter {

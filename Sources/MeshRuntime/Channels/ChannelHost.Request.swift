@@ -15,6 +15,8 @@ extension ChannelHost {
         case list(Reply<[Bytes]>)
         case healthOfAll(Reply<[SharedChannel.Health]>)
         case syncAll(with: NodeID?, Reply<Mesh.ChannelSyncReport>)
+        /// Asks why a read of a channel may lack edits that other nodes have.
+        case readWarning(Bytes, Reply<String?>)
         /// Replies with the durable state of a channel, or with `nil` of all, without joining any.
         case stored(Bytes?, Reply<[StoredChannel]>)
         /// Refuses further edits, and replies with the channels that no other member has confirmed to have in full.
@@ -35,6 +37,7 @@ extension ChannelHost {
             case .depart(_, let reply): reply(.failure(error))
             case .healthOfAll(let reply): reply(.failure(error))
             case .syncAll(with: _, let reply): reply(.failure(error))
+            case .readWarning(_, let reply): reply(.failure(error))
             case .stored(_, let reply): reply(.failure(error))
             }
         }
@@ -96,4 +99,5 @@ struct StoredChannel: Sendable {
     let readers: Set<NodeID>?
     /// Why the node cannot take data that a peer has.
     let syncProblem: String?
+    let hasOnlyCopyOfWithdrawnEdits: Bool
 }

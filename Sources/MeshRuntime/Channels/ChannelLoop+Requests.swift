@@ -28,6 +28,7 @@ extension ChannelLoop {
             case .depart(let keepers, let reply): try depart(keepers: keepers, at: now, reply)
             case .cancelDeparture: peers.departureCount = max(0, peers.departureCount - 1)
             case .list(let reply): reply(.success(try listed().map(\.name)))
+            case .readWarning(let name, let reply): reply(.success(channels[name]?.readWarning))
             case .healthOfAll(let reply):
                 reply(.success(try checked(at: now).map { SharedChannel.Health($0) }))
             case .syncAll(with: let peer, let reply): try syncAll(with: peer, at: now, reply)
@@ -163,6 +164,7 @@ extension StoredChannel {
         self.init(
             name: channel.name, machine: isHealthy ? channel.machine : nil,
             stable: isHealthy ? channel.storage.stable : nil, readers: channel.backupReaders,
-            syncProblem: isHealthy ? channel.syncProblem : nil)
+            syncProblem: isHealthy ? channel.syncProblem : nil,
+            hasOnlyCopyOfWithdrawnEdits: channel.hasOnlyCopyOfWithdrawnEdits)
     }
 }

@@ -12,6 +12,24 @@ extension HostedChannel {
         comparisons.append(ChannelComparison(goal, of: machine, until: now.elapsed + timeout, completion: completion))
     }
 
+    /// Why a read may lack edits that other nodes are known to have, and what to do about it.
+    ///
+    /// The edits of a linked node are on their way, unless a first attempt to fetch them has failed.
+    var readWarning: String? {
+        if let syncProblem { return syncProblem }
+        guard isSyncing, let machine = driver?.machine else { return nil }
+        let hasFailedToCatchUp = hasTriedToCatchUp && !hasCaughtUp
+        let holders = host.memberships.marks(in: name).filter { node, mark in
+            node != machine.id && !peers.revoked.contains(node) && !mark.remainder(in: machine).heads.isEmpty
+        }.keys.sorted()
+        guard !holders.isEmpty, hasFailedToCatchUp || !holders.contains(where: { peers.linked.contains($0) }) else {
+            return nil
+        }
+        let names = holders.prefix(5).map { "\($0)" }.joined(separator: ", ") + (holders.count > 5 ? ", ..." : "")
+        return "channel \(name) has edits on \(names) that have not reached this node; "
+            + "check that \(holders.count == 1 ? "that node" : "one of those") is running, connected and not paused"
+    }
+
     func receive(_ probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
         compareRoster(of: probe, from: peer, at: now)
         guard probe.kind != .conflict else { return noteRejection(by: peer, at: now) }

@@ -46,6 +46,8 @@ extension SharedChannel {
         public let warnings: [String]
         /// The warning that says why this node cannot take the data of a peer.
         let syncProblem: String?
+        /// Why a read may lack edits that other nodes are known to have, and what to do about it.
+        public let readWarning: String?
         /// Whether syncing is paused on this node.
         public let isPaused: Bool
         /// The number of online members, including this node.
@@ -87,6 +89,7 @@ extension SharedChannel {
             checkpointAuthor = node.settings.checkpointAuthor
             checkpoint = node.checkpoint
             syncProblem = channel.syncProblem
+            readWarning = channel.readWarning
             warnings = [channel.erasure.warnings[.channelNotErased], syncProblem, channel.withdrawalWarning].compactMap
             { $0 }.sorted()
             isPaused = channel.isPaused

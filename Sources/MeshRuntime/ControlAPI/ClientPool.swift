@@ -125,6 +125,9 @@ final class ClientPool {
         let route = try found.get()
         try Router.checkSegments(of: target, for: route)
         if head.hasUnknownExpectation { throw RequestError(status: 417, "the only expectation is 100-continue") }
+        if request.method == "PATCH", head.field("content-type")?.lowercased().hasPrefix("multipart/") == true {
+            throw RequestError(status: 415, "write the body as a=1&b=2, not as a multipart form")
+        }
         if head.hasContentCoding, request.method != "GET" {
             throw RequestError(
                 status: 415, "Content-Encoding is not supported; send the body as it is to be stored",

@@ -78,9 +78,24 @@ extension ControlHandler {
 
     /// Creates a route that first gives a channel that is new to this node time to sync.
     static func read(_ pattern: String, options: [String] = [], _ action: @escaping ChannelAction) -> Route {
-        route(pattern, options: options) { channel, request in
-            try await channel.catchUp()
-            return try await action(channel, request)
+        Route(pattern, options: options) { handler, request in
+            let channel = handler.mesh.channel(Bytes(request.path[1]))
+            handler.respond(reading: channel) { HTTPResponse(try await action(channel, request)) }
+        }
+    }
+
+    /// Sends the response to a read, with a warning if the channel lacks edits even after it had time to sync.
+    private func respond(reading channel: SharedChannel, _ body: @escaping @Sendable () async throws -> HTTPResponse) {
+        respondWith {
+            try await Self.reportingAbsence {
+                try await channel.catchUp()
+                let fields = try await channel.warningFields
+                var response: HTTPResponse
+                // An entry or a cursor may be unknown because of the missing edits.
+                do { response = try await Self.reportingAbsence(body) } catch { response = HTTPResponse(error: error) }
+                response.fields += fields
+                return response
+            }
         }
     }
 
@@ -115,24 +130,21 @@ extension ControlHandler {
         let reader = try reader(request)
         let id = request.has("id") ? try request.entryID("id") : nil
         let isRaw = request.has("raw")
-        respondWith {
-            try await Self.reportingAbsence {
-                try await reader.stream.channel.catchUp()
-                if let id {
-                    if !isRaw { try await reader.stream.channel.poll() }
-                    guard let found = try await reader.stream.entry(id, at: reader.path.keys) else {
-                        return HTTPResponse(404, "this node has no such entry in this log")
-                    }
-                    return isRaw ? HTTPResponse(bytes: found.entry.value.storage) : HTTPResponse(found.json)
+        respond(reading: reader.stream.channel) {
+            if let id {
+                if !isRaw { try await reader.stream.channel.poll() }
+                guard let found = try await reader.stream.entry(id, at: reader.path.keys) else {
+                    return HTTPResponse(404, "this node has no such entry in this log")
                 }
-                if isRaw {
-                    let value = try await reader.inspect { $1.value(of: $0.register) }
-                    return value.map { HTTPResponse(bytes: $0.storage) } ?? HTTPResponse(404, "the register is empty")
-                }
-                var json = try await reader.read()
-                json.add("types", try await reader.inspect { content, _ in content.sizes }.json)
-                return HTTPResponse(json)
+                return isRaw ? HTTPResponse(bytes: found.entry.value.storage) : HTTPResponse(found.json)
             }
+            if isRaw {
+                let value = try await reader.inspect { $1.value(of: $0.register) }
+                return value.map { HTTPResponse(bytes: $0.storage) } ?? HTTPResponse(404, "the register is empty")
+            }
+            var json = try await reader.read()
+            json.add("types", try await reader.inspect { content, _ in content.sizes }.json)
+            return HTTPResponse(json)
         }
     }
 
@@ -142,6 +154,7 @@ extension ControlHandler {
         stream { output in
             try await Self.reportingAbsence {
                 try await reader.stream.channel.catchUp()
+                output.add(fields: try await reader.stream.channel.warningFields)
                 var cursor: Channel.Log.Cursor? = Channel.Log.Cursor()
                 while let next = cursor {
                     let (items, page) = try await reader.entries(after: next, includesLaterArrivals: false)
@@ -162,7 +175,9 @@ extension ControlHandler {
                 _ = try await reader.read()
             }
         }
-        follow(after: check) { output in try await reader.follow { try await output.write(line: $0) } }
+        follow(reading: reader.stream.channel, after: check) { output in
+            try await reader.follow { try await output.write(line: $0) }
+        }
     }
 }
 
@@ -239,6 +254,7 @@ extension ControlHandler {
         stream { [source = sharedStream(request)] output in
             try await Self.reportingAbsence {
                 try await source.channel.catchUp()
+                output.add(fields: try await source.channel.warningFields)
                 for (key, value) in try await source.registers { try await output.write(line: Self.line(key, value)) }
             }
         }
@@ -247,7 +263,10 @@ extension ControlHandler {
     /// Streams a line for every key, then one for every change; a slow reader skips intermediate values.
     private func followRegisters(_ request: HTTPRequest) {
         let source = sharedStream(request)
-        follow(after: { try await Self.reportingAbsence { try await source.channel.inspect { _ in } } }) { output in
+        let check: @Sendable () async throws -> Void = {
+            try await Self.reportingAbsence { try await source.channel.inspect { _ in } }
+        }
+        follow(reading: source.channel, after: check) { output in
             var before: [Bytes: Bytes] = [:]
             try await source.onEveryChange {
                 let values = try await source.registers

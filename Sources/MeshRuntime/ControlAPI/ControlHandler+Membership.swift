@@ -42,6 +42,7 @@ extension ControlHandler {
                 (flag, .flag(isChanged)), ("lostChannels", .list(census.lost.map { .bytes($0) })),
                 ("unknownClosedChannels", .count(census.unknownCount)),
                 ("incompleteChannels", .list(census.incomplete.map { .bytes($0) })),
+                ("answered", .flag(census.hasAnswered)), ("withdrawnEdits", .flag(census.hasWithdrawnEdits)),
             ])
         }
     }

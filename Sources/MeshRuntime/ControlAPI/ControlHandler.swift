@@ -47,12 +47,15 @@ struct ControlHandler: Sendable {
     /// Responds with the lines that `body` writes until the client disconnects.
     ///
     /// An error of `check` determines the status; one of `body` becomes a last line with the member `error`.
+    ///
+    /// - Parameter channel: The channel whose warning the response carries.
     func follow(
-        after check: @escaping @Sendable () async throws -> Void = {},
+        reading channel: SharedChannel? = nil, after check: @escaping @Sendable () async throws -> Void = {},
         _ body: @escaping @Sendable (ResponseStream) async throws -> Void
     ) {
         ResponseStream(contentType: HTTPResponse.lines, isEndless: true, reply: reply).start { output in
             try await check()
+            if let channel { output.add(fields: try await channel.warningFields) }
             output.open()
             try await body(output)
         }

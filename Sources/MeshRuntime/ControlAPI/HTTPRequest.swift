@@ -89,7 +89,11 @@ struct HTTPRequest: Sendable {
             count += 1
             guard count <= limit else { throw RequestError(status: 413, "the body has over \(limit) fields") }
         }
-        return text.split(separator: UInt8(ascii: "&")).map(field)
+        let fields = text.split(separator: UInt8(ascii: "&")).map(field)
+        guard !fields.contains(where: { $0.name.isEmpty }) else {
+            throw RequestError("the body has an empty key; write it as a=1&b=2, and a & in a value as %26")
+        }
+        return fields
     }
 
     private static func field(_ pair: ArraySlice<UInt8>) -> (name: [UInt8], value: [UInt8]?) {

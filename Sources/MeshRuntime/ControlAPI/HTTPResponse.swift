@@ -85,6 +85,8 @@ struct HTTPResponse: Sendable {
         } else if isChunked {
             output += "\r\nTransfer-Encoding: chunked".utf8
         }
+        // A proxy such as nginx would otherwise hold the lines back until its buffer is full.
+        if source != nil { output += "\r\nX-Accel-Buffering: no".utf8 }
         if !format.keepsAlive {
             output += "\r\nConnection: close".utf8
         } else if format.isVersion10 {

@@ -29,6 +29,7 @@ final class ResponseStream: BodySource {
         var buffer: [UInt8] = []
         /// Whether the server has the head of the response.
         var isOpen: Bool = false
+        var fields: String = ""
         var isCancelled: Bool = false
         var lastPart: BodyPart?
         var writer: CheckedContinuation<Void, Never>?
@@ -69,10 +70,19 @@ final class ResponseStream: BodySource {
         if isCancelled { task.cancel() }
     }
 
+    /// Adds headers, each ending with CRLF, to a response whose head has not been sent.
+    func add(fields: String) { state.withLock { $0.fields += fields } }
+
+    private func send(_ response: HTTPResponse?) {
+        var response = response
+        response?.fields += state.withLock { $0.fields }
+        reply(response)
+    }
+
     /// Sends the head of the response, after which an error can no longer change its status.
     func open() {
         let wasOpen = state.withLock { exchange(&$0.isOpen, with: true) }
-        if !wasOpen { reply(HTTPResponse(source: self, contentType: contentType)) }
+        if !wasOpen { send(HTTPResponse(source: self, contentType: contentType)) }
     }
 
     /// Adds bytes to the body.
@@ -135,7 +145,7 @@ final class ResponseStream: BodySource {
             state.task = nil
             return state.isOpen ? nil : exchange(&state.buffer, with: [])
         }
-        reply(whole.map { error.map(HTTPResponse.init(error:)) ?? HTTPResponse(bytes: $0, contentType: contentType) })
+        send(whole.map { error.map(HTTPResponse.init(error:)) ?? HTTPResponse(bytes: $0, contentType: contentType) })
     }
 }
 

@@ -10,7 +10,7 @@ extension Mesh {
         let isChanged = try await submit(request)
         let cause =
             "may have lost edits, which only the folder of the revoked node \(node) is known to have; "
-            + "\"mesh backup --offline\" saves them"
+            + "keep that folder; \(OfflineBackup.advice)"
         for name in census.lost + census.incomplete {
             problems.raiseUntilAcknowledged(.editsLost, subject: "\(name)", "channel \(name) \(cause)")
         }
@@ -18,6 +18,11 @@ extension Mesh {
             problems.raiseUntilAcknowledged(
                 .editsLost, subject: "closed channels of \(node)",
                 "closed channels of which this node is not a member (\(census.unknownCount)) \(cause)")
+        }
+        if census.hasWithdrawnEdits {
+            problems.raiseUntilAcknowledged(
+                .editsLost, subject: "withdrawn edits of \(node)",
+                "only the folder of the revoked node \(node) may have its withdrawn edits; no backup contains them")
         }
         await shareWarnings()
         return (isChanged, census)

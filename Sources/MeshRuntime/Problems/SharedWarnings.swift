@@ -21,7 +21,7 @@ struct SharedWarnings {
         func text(on node: NodeID) -> String {
             if kind == .dataLeftBehind {
                 return "\(owner) was told to leave with --force while it had data that other nodes may lack; "
-                    + "\"mesh backup --offline\" saves that from its folder"
+                    + "keep its folder; \(OfflineBackup.advice)"
             }
             let loss = kind == .editsLost ? "channel edits" : "acknowledged writes"
             let source = owner == node ? "before its folder lost data, this node" : "before its departure, \(owner)"

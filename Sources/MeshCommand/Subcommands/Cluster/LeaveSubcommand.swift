@@ -35,13 +35,13 @@ enum LeaveSubcommand {
             let warnings = try JSON(parsing: answer)["warnings"]?.strings ?? []
             for warning in warnings { Terminal.error("mesh: warning: \(Mesh.Problem.escaped(warning))") }
             if !warnings.isEmpty {
-                Terminal.error("keep the node's folder, or save its data with \"mesh backup --offline\"")
+                Terminal.error("keep the node's folder; \(OfflineBackup.advice)")
             }
             guard !unchecked.isEmpty else { return .success }
             let names = unchecked.prefix(10) + (unchecked.count > 10 ? ["..."] : [])
             Terminal.error(
                 "mesh: warning: this node is too old to hand over its data (\(names.joined(separator: ", "))); "
-                    + "some writes may be only in its folder, so keep that or save it with \"mesh backup --offline\"")
+                    + "some writes may be only in its folder, so keep that; \"mesh backup --offline\" saves them")
             return .success
         })
 

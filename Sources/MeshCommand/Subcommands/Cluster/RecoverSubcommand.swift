@@ -102,7 +102,7 @@ enum RecoverSubcommand {
             throw UsageError("\(folder.path): \(error)")
         }
         if DiscardedDataWarning.print(for: recovery.source, in: folder) {
-            Terminal.error("keep the folders of those nodes; \"mesh backup --offline\" saves their data")
+            Terminal.error("keep the folder of each of those nodes; \(OfflineBackup.advice)")
         }
         if !others.isEmpty, !settings.isOpen || !settings.admins.isEmpty,
             !settings.admins.contains(where: { $0.id == status.id })

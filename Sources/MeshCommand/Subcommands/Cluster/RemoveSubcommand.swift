@@ -46,7 +46,17 @@ enum RemoveSubcommand {
         let names = (json["lostChannels"]?.array ?? []).map(ChannelSubcommand.line)
         let count = json["unknownClosedChannels"]?.int ?? 0
         let incomplete = (json["incompleteChannels"]?.array ?? []).map(ChannelSubcommand.line)
-        guard !names.isEmpty || count > 0 || !incomplete.isEmpty else { return }
+        let isUnasked = json["answered"]?.bool != true && json["removed"]?.bool != false
+        let hasWithdrawnEdits = json["withdrawnEdits"]?.bool == true
+        guard !names.isEmpty || count > 0 || !incomplete.isEmpty || isUnasked || hasWithdrawnEdits else { return }
+        if isUnasked {
+            Terminal.error(
+                "mesh: warning: \(node) could not be asked what it alone holds (it is down, unreachable or too old); "
+                    + "gossip writes, channels and edits that it has not reported may be only in its folder")
+        }
+        if hasWithdrawnEdits {
+            Terminal.error("mesh: warning: \(node) may have the only copy of its withdrawn edits in a closed channel")
+        }
         if !incomplete.isEmpty {
             Terminal.error(
                 "mesh: warning: \(node) had edits that no connected node has confirmed, which are lost unless another "
@@ -62,6 +72,6 @@ enum RemoveSubcommand {
                     + "other nodes"
             )
         }
-        Terminal.error("if its folder still exists, save its channels with \"mesh backup --offline\"")
+        Terminal.error("if its folder still exists, keep it; \(OfflineBackup.advice)")
     }
 }

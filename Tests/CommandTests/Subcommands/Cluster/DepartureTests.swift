@@ -38,8 +38,11 @@ struct DepartureTests {
         try nodes.mesh("channel", "add", "c", "shared", "reader", "a")
         try nodes.mesh("channel", "append", "c", "private", "s", "first", "--creator", "self")
         try nodes.mesh("channel", "append", "c", "shared", "s", "first", "--creator", "self", "--held", "1")
+        try nodes.mesh("channel", "append", "c", "solo", "s", "first")
         for name in ["c", "a"] { #expect(try nodes.mesh("sync", name).status == 0) }
         #expect(nodes.stop("c") == 0)
+        let read = try nodes.mesh("channel", "read", "a", "solo", "s")
+        #expect(read.output.isEmpty && read.error.contains("have not reached this node"), "\(read.error)")
         let removed = try nodes.mesh("remove", "a", "\(nodes.publicKey(of: "c").id)")
         #expect(removed.status == 0 && removed.error.contains("had 1 closed channel of"), "\(removed.error)")
         // The warning outlasts the log of its node.

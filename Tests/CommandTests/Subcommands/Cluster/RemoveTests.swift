@@ -13,6 +13,7 @@ struct RemoveTests {
         nodes.kill("d")
         let removed = try MeshCommand.run(["remove", "a", lost], folder: nodes.folder)
         #expect(removed.status == 0, "\(removed.error)")
+        #expect(removed.error.contains("could not be asked what it alone holds"), "\(removed.error)")
         let again = try MeshCommand.run(["remove", "b", lost], folder: nodes.folder)
         #expect(again.status == 1 && again.error.contains("\(lost) is not a member of the group"), "\(again.error)")
         nodes.kill("c")

@@ -80,6 +80,7 @@ struct ChannelCRDTTests {
         ]
         for (path, status) in reads { try send("GET", "/s/\(path)", status: status) }
         try send("PATCH", "/s", #"{"a": 1}"#, status: 400)
+        try send("PATCH", "/s", "a=1&=x", status: 400)
         #expect(try send("GET", "?health")["edits"]?.int == 2)
     }
 

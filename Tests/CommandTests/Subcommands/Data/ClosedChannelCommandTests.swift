@@ -144,6 +144,12 @@ struct ClosedChannelCommandTests {
         #expect(try run(nodes, "channel read c plans s --creator a") == "top-secret-1\nseen\ntop-secret-2\n")
         #expect(files(nodes, "b", with: "top-secret-2") == [])
         #expect(try run(nodes, "channel leave b plans --creator a", status: 1).contains("may be withdrawn"))
+        try nodes.start("a")
+        try wait(nodes, "backup c member.backup --timeout 2s", for: "only copy of its withdrawn edits")
+        nodes.kill("b")
+        #expect(try run(nodes, "backup --offline b removed.backup", status: 1).contains("was removed from the"))
+        try nodes.start("b")
+        try wait(nodes, "channel list b", for: "outsider")
         try run(nodes, "channel delete b plans --creator a")
         #expect(files(nodes, "b", with: "top-secret-1") == [])
     }

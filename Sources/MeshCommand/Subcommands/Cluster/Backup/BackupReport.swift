@@ -17,10 +17,10 @@ enum BackupReport {
             "  channels: \(backup.channels.count), with \(Units.counted(entryCount(backup), "entry", "entries"))",
         ]
         let gaps = backup.gaps.map { "  \(Terminal.yellow("unconfirmed")): \($0)" }
-        let omissions = backup.withholdingNodes.map {
-            "  \(Terminal.yellow("omitted")): \($0) has closed channels that \(backup.node) may not read; "
-                + "back them up through one of their members"
+        let withheld: [String] = backup.withholdingNodes.map {
+            "\($0) has closed channels that \(backup.node) may not read; back them up through one of their members"
         }
+        let omissions = (withheld + backup.omissions).map { "  \(Terminal.yellow("omitted")): \($0)" }
         let complete =
             "  complete: it has every \(omissions.isEmpty ? "" : "other ")write that was acknowledged before that time"
         return (lines + omissions + (backup.isComplete ? [complete] : gaps)).joined(separator: "\n")
@@ -38,6 +38,7 @@ enum BackupReport {
             "gossip_keys": .count(backup.gossipKeyCount), "channels": .list(channels),
             "kept": backup.keptPath.map { .text($0) } ?? .null,
             "withholding_nodes": .texts(backup.withholdingNodes.map(\.description)),
+            "omissions": .texts(backup.omissions),
         ]
     }
 

@@ -60,6 +60,7 @@ enum RestoreSubcommand {
         Terminal.print(BackupReport.text(summary, "restored"))
         if summary.channels.keys.contains(where: { ClosedChannelName(qualified: $0) != nil }) {
             Terminal.print("Closed channels are read-only, and only in \(folders[0].path): no new node is a member.")
+            Terminal.print("No other node can replace them if its log is lost, so keep the backup.")
         }
         Terminal.print("Add your own settings to each folder, and run \"mesh node run \(folders[0].path)\" and so on.")
         if Files.isFolder(source) == true {

@@ -136,17 +136,17 @@ enum ChannelSubcommand {
         }
     }
 
-    /// Warns if the node cannot take data that a peer has of the channel, and returns whether that is so.
+    /// Warns if the node lacks data that a peer has of the channel, and returns whether it is unable to take that.
     ///
     /// A node that is new to a channel finds that out only during its first read.
     @discardableResult
     private static func warnIfIncomplete(_ request: ChannelRequest, _ client: inout ControlClient) -> Bool {
         guard !request.names.isEmpty,
             let health = try? JSON(parsing: client.expect("GET", request.channel + "?health")),
-            health["syncProblem"]?.string != nil
+            let field = ["readWarning", "syncProblem"].first(where: { health[$0]?.string != nil })
         else { return false }
-        Terminal.error("mesh: warning: this node's copy may be incomplete: \(line(health["syncProblem"]))")
-        return true
+        Terminal.error("mesh: warning: this node's copy may be incomplete: \(line(health[field]))")
+        return health["syncProblem"]?.string != nil
     }
 
     // MARK: - Editing
