@@ -83,7 +83,7 @@ extension Room.Network {
     package struct Settings: Sendable {
         /// The time from an offer to the end of the handshake; raise it if people carry the signals.
         package var attemptTimeout: Interval = .seconds(15)
-        /// The silence after which a link is closed; each side pings every second.
+        /// The silence after which a link is closed; pings begin after about half of it.
         package var linkTimeout: Interval = .seconds(6)
         /// The most links, and separately the most attempts in progress.
         package var linkLimit: Int = 48

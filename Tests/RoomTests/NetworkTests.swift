@@ -103,6 +103,19 @@ struct NetworkTests {
         #expect(byteCount > 1 << 19 && byteCount < 9 << 17 && room.nodes[0].droppedFrames == 4)
     }
 
+    @Test("An idle link stays up on less than one ping or pong a second")
+    func idleness() {
+        var room = line()
+        room.advance(ticks: 8)
+        var count = 0
+        room.filter = { message, sender, receiver in
+            if sender + receiver == 1, message[0] == 3 || message[0] == 4 { count += 1 }
+            return [message]
+        }
+        room.advance(ticks: 80)
+        #expect(count < 20 && !room.failures.contains { $0.cause == .timeout })
+    }
+
     @Test("A silent peer is dropped after 6 s, and one that says goodbye at once")
     func leaving() {
         var room = line()
@@ -110,9 +123,9 @@ struct NetworkTests {
         room.advance(ticks: 1)
         #expect(room.nodes[0].peers.count == 1)
         room.filter = { _, _, _ in [] }
-        room.advance(ticks: 19)
+        room.advance(ticks: 13)
         #expect(room.nodes[0].peers.count == 1)
-        room.advance(ticks: 6)
+        room.advance(ticks: 12)
         #expect(room.nodes[0].peers.isEmpty && room.failures.contains { $0 == (.timeout, 0) })
     }
 

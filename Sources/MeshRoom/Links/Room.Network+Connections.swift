@@ -35,8 +35,9 @@ extension Room.Network {
                 number, Room.Failure(phase == .offering ? .noAnswer : phase == .connecting ? .noPath : .handshake))
         }
         if connection.idleTicks > ticks(settings.linkTimeout) { return fail(number, Room.Failure(.timeout)) }
-        // A quiet link is pinged on every tick, so that the loss of some pings does not close it.
-        guard (tick + Int64(number)) % 4 == 0 || connection.idleTicks > 6 else { return }
+        // Packets are expensive in a browser, so only a quiet link is pinged, and usually by the larger id alone.
+        let overdue = connection.idleTicks - ticks(settings.linkTimeout) * (id > connection.peer ? 5 : 7) / 12
+        guard overdue >= 0 ? overdue % 2 == 0 : connection.roundTrip == nil && tick % 4 == 0 else { return }
         transmit(.ping, Room.encode(now), on: number)
     }
 
