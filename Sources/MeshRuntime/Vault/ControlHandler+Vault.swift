@@ -143,7 +143,8 @@ extension ControlHandler {
             return HTTPResponse(["entries": .list(entries)])
         },
         route("POST /documents/NAME...", ["owner="], body: .any) { vault, request in
-            try await request.document(in: vault).append(Bytes(request.body))
+            let document = try request.document(in: vault)
+            try await document.append(Bytes(request.body))
             return HTTPResponse(["done": .flag(true)])
         },
         route("POST /documents/NAME...?grant=", ["role="]) { vault, request in

@@ -53,6 +53,7 @@ public struct VaultDocument: Sendable {
     private var context: Bytes { Bytes(Array("vault document\0".utf8) + owner.bytes + name.storage) }
 
     /// Appends an entry, encrypted with the present key.
+    @inline(never)  // Swift 6.3 crashes when it optimises a route into which this is inlined.
     public func append(_ entry: Bytes, until durability: SharedChannel.Durability = .here) async throws(VaultError) {
         let ciphertext = try await encrypt(entry)
         do { try await channel.stream("entries").append(ciphertext, until: durability) } catch {
