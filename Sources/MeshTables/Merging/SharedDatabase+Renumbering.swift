@@ -51,7 +51,9 @@ extension SharedDatabase {
             var claims: [EncodedKey: [Row]] = [:]
             var (contested, next): ([EncodedKey], Int64) = ([], highest)
             for row in rows where row.state.isAlive {
-                let key = try key(of: row)
+                var key = try key(of: row)
+                // A computer on which a rebuild has made the key a text sends the digits of an id.
+                if layout.hasAutomaticIDs { key[0] = Affinity.numeric.convertingInteger(key[0]) }
                 let id = EncodedKey(key)
                 next = max(next, key[0].integer ?? 0)
                 if claims[id] == nil, row.shownKey != key, hasRows,
@@ -154,6 +156,13 @@ extension SharedDatabase {
         return remaining
     }
 
+    /// Returns the shared table whose primary key a column holds, whatever its type.
+    private func keySource(of field: TableLayout.Field, in table: Table) -> Table? {
+        let source = foreignKeys.source(of: field.name, in: table.name)
+        guard let parent = sharedTable(named: source.table) else { return nil }
+        return parent.key.map { parent.columns[$0].names.folded } == [source.column] ? parent : nil
+    }
+
     /// Marks the shared rows as changed that show the former id of a renumbered row.
     func addChildrenOfRenumberedRows() throws(TablesError) {
         let numbers = Dictionary(grouping: transaction.formerNumbers) { $0.table.id }
@@ -165,7 +174,9 @@ extension SharedDatabase {
                 continue
             }
             for field in layout.fields {
-                guard let former = field.idSource.flatMap({ numbers[$0] }) else { continue }
+                // References keep their origins after a rebuild has given the parent's key another type.
+                let parent = field.idSource ?? keySource(of: field, in: table)?.id
+                guard let former = parent.flatMap({ numbers[$0] }) else { continue }
                 // One query per column reads a table without an index on it only once.
                 let list = former.compactMap { $0.number.integer }.map { "\($0), \"\($0)\"" }.joined(separator: ", ")
                 let query = """

@@ -11,7 +11,8 @@ extension SharedDatabase {
         requests: [Int64: SharedTable] = [:]
     ) throws(TablesError) -> [Int64: ChangeCollector.Migration] {
         loadedSchema = nil
-        let triggers = try connection.triggers().filter { $0.owner != nil }
+        let installed = try connection.triggers().filter { $0.owner != nil }
+        let triggers = try withoutThoseOfKeptOriginals(installed)
         let descriptions = Dictionary(uniqueKeysWithValues: tables.map { ($0.id, $0.description) })
         var migrations: [Int64: ChangeCollector.Migration] = [:]
         let definitions = try findTables(triggers)
@@ -46,7 +47,7 @@ extension SharedDatabase {
         }
         try loadLayouts()
         try saveTableNames()
-        let changed = try replaceTriggers(triggers)
+        let changed = try replaceTriggers(installed)
         for table in changed {
             migrations[table.id, default: ChangeCollector.Migration()].isFirstShare = !table.wasCaptured
             table.wasCaptured = true

@@ -1,6 +1,6 @@
 import MeshCore
 
-/// Finding a table that was both rebuilt and renamed, and so has neither its triggers nor its name.
+/// Finding a rebuilt table by its rows, because it has another name or the original still has the triggers.
 extension SharedDatabase {
     private static let tableNames: String = "SELECT json_group_array(name) FROM sqlite_schema WHERE type = 'table'"
 
@@ -75,6 +75,24 @@ extension SharedDatabase {
             found.append(other)
         }
         return found.count == 1 ? found[0] : nil
+    }
+
+    /// Leaves out the capture triggers of each table that a rebuild has renamed and kept.
+    ///
+    /// The application goes on with the table that has taken over the name and the rows, so that one stays shared.
+    @_optimize(none)
+    func withoutThoseOfKeptOriginals(_ triggers: [Connection.Trigger]) throws(TablesError) -> [Connection.Trigger] {
+        var remaining = triggers
+        for table in tables where table.isShared {
+            guard let kept = triggers.first(where: { $0.owner == table.id })?.table,
+                !triggers.contains(where: { $0.table.folded == table.name.folded }),
+                let new = try TableDefinition(table.name, connection), new.key.count == table.key.count,
+                try new.readError(connection) == nil, try isContinued(table, by: new)
+            else { continue }
+            remaining.removeAll { $0.owner == table.id }
+            notify("the table \(table.name) counts as rebuilt and stays shared; its original, \(kept), is not shared")
+        }
+        return remaining
     }
 
     /// Whether another table has nearly all rows of a shared one, judging by their keys and values.
