@@ -145,7 +145,9 @@ extension ChannelLoop {
                     report.matchedCount += matched.isEmpty ? 0 : 1
                     if !unmatched.isEmpty {
                         let names = unmatched.map(\.description).joined(separator: ", ")
-                        report.problems.append("channel \(channel.name) has not matched \(names) in time")
+                        report.problems.append(
+                            "channel \(channel.name) has not matched \(names) in time; a member that has paused the "
+                                + "channel or cannot read it never matches, so see \"mesh channel status\" there")
                     }
                     if let problem = channel.syncProblem { report.problems.append(problem) }
                 case .failure(let error):

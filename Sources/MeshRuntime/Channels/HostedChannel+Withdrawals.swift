@@ -27,7 +27,8 @@ extension HostedChannel {
             } else if authors == [machine.id], machine.role == .writer {
                 "they cannot return, because a checkpoint has replaced what they build on"
             } else {
-                "they can return if the creator makes their author a writer again"
+                "they cannot return unless their author still has them, and the creator makes it a writer again "
+                    + "before a checkpoint replaces what they build on"
             }
         return "a change of roles has withdrawn edits of \(names) from the \(closed); \(outlook); "
             + "\"mesh channel accept-loss\" continues without them"

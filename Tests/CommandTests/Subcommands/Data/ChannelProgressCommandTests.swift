@@ -36,6 +36,17 @@ struct ChannelProgressCommandTests {
         try run("channel status a", nodes, status: 1)
     }
 
+    @Test("A sync that waits in vain for a member names a pause as a possible cause")
+    func pausedMember() throws {
+        let nodes = try NodeProcesses(["a", "b"], options: ["--patience", "3s"])
+        try waitForLinks(nodes.names, nodes)
+        for line in ["channel append a notes s text", "channel join b notes", "channel pause b notes"] {
+            let words = line.split(separator: " ").map(String.init)
+            try #require(try nodes.eventually { try MeshCommand.run(words, folder: nodes.folder).status == 0 })
+        }
+        #expect(try nodes.eventually { try nodes.mesh("sync", "a", "--peer", "b").error.contains("has paused the") })
+    }
+
     @Test("The loss of a restored closed channel is reported, also by the backup of an outsider")
     func restored() throws {
         let nodes = try NodeProcesses(["a"])
