@@ -24,7 +24,7 @@ public struct Backup: Hashable, Sendable {
     public internal(set) var withholdingNodes: [NodeID] = []
     /// A sentence for each other kind of data that a node has and no backup can contain, with what to do about it.
     ///
-    /// These are withdrawn edits, and the copy of a closed channel from which ``node`` was removed.
+    /// These are the vault, the DHT, withdrawn edits, and the copy of a closed channel from which ``node`` was removed.
     public internal(set) var omissions: [String] = []
     /// The keys of the current and former members, which a restored cluster should revoke.
     public internal(set) var memberKeys: [PublicKey] = []

@@ -21,6 +21,8 @@ enum BackupQuery: Sendable {
         case unacknowledgedLoss
         /// The node may have the only copy of its withdrawn edits in a channel; `nil` if the asker may not read that.
         case withdrawnEdits(Bytes?)
+        /// The node has the log of a service.
+        case service(FolderInventory.ServiceLog)
     }
 
     private static let bucketCount: Int = 4_096
@@ -43,6 +45,9 @@ enum BackupQuery: Sendable {
             for holding in try await writes(of: mesh, differingFrom: theirs) { try await emit(holding.bytes) }
             if mesh.problems.current.contains(where: { SharedWarnings.kinds.contains($0.kind) }) {
                 try await emit(Holding.unacknowledgedLoss.bytes)
+            }
+            for service in mesh.configuration.folder.map({ FolderInventory.ServiceLog.all(in: $0) }) ?? [] {
+                try await emit(Holding.service(service).bytes)
             }
             let channels = try await stored(nil, of: mesh)
             if channels.contains(where: { $0.readers.map { !$0.isEmpty && !$0.contains(asker) } == true }) {
@@ -141,6 +146,9 @@ extension BackupQuery.Holding {
             writer.byte(5)
             writer.flag(name != nil)
             if let name { writer.bytes(name) }
+        case .service(let service):
+            writer.byte(6)
+            writer.bytes(Bytes(service.rawValue))
         }
         return Bytes(writer.take())
     }
@@ -159,6 +167,10 @@ extension BackupQuery.Holding {
         case 3: self = .withheldDamage
         case 4: self = .unacknowledgedLoss
         case 5: self = .withdrawnEdits(try reader.flag() ? try BackupItem.channelName(&reader) : nil)
+        case 6:
+            let name = try reader.bytes(limit: 64).description
+            guard let service = FolderInventory.ServiceLog(rawValue: name) else { throw .invalid("an unknown service") }
+            self = .service(service)
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }

@@ -54,24 +54,14 @@ package struct OfflineBackup {
         let records = (try? MembershipFile(in: folder).read())?.latest[own.id]
         for channel in try ChannelFolder.all(below: folder) {
             for item in items(of: channel, mark: records?[channel.name]?.progress) { try await sink(item) }
-            if mayKeepWithdrawnEdits(in: channel.name) {
-                try await sink(.omission(withdrawnEditsOf: own.id, in: channel.name))
-            }
         }
+        let inventory = try FolderInventory(of: folder)
+        for channel in inventory.channelsWithWithdrawnEdits {
+            try await sink(.omission(withdrawnEditsOf: own.id, in: channel.qualified))
+        }
+        for service in inventory.services { try await sink(.omission(of: service)) }
         let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
         try await sink(.end(storeKeyCount: node.raft.flatMap(Self.storeKeyCount), gossipKeyCount: gossipKeyCount))
-    }
-
-    /// Whether the node keeps withdrawn edits of a channel, or has a file of such edits that cannot be read.
-    private func mayKeepWithdrawnEdits(in name: Bytes) -> Bool {
-        let (root, shortName) = ChannelDirectory.location(of: name, in: folder)
-        let path = ChannelDirectory.path(of: shortName, in: "\(root)/channel-states") + ".withdrawn"
-        do {
-            guard let content = try WholeFile.read(path) else { return false }
-            return try WithdrawnEdits.decoded(content, of: path)?.kept.isEmpty != true
-        } catch {
-            return true
-        }
     }
 
     /// - Parameter mark: How much of the channel the node has told its peers that it has.

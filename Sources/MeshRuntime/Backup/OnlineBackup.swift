@@ -48,6 +48,7 @@ struct OnlineBackup: Sendable {
         if let raft = node.raft { try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, node.store, to: sink) }
         try await BackupItem.emitGossip(node.gossip, to: sink)
         try await emitChannels(surveys, to: sink)
+        for service in Self.services(in: surveys) { try await sink(.omission(of: service)) }
         let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
         try await sink(.end(storeKeyCount: node.store?.count, gossipKeyCount: gossipKeyCount))
     }
@@ -70,6 +71,13 @@ struct OnlineBackup: Sendable {
                 "\(survey.node) warns that data may have been lost: keep the previous backup, "
                     + "and see \"mesh status\" on that node")
         }
+    }
+
+    /// The services that any node has used.
+    private static func services(in surveys: [Survey]) -> [FolderInventory.ServiceLog] {
+        var used: Set<FolderInventory.ServiceLog> = []
+        for case .service(let service) in surveys.flatMap({ $0.holdings ?? [] }) { used.insert(service) }
+        return FolderInventory.ServiceLog.allCases.filter { used.contains($0) }
     }
 
     /// Waits until this node has applied every committed entry, and returns a gap if no majority confirms that.

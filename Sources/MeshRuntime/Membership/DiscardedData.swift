@@ -34,14 +34,24 @@ package struct DiscardedData {
     package private(set) var unknownChannelCounts: [NodeID: Int] = [:]
     /// For each survivor, the number of its gossip writes that the recovered node lacks.
     package private(set) var gossipWriteCounts: [NodeID: Int] = [:]
+    /// For each survivor, the closed channels in which it may have the only copy of its withdrawn edits.
+    package private(set) var withdrawals: [NodeID: [ClosedChannelName]] = [:]
 
     /// - Throws: If the channels of a folder cannot be listed.
     package init(recovering target: Source, survivors: [Source]) throws(FileError) {
         var marks = recordedMarks(target, survivors)
         for survivor in survivors where survivor.folder != target.folder {
+            var withdrawn = try FolderInventory(of: survivor.folder).channelsWithWithdrawnEdits
+            defer { if !withdrawn.isEmpty { withdrawals[survivor.id] = withdrawn } }
             for channel in try ChannelFolder.all(below: survivor.folder) {
                 // The record remains the best knowledge of a copy that cannot be read.
                 guard let machine = survivor.machine(of: channel) else { continue }
+                if machine.hasRemoved(machine.id),
+                    machine.latestOperations.contains(where: { $0.author == machine.id }),
+                    let name = ClosedChannelName(qualified: channel.name), !withdrawn.contains(name)
+                {
+                    withdrawn.append(name)
+                }
                 let hasData = !machine.heads.isEmpty && !machine.hasRemoved(machine.id)
                 marks[channel.name, default: [:]][machine.id] = hasData ? ProgressMark(of: machine, without: nil) : nil
             }

@@ -9,24 +9,44 @@ extension VaultStore {
     ///
     /// A node without a vault log has nothing to hand over, and does not start the vault.
     ///
-    /// - Throws: Also if the node owns objects that no other key can decrypt.
+    /// - Throws: Also if no remaining member can decrypt an object that this node can.
     func handOver() async throws(MeshError) {
         guard let path = mesh.services.folder(of: Self.service.name), unsafe access(path, F_OK) == 0 else { return }
-        let unshared: [Info]
+        let readable: [Info]
         do throws(VaultError) {
             let ids = try await send(Vault.Request(.inventory)).success.ids
             for start in stride(from: 0, to: ids.count, by: 16) {
                 for result in await send(.handOver, for: ids[start...].prefix(16)) { _ = try result.get() }
             }
-            unshared = try await list(owner: identity.publicKey).objects.filter { $0.space == .private }
+            readable = try await list().objects.filter { $0.space.stored == .private }
         } catch {
             throw .configuration(
                 "the remaining nodes have not confirmed that they store its vault objects (\(error)), so the node has "
                     + "not left; start them, or add --force to leave anyway")
         }
+        let remaining = try await remainingMembers()
+        let unshared = readable.filter { object in
+            !remaining.contains(object.owner.id) && !object.grants.contains { remaining.contains($0.key.id) }
+        }
         guard !unshared.isEmpty else { return }
+        // Only an owner can grant.
+        let inherited = unshared.filter { $0.owner.id != mesh.id }
+        let remedy =
+            if let owner = inherited.first?.owner {
+                "\(inherited.count) of them belong to nodes that are gone, such as \(owner); read those with "
+                    + "\"mesh vault get\", and put them on another node"
+            } else {
+                "grant them to another member, or delete them after \"mesh vault backup\""
+            }
         throw .configuration(
-            "no other node can decrypt \(unshared.count) of its vault objects, so the node has not left; grant them to "
-                + "another node, or delete them after \"mesh vault backup\"; to leave anyway, add --force")
+            "no other node can decrypt \(unshared.count) of its vault objects, so the node has not left; \(remedy); "
+                + "to leave anyway, add --force")
+    }
+
+    /// The other members of the vault, without those that have gone since it was last told.
+    private func remainingMembers() async throws(MeshError) -> Set<NodeID> {
+        let (group, revoked) = try await mesh.inspect { ($0.node.groupMembers, $0.revoked) }
+        let known = mesh.services.existingService(Self.service)?.members.map(\.node) ?? []
+        return Set(known.filter { $0 != mesh.id && !revoked.contains($0) && group?.contains($0) != false })
     }
 }

@@ -141,7 +141,7 @@ enum InitSubcommand {
 extension NodeFolder {
     /// The files of a node that do not exist yet, and the folder itself if it is missing.
     fileprivate var missingPaths: [String] {
-        [keyPath, settingsPath, trustPath, logPath, "\(path)/new", path].filter { path in
+        [keyPath, settingsPath, trustPath, logPath, restoredChannels.path, "\(path)/new", path].filter { path in
             // Only what is certainly absent may be removed later; a dangling link, for example, is not.
             var status = stat()
             return unsafe lstat(path, &status) != 0 && errno == ENOENT

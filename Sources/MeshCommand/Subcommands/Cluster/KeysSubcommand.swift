@@ -70,7 +70,7 @@ enum KeysSubcommand {
                         "mesh: \(folder.path): no change: the key is already revoked, or belongs to this node")
                     isDone = false
                 } else if method == "DELETE" {
-                    try RemoveSubcommand.warnOfLostChannels(in: answer, of: node)
+                    try RemoveSubcommand.warnOfLostData(in: answer, of: node, through: folder)
                     try warnIfStillVoter(of: node, &client)
                 } else {
                     try await warnIfSeparateLog(of: node, &client)

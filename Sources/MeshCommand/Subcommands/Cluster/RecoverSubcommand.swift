@@ -20,6 +20,7 @@ enum RecoverSubcommand {
             it are lost. The keys of all other members are revoked, so none of them can come back; other survivors
             must join with a new folder ("mesh token", "mesh join").
             The comparison also lists the channel edits and gossip writes that the recovered node would lack.
+            Vault objects that only other nodes can decrypt are lost, and so are DHT values that only they store.
             A voter whose log was emptied or rolled back does not count toward the majority until a leader has
             repaired it. If it was the only voter, recovering it lets it continue with what it has. A node with an
             empty log cannot be recovered if it knows other nodes.
@@ -74,6 +75,7 @@ enum RecoverSubcommand {
                 channels and gossip sync without a majority; then stop the nodes, and compare again
                 """)
         }
+        DiscardedDataWarning.printServices(in: folders)
         Terminal.print(
             """
             \(folders.count > 1 ? "\(best.name) has the most up-to-date log. " : "")Nothing has changed.
@@ -104,6 +106,7 @@ enum RecoverSubcommand {
         if DiscardedDataWarning.print(for: recovery.source, in: folder) {
             Terminal.error("keep the folder of each of those nodes; \(OfflineBackup.advice)")
         }
+        if status.configuration.members.count > 1 { DiscardedDataWarning.printServices(in: [folder]) }
         if !others.isEmpty, !settings.isOpen || !settings.admins.isEmpty,
             !settings.admins.contains(where: { $0.id == status.id })
         {

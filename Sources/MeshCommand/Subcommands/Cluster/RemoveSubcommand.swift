@@ -30,9 +30,10 @@ enum RemoveSubcommand {
                     "\"mesh remove\" needs the folder of a running node, and the node to remove",
                     hint: "\"mesh status FOLDER --json\" lists the members, such as n7")
             }
-            var client = try await NodeFolder(arguments.operands[0]).connect()
+            let folder = NodeFolder(arguments.operands[0])
+            var client = try await folder.connect()
             let answer = try client.expect("DELETE", ControlClient.path("members", Bytes("\(node)")))
-            try warnOfLostChannels(in: answer, of: node)
+            try warnOfLostData(in: answer, of: node, through: folder)
             guard try JSON(parsing: answer)["removed"]?.bool == true else {
                 Terminal.error("mesh: \(node) is not a member of the group")
                 return .failure
@@ -40,9 +41,14 @@ enum RemoveSubcommand {
             return .success
         })
 
-    /// Warns of the channels that, according to the answer to a removal or a revocation, only that node may have had.
-    static func warnOfLostChannels(in answer: [UInt8], of node: NodeID) throws {
+    /// Warns of the data that, according to the answer to a removal or a revocation, only that node may have had.
+    static func warnOfLostData(in answer: [UInt8], of node: NodeID, through folder: NodeFolder) throws {
         let json = try JSON(parsing: answer)
+        if json["removed"]?.bool != false {
+            for service in FolderInventory.ServiceLog.all(in: folder.logPath) {
+                Terminal.error("mesh: warning: \(service.loss(without: "\(node)"))")
+            }
+        }
         let names = (json["lostChannels"]?.array ?? []).map(ChannelSubcommand.line)
         let count = json["unknownClosedChannels"]?.int ?? 0
         let incomplete = (json["incompleteChannels"]?.array ?? []).map(ChannelSubcommand.line)

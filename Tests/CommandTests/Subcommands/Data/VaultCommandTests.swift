@@ -1,4 +1,6 @@
 import Foundation
+import MeshCore
+import MeshRuntime
 import Testing
 
 @Suite("The vault on real nodes")
@@ -49,7 +51,7 @@ struct VaultCommandTests {
         #expect(try vault("backup b saved").error.contains("1 object that the new backup would lack"))
         #expect(try vault("restore c saved --key a").status == 0 && vault("get c diary").output == long)
         let backup = try MeshCommand.run(["backup", "a", "cluster"], folder: nodes.folder)
-        #expect(backup.error.contains("the vault is not in this backup"), "\(backup.error)")
+        #expect(backup.output.contains("the vault is not in this backup"), "\(backup)")
 
         for name in nodes.names { nodes.kill(name) }
         #expect(files(containing: "confidential").isEmpty && files(containing: "diary").isEmpty)
@@ -120,6 +122,23 @@ struct VaultCommandTests {
         #expect(
             try vault("list a").output.split(separator: "\n").map { $0.prefix { $0 != "\t" } } == ["b", "n/f", "other"])
         #expect(nodes.stop("b") == 0 && nodes.eventually { !watches.contains { $0.isRunning } })
+    }
+
+    @Test("The last member that can decrypt an object does not leave, whether it is the owner or a reader")
+    func lastReader() throws {
+        for line in ["put a diary text", "grant a diary b", "put c notes text", "grant c notes a"] {
+            try #require(try vault(line).status == 0)
+        }
+        #expect(nodes.stop("a") == 0)
+        let id = try nodes.publicKey(of: "a").id
+        #expect(try nodes.eventually { try nodes.mesh("propose", "b", "get", "k").status != 2 })
+        #expect(try nodes.mesh("remove", "b", "\(id)").error.contains("objects that only \(id) can decrypt"))
+        for (name, remedy) in [("b", "belong to nodes that are gone"), ("c", "grant them to another member")] {
+            let leaving = try nodes.mesh("leave", name)
+            #expect(leaving.status == 2 && leaving.error.contains(remedy), "\(leaving)")
+        }
+        #expect(try vault("grant c notes b").status == 0)
+        #expect(try nodes.eventually { try nodes.mesh("leave", "c").status == 0 })
     }
 
     @Test("The entries of a shared document are encrypted, with a new key after a removal")

@@ -114,12 +114,15 @@ struct WithdrawalTests {
         #expect(try !run("channel status b", status: nil).contains("withdrawn"))
     }
 
-    @Test("Removing a node from the cluster warns of its withdrawn edits")
+    @Test("Removing a node from the cluster, or recovering another, warns of its withdrawn edits")
     func removalAfterWithdrawal() throws {
         try withdrawEdit()
         let id = try #require(nodes.json("/status", of: "b")?["id"]?.string)
         #expect(nodes.stop("b") == 0)
         #expect(try run("remove a \(id)").contains("in these channels"))
+        // The removal has made the log of a the most up-to-date one.
+        #expect(nodes.stop("a") == 0)
+        #expect(try run("recover a b").contains("a may lack withdrawn edits in closed channel \"q\""))
     }
 
     @Test("A node that is set back before a removal accepts no edit while it reaches only the removed member")

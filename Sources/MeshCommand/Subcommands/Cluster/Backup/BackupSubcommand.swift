@@ -23,7 +23,8 @@ enum BackupSubcommand {
             reasons are printed. It then never replaces an existing backup, but becomes FILE.unconfirmed.
             A replaced backup with data that the cluster may have lost since stays as FILE.kept-N.
             A backup with --offline is always unconfirmed.
-            A closed channel is included only if this node may read it; the report says if any were omitted.
+            A closed channel is included only if this node may read it, and the vault and the DHT never are; the
+            report lists what was omitted.
             FILE appears atomically, only its owner can read it, and it contains no private key. FILE can be - for
             standard output, or for standard input with --verify. "mesh restore" creates a new cluster from it.
             """,
@@ -58,12 +59,6 @@ enum BackupSubcommand {
         let isJSON = arguments.has("--json")
         let report = isJSON ? "\(BackupReport.json(backup))" : BackupReport.text(backup, "saved")
         if path == "-" { Terminal.error(report) } else { Terminal.print(report) }
-        for service in WalSubcommand.serviceLogs(below: folder.logPath).map({ PathName($0).name }) {
-            Terminal.error(
-                service == "vault"
-                    ? "mesh: note: the vault is not in this backup; run \"mesh vault backup\" on each owner"
-                    : "mesh: note: the DHT is not in this backup")
-        }
         if let kept = backup.keptPath, let reason = backup.keptReason {
             Terminal.error("mesh: warning: the previous backup is kept as \(kept), because \(reason)")
         }

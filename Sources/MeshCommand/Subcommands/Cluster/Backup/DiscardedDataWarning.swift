@@ -25,10 +25,21 @@ enum DiscardedDataWarning {
             for (node, count) in data.gossipWriteCounts.sorted(by: { $0.key < $1.key }) {
                 lines.append("lacks \(count) gossip write\(count == 1 ? "" : "s") (on \(name(node)))")
             }
+            for (node, channels) in data.withdrawals.sorted(by: { $0.key < $1.key }) {
+                lines += channels.map { "may lack withdrawn edits in \($0) (on \(name(node)))" }
+            }
         } catch {
             lines.append("may lack channels of other nodes, which cannot be compared: \(error)")
         }
         for line in lines { Terminal.error("mesh: warning: \(folder.path) \(line)") }
         return !lines.isEmpty
+    }
+
+    /// Warns of the services that any of some folders has used, whose logs are not compared.
+    static func printServices(in folders: [NodeFolder]) {
+        let used = Set(folders.flatMap { FolderInventory.ServiceLog.all(in: $0.logPath) })
+        for service in FolderInventory.ServiceLog.allCases where used.contains(service) {
+            Terminal.error("mesh: warning: \(service.loss(without: "the nodes that a recovery revokes"))")
+        }
     }
 }

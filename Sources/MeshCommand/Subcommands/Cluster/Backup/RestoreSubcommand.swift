@@ -51,6 +51,7 @@ enum RestoreSubcommand {
                     try contents.write(
                         into: folder.logPath, voters: contacts.map(\.key.id), includesClosedChannels: number == 0)
                 }
+                try folders[0].restoredChannels.write(Array(contents.summary.channels.keys))
             } catch {
                 throw UsageError("nothing was restored: \(error)")
             }

@@ -10,6 +10,7 @@ struct NodeFolder {
     var settingsPath: String { "\(path)/settings" }
     var logPath: String { "\(path)/log" }
     var trustPath: String { "\(path)/trusted" }
+    var restoredChannels: RestoredChannelsFile { RestoredChannelsFile(path: "\(path)/restored") }
 
     init(_ path: String) { self.path = path.count > 1 && path.hasSuffix("/") ? String(path.dropLast()) : path }
 
@@ -21,10 +22,18 @@ struct NodeFolder {
         }
     }
 
-    /// Throws if the folder already contains a node.
+    /// Throws if the folder already contains a node, or the data of one.
     func checkIsFree() throws {
-        guard FileManager.default.fileExists(atPath: keyPath) else { return }
+        guard FileManager.default.fileExists(atPath: keyPath) else { return try checkHasNoData() }
         throw UsageError("\(path): this folder already contains a node", hint: "run it, or choose another folder")
+    }
+
+    /// Throws if a folder without a key has data, which a new key could not use.
+    private func checkHasNoData() throws {
+        guard WalSubcommand.hasLog(logPath) || (try? FolderInventory(of: logPath))?.isEmpty == false else { return }
+        throw UsageError(
+            "\(path): this folder has the data of a node, but not its key",
+            hint: "put the key back as \(keyPath), or keep this folder and use another one")
     }
 
     /// Creates the folder and its key.
@@ -128,6 +137,7 @@ struct NodeFolder {
         try checkAccess()
         do { return try KeyFile(path: keyPath) } catch {
             guard case .unusable(.missing) = error else { throw UsageError("\(error)") }
+            try checkHasNoData()
             throw UsageError("\(path): there is no node here", hint: "create one with \"mesh init \(path)\"")
         }
     }
@@ -147,6 +157,7 @@ struct NodeFolder {
                 }
                 if case .descriptors = error { throw error }
                 guard case .missing = error, FileManager.default.fileExists(atPath: keyPath) else {
+                    if !Files.exists(keyPath) { try checkHasNoData() }
                     throw UsageError("\(path): there is no node here", hint: "create one with \"mesh init \(path)\"")
                 }
                 guard clock.now - start < .seconds(5) else {

@@ -56,7 +56,7 @@ enum NodeSubcommand {
             isStopping.store(true, ordering: .releasing)
             mesh.post(.stop(leavesGroup: false))
         }
-        do throws(MeshError) { try await mesh.start() } catch { throw UsageError("\(error)") }
+        try await start(mesh, in: folder)
         if isStopping.load(ordering: .acquiring) { mesh.post(.stop(leavesGroup: false)) }
         // A refused connection needs operator action, so it is logged regardless of the log levels.
         let fatalReason = Mutex<String?>(nil)
@@ -102,6 +102,17 @@ enum NodeSubcommand {
         let reason = fatalReason.withLock { $0 } ?? error?.description
         NodeLog.end(reason)
         return reason == nil ? .success : .failure
+    }
+
+    /// Starts a node, and makes it warn if its log lacks a closed channel from a restore.
+    private static func start(_ mesh: Mesh, in folder: NodeFolder) async throws {
+        do {
+            let review = try folder.restoredChannels.review(folder.logPath)
+            try await mesh.start()
+            if let review { await folder.restoredChannels.report(review, on: mesh) }
+        } catch {
+            throw UsageError("\(error)")
+        }
     }
 
     /// Whether a node still depends on its token; a member does not, even if the issuer has lost its trusted keys.

@@ -1,10 +1,11 @@
 import MeshCore
+import MeshRuntime
 import MeshVault
 
 /// The logs of the vault and the DHT, which are folders in a node's log.
 extension WalSubcommand {
     /// The names of those folders.
-    static let serviceNames: [String] = ["dht", "vault"]
+    static let serviceNames: [String] = FolderInventory.ServiceLog.allCases.map(\.rawValue)
 
     /// Returns the folders of the services that have stored something below a node's log.
     static func serviceLogs(below path: String) -> [String] {
