@@ -32,10 +32,12 @@ extension SharedDatabase {
             var values = conflict.lost
             let stored = try connection.value("SELECT k FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)])
             if layout.hasAutomaticIDs, let stored, let shared = sharedTable(named: conflict.table),
-                try connection.row(conflict.key, layout) != nil, try row(EncodedKey(stored), of: shared).shownKey == nil
+                try connection.row(conflict.key, layout) != nil,
+                case let lost = try row(EncodedKey(stored), of: shared),
+                lost.shownKey == nil, try layout.choosesIDs || !lost.id.parts(count: 1).origins.isEmpty
             {
                 // SQLite has given the id to another row.
-                values[layout.key[0]] = .null
+                values[layout.key[0]] = layout.choosesIDs ? .null : .integer(try highestID(of: shared, layout) &+ 1)
             }
             // `OR REPLACE` would delete other rows that have taken one of its unique values.
             let assignments = layout.fields.map { $0.name }.assignments
@@ -105,7 +107,7 @@ extension SharedDatabase {
     {
         guard let origin, let id = value.referencedID?.integer, let parent = field.idSource.flatMap(table),
             let column = parent.layout?.definition.keyNames.first,
-            let holder = try shownRow([.integer(id)], of: parent),
+            let holder = try shownRow(withID: .integer(id), of: parent),
             try holder.id.parts(count: 1).origins != [origin.unsigned]
         else { return value }
         return value.referring(to: try placeholder(for: id, in: parent.name, column: column))

@@ -5,16 +5,24 @@ extension SharedDatabase {
     /// Starts sharing tables, including their existing rows, which lose against any write that another database made.
     ///
     /// To change the rules of a table that is already shared, first stop sharing it.
+    ///
+    /// A table that has taken the name of a renamed one is shared only if that one is named too, or was unshared. Until
+    /// then, ``blockedReasons`` asks which of the two continues.
     @_optimize(none)
     public func share(_ tables: [SharedTable]) throws(TablesError) {
         let hasWork = try withCurrentState { () throws(TablesError) in
-            try movedRules(in: tables).isEmpty ? !newTables(among: tables).isEmpty : true
+            guard try movedRules(in: tables).isEmpty, try confirmedRenames(in: tables).isEmpty else { return true }
+            return try !newTables(among: tables).isEmpty
         }
         guard hasWork else { return }
         try withTransaction { () throws(TablesError) in
             for (table, id, rule) in try movedRules(in: tables) {
                 table.setRule(rule, of: id)
                 table.signature = 0
+            }
+            for table in try confirmedRenames(in: tables) {
+                try setNamesBeforeRenames([], of: table)
+                table.rival = nil
             }
             var requests: [Int64: SharedTable] = [:]
             for request in try newTables(among: tables) {
@@ -27,7 +35,8 @@ extension SharedDatabase {
                     $0.wasCaptured && $0.description.presence == .dropped && $0.key.count == definition.key.count
                         && $0.name.folded == definition.name.folded
                 }
-                let table = if let unshared { unshared } else { try record(for: definition) }
+                let known = if let unshared { unshared } else { try original(of: definition) }
+                let table = if let known { known } else { try record(for: definition) }
                 // A table of this name that no longer exists may have had another key.
                 if let old = sharedTable(named: request.name), old !== table { old.isShared = false }
                 table.description.names.rename(to: definition.name)
@@ -66,7 +75,7 @@ extension SharedDatabase {
             guard let table = sharedTable(named: request.name),
                 table.description.presence == .present || table.isRebuilding
             else {
-                new.append(request)
+                if try !isUndecided(request) { new.append(request) }
                 continue
             }
             // The request may be older than the last migration.

@@ -40,7 +40,7 @@ extension SharedDatabase {
         try withTransaction(peer: progress) { () throws(TablesError) in
             if transaction.progress.covers(progress) { return }
             transaction.latest = max(transaction.latest, progress.latest)
-            let mappings = try merge(changes, context: progress)
+            let mappings = try merge(changes, context: progress, isSnapshot: true)
             if !freed.stamps.isEmpty {
                 try deleteRows(missingFrom: changes, mappings, freed: freed, progress: progress)
             }

@@ -37,7 +37,9 @@ extension SharedDatabase {
     package func captureMissedChanges() throws(TablesError) -> Int {
         let missed = try withCurrentState { () throws(TablesError) in
             var missed: [(table: Int64, key: [SQLValue])] = []
-            for table in tables { missed += try differingKeys(of: table).map { (table.id, $0) } }
+            for table in tables where table.rival == nil {
+                missed += try differingKeys(of: table).map { (table.id, $0) }
+            }
             return missed
         }
         guard !missed.isEmpty else { return 0 }
@@ -63,7 +65,7 @@ extension SharedDatabase {
         return try withCurrentState { () throws(TablesError) in
             var digests: [TableDigest] = []
             for table in tables {
-                guard let layout = table.layout else { continue }
+                guard let layout = table.layout, table.rival == nil else { continue }
                 var (count, sum): (Int, UInt64) = (0, 0)
                 try forEachHash(layout) { hash, _ in (count, sum) = (count + 1, sum &+ hash) }
                 let names = layout.fields.map { $0.name } + layout.definition.generatedColumns
@@ -74,13 +76,22 @@ extension SharedDatabase {
         }
     }
 
-    /// The shared tables that have no digest, because they cannot be read or are being rebuilt.
+    /// The shared tables that have no digest, because they cannot be read, are being rebuilt or are paused.
     package var unreadableTables: [String] {
         get throws(TablesError) {
             try withCurrentState { () throws(TablesError) in
-                tables.filter { $0.layout == nil && ($0.description.presence == .present || $0.isRebuilding) }
-                    .map { $0.name }
+                tables.filter {
+                    $0.rival != nil || $0.layout == nil && ($0.description.presence == .present || $0.isRebuilding)
+                }
+                .map { $0.name }
             }
+        }
+    }
+
+    /// The tables that are paused, and what each waits for.
+    package var pausedTables: [(table: String, reason: String)] {
+        get throws(TablesError) {
+            try withCurrentState { tables.compactMap { table in table.pauseReason.map { (table.name, $0) } } }
         }
     }
 

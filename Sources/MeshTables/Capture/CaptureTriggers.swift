@@ -94,7 +94,7 @@ struct CaptureTriggers {
         }
         add("columns", "AFTER UPDATE OF \(layout.fields.map { $0.name }.quotedList)", when: "0", "SELECT 0;")
         add("insert", "AFTER INSERT", note(.insertion, new))
-        if layout.hasAutomaticIDs {
+        if layout.choosesIDs {
             // Before an insertion, an id that SQLite has yet to choose reads as -1.
             add("id", "BEFORE INSERT", when: "\(new[0]) = -1", note(.automaticID, ["random()"]))
         }

@@ -67,6 +67,10 @@ extension ChangeCollector {
         } else if value.isEquivalent(to: fill.declared) {
             var first = try entry(value, field, rank: .declaredDefault)
             first.provenance = try provenance(of: field, row)
+            // The edit is concurrent with any write of another computer, but its old column may be gone.
+            if isEdited, first.provenance.source > .zero {
+                first.provenance.seen = max(first.provenance.seen, version.stamp)
+            }
             // A backfill can compute the default, too.
             let isComputed = first.provenance.source > .zero && !row.state.hasSlot(of: first)
             if winner == nil || isComputed { entries.append(first) }
@@ -85,8 +89,8 @@ extension ChangeCollector {
         guard let migration = migrations[row.table.id], !row.state.has(.count, field.id) else { return Provenance() }
         let isComputed = isNoted || !migration.droppedColumns.isEmpty
         var provenance = Provenance(seen: Provenance.unknown, source: isComputed ? Provenance.unknown : .zero)
-        // The author of a write to the new column knew its own writes to the dropped ones.
-        let writer = row.state.winner(.value, field.id).flatMap { $0.rank == .write ? $0.version.author : nil }
+        // The author of a value of the new column knew its own writes to the dropped ones.
+        let writers = row.state[field.id].filter { $0.kind == .value && $0.isLive }.map { $0.version.author }
         for entry in row.state.entries where entry.column != Entry.wholeRow {
             let (id, column) = (entry.column, row.table.columns[entry.column])
             let isDropped = migration.droppedColumns.contains(id)
@@ -94,7 +98,8 @@ extension ChangeCollector {
             let stamp = entry.rank == .write ? entry.version.stamp : entry.provenance.source
             provenance.seen = max(provenance.seen, stamp)
             // A table that could not be written has not shown the write.
-            guard isDropped, stamp > provenance.source, entry.version.author != writer, let shown = row[shown: id],
+            guard isDropped, stamp > provenance.source, !writers.contains(entry.version.author),
+                let shown = row[shown: id],
                 try database.value(of: id, rule: column.rule, in: row.state)?.isEquivalent(to: shown) == true
             else { continue }
             provenance.source = stamp

@@ -29,19 +29,25 @@ extension ChangeCollector {
 
     /// Returns the row to which a value refers, or the value itself if the column holds no automatic ids.
     func sharedID(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> SharedID {
-        guard let source = field.idSource, let id = value.referencedID, let parent = database.table(source) else {
+        guard let source = field.idSource, value.referencedID != nil, let parent = database.table(source) else {
             return SharedID(id: value)
         }
-        var shared = try sharedID(id, touched[source]?[[id]], try database.shownRow([id], of: parent), parent)
+        let key = parent.key(forID: value)
+        var shared = try sharedID(key[0], touched[source]?[key], try database.shownRow(key, of: parent), parent)
         shared.id = value.referring(to: shared.id)
         return shared
+    }
+
+    /// Whether SQLite may have chosen the id of a new row that no trigger has noted.
+    func maySQLiteHaveChosenIDs(of table: Table) -> Bool {
+        table.layout?.choosesIDs == true || migrations[table.id]?.hadAutomaticIDs == true
     }
 
     /// Gives new origins to the rows that updates have moved to the id of another.
     ///
     /// They would otherwise receive its concurrent writes. The same move has the same origin on all computers.
     func identifyMovedRows(of table: Table) throws(TablesError) {
-        guard let rows = touched[table.id] else { return }
+        guard let rows = touched[table.id], table.layout?.choosesIDs == true else { return }
         for (index, touch) in rows.touches.enumerated() where touch.wasDeleted && touch.origin == nil {
             guard let key = touch.formerKey, key != touch.key, let source = try database.shownRow(key, of: table),
                 try database.shownRow(touch.key, of: table) != nil
@@ -75,11 +81,11 @@ extension ChangeCollector {
         }
     }
 
-    /// Adds origins to this database's references to the tables that are shared later than their children.
+    /// Adds origins to this database's references to rows that were written while their table had no triggers.
     @_optimize(none)
     func identifyParents(of table: Table, _ layout: TableLayout) throws(TablesError) {
         let fields = layout.cells.map { layout.fields[$0] }.filter { field in
-            field.idSource.flatMap { migrations[$0]?.isFirstShare } == true
+            field.idSource.map { migrations[$0]?.isFirstShare == true || unnotedOrigins[$0] != nil } == true
         }
         guard !fields.isEmpty, migrations[table.id]?.isFirstShare != true else { return }
         for row in try database.allRows(of: table) where row.shownKey != nil {
@@ -90,7 +96,8 @@ extension ChangeCollector {
                     // With its version unchanged, the entry replaces itself and beats no other.
                     let shared = try sharedID(entry.value, in: field)
                     (entry.value, entry.tag) = (shared.id, shared.origin)
-                    if entry.tag != 0 { entries.append(entry) }
+                    let isNew = field.idSource.flatMap { unnotedOrigins[$0] }?.contains(entry.tag) ?? true
+                    if entry.tag != 0, isNew { entries.append(entry) }
                 }
             }
             if entries.isEmpty { continue }
@@ -114,7 +121,7 @@ extension ChangeCollector {
 
     /// Whether a value may refer to a row that has taken over the id of a deleted one in this batch.
     func isReusedID(_ value: SQLValue, in field: TableLayout.Field) -> Bool {
-        field.idSource.flatMap { touched[$0]?[[value.referencedID ?? value]]?.origin } != nil
+        field.idSource.flatMap(database.table).flatMap { touched[$0.id]?[$0.key(forID: value)]?.origin } != nil
     }
 
     /// Whether a value is an id that concurrent changes have left without a row.
@@ -137,11 +144,13 @@ extension ChangeCollector {
         _ number: SQLValue, _ touch: TouchedRows.Touch?, _ shown: Row?, _ table: Table
     ) throws(TablesError) -> SharedID {
         let known = try shown?.id.parts(count: 1)
+        // An id with an origin is an integer, whatever type a rebuild has given to the key.
+        let id = number.referencedID.flatMap { table.key(forID: $0) == [number] ? $0 : nil }
         if let touch, let origin = touch.origin, touch.wasDeleted || known == nil || known?.origins == [origin] {
-            return SharedID(id: number, origin: origin, isNew: true)
+            return SharedID(id: id ?? number, origin: origin, isNew: true)
         }
         if let known { return SharedID(id: known.key[0], origin: known.origins.first ?? 0) }
-        guard let layout = table.layout else { return SharedID(id: number) }
+        guard let layout = table.layout, let id, maySQLiteHaveChosenIDs(of: table) else { return SharedID(id: number) }
         if migrations[table.id]?.isFirstShare == true {
             return SharedID(id: number, origin: try origin(ofPreexisting: number, table, layout))
         }
@@ -149,7 +158,7 @@ extension ChangeCollector {
             return SharedID(id: number)
         }
         // No note says who chose the id, so the row is the same as another computer's only if all values are.
-        return SharedID(id: number, origin: ([SQLValue(table.name.folded)] + values).digest | 1)
+        return SharedID(id: id, origin: ([SQLValue(table.name.folded)] + values).digest | 1)
     }
 
     /// Returns a hash that copies of a row from before the sharing have in common, or zero if there is no such row.

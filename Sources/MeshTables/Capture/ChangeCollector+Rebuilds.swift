@@ -8,6 +8,11 @@ extension ChangeCollector {
         guard let layout = table.layout,
             migrations[table.id]?.convertedColumns.contains(where: table.key.contains) == true
         else { return }
+        // The notes from before the rebuild say which ids SQLite chose.
+        for (index, touch) in rows(of: table).touches.enumerated() where layout.hasAutomaticIDs {
+            guard let values = try database.connection.row(matching: touch.key, layout) else { continue }
+            rows(of: table).convertKey(at: index, to: layout.key(of: values))
+        }
         for row in try database.allRows(of: table) {
             guard let old = row.shownKey, let values = try database.connection.row(matching: old, layout),
                 case let new = layout.key(of: values), new != old, try database.shownRow(new, of: table) == nil
@@ -69,7 +74,7 @@ extension ChangeCollector {
     /// wrong guess deletes nothing in other databases, and lists their concurrent changes as conflicts.
     @_optimize(none)
     func identifyReusedIDs(of table: Table) throws(TablesError) {
-        guard let layout = table.layout, layout.hasAutomaticIDs, !layout.definition.isAutoincrement,
+        guard let layout = table.layout, maySQLiteHaveChosenIDs(of: table), !layout.definition.isAutoincrement,
             !table.isAppendOnly,
             let migration = migrations[table.id], migration.hasLostTriggers, !migration.isFirstShare,
             let rows = touched[table.id]

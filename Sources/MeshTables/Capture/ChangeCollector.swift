@@ -10,6 +10,8 @@ final class ChangeCollector {
         var wasUnshared: Bool = false
         /// Whether it was rebuilt or unshared, so that rows may have changed without notes.
         var hasLostTriggers: Bool = false
+        /// Whether SQLite chose its ids until this migration.
+        var hadAutomaticIDs: Bool = false
         /// The new columns by ID, with their declared default and their most frequent value.
         var newColumns: [Int: (declared: SQLValue, frequent: SQLValue)] = [:]
         /// The IDs of the dropped columns, from which the new ones may have been computed.
@@ -32,6 +34,8 @@ final class ChangeCollector {
     private(set) var currentRow: (table: Table, values: [SQLValue])?
     /// Whether that row was changed by a rebuild, which may have copied it before remote changes arrived.
     private var isRebuilt: Bool = false
+    /// Whether triggers have noted more changes of that row than a backfill explains.
+    private(set) var isEdited: Bool = false
     /// Whether a trigger has noted that row, as it does for a backfill.
     private(set) var isNoted: Bool = false
     /// Whether triggers have noted all that happened to that row.
@@ -44,6 +48,8 @@ final class ChangeCollector {
     /// The origins of the rows from before the sharing, and the IDs of the tables for which one is being computed.
     var origins: [Row.Reference: UInt64] = [:]
     var referringTables: [Int64] = []
+    /// By table ID: the origins of the new rows that only a comparison has found.
+    var unnotedOrigins: [Int64: Set<UInt64>] = [:]
     /// By table ID: the identities and keys of the parked rows; `nil` until they are needed.
     var parkedKeys: [Int64: [(id: EncodedKey, key: [SQLValue])]] = [:]
 
@@ -126,6 +132,8 @@ final class ChangeCollector {
         let unnotedVersion = touch.isNoted ? nil : migration?.unnotedVersion
         version = unnotedVersion ?? database.version(isInherited: touch.isInherited)
         isNoted = touch.isNoted
+        let mayBeBackfilled = migration?.hasLostTriggers == false && touched[table.id]?.areAllNoted == true
+        isEdited = touch.noteCount > (mayBeBackfilled ? 1 : 0)
         isFullyNoted = touch.isNoted && migration?.hasLostTriggers != true
         inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
         isRebuilt = !touch.isNoted && migrations[table.id]?.wasUnshared == false && !database.transaction.isUpgrade
@@ -150,6 +158,8 @@ final class ChangeCollector {
         let (shown, unshown) = stored
         guard let values else {
             guard let shown else { return try database.recordUndoneInsertion(touch, of: table) }
+            // The row may only have moved to the table that replaces a paused one.
+            guard table.rival == nil else { return }
             try delete(shown)
             return try deleteParkedCopies(of: shown)
         }
@@ -174,6 +184,9 @@ final class ChangeCollector {
         if isMoved {
             try update(row, to: values, layout)
             return try database.save(row)
+        }
+        if layout.hasAutomaticIDs, !touch.isNoted, migrations[table.id]?.isFirstShare == false {
+            unnotedOrigins[table.id, default: []].formUnion(try id.parts(count: 1).origins)
         }
         try insert(row, values, tag: touch.insertion ?? version.stamp.rawValue, predecessor: predecessor, layout)
     }

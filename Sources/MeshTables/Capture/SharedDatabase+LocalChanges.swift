@@ -38,8 +38,10 @@ extension SharedDatabase {
             if !touched.touches.isEmpty { transaction.touchedTables.insert(table.id) }
             guard table.layout?.needsCount == true, isMigrated || touched.mayHaveReplaced else { continue }
             let count = try rowCount(of: table)
-            if !isMigrated, try count != expectedRowCount(of: table) {
+            if !isMigrated, case let expected = try expectedRowCount(of: table), count != expected {
                 for key in try differingKeys(of: table) { replaced.rows(of: table).add(key) }
+                // Unless the file records a change that has no note, restoring it would look like a deletion.
+                if count > expected { transaction.needsLock = transaction.isDeferred }
             }
             transaction.measuredCounts[table.id] = count
         }
@@ -111,7 +113,7 @@ extension SharedDatabase {
 
     // MARK: - Counting rows
 
-    private func rowCount(of table: Table) throws(TablesError) -> Int64 {
+    func rowCount(of table: Table) throws(TablesError) -> Int64 {
         // An index may need a collation that this connection lacks.
         try connection.integer(
             "SELECT count(*) FROM main.\(quoted(table.name))\(table.obstacle == nil ? "" : " NOT INDEXED")")

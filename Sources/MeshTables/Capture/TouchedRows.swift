@@ -3,7 +3,7 @@ import MeshCore
 /// The rows of one table that may have changed, and what their notes say about them.
 final class TouchedRows {
     struct Touch {
-        let key: [SQLValue]
+        fileprivate(set) var key: [SQLValue]
         /// The origin of the id, if SQLite chose it.
         var origin: UInt64?
         /// Identifies the insertion that gave a row this key; `nil` if none was noted.
@@ -13,8 +13,8 @@ final class TouchedRows {
         var wasDeleted: Bool = false
         /// Whether only its values suggest that the row has replaced another with its id.
         var isPresumedReplaced: Bool = false
-        /// Whether a trigger has noted the row, as opposed to a comparison.
-        var isNoted: Bool = false
+        /// How often a trigger has noted the row.
+        var noteCount: Int = 0
         /// The key that the row had before updates changed it.
         var formerKey: [SQLValue]?
         /// Whether all notes are from before this file was copied or restored.
@@ -23,6 +23,9 @@ final class TouchedRows {
         ///
         /// A counter that was not updated since has no value here.
         var inheritedCounters: [Int: SQLValue]?
+
+        /// Whether a trigger has noted the row, as opposed to a comparison.
+        var isNoted: Bool { noteCount > 0 }
     }
 
     private(set) var touches: [Touch] = []
@@ -34,6 +37,8 @@ final class TouchedRows {
     private var lastUpdatedKey: [SQLValue] = []
     /// Whether a row was inserted or updated, which may have replaced others.
     private(set) var mayHaveReplaced: Bool = false
+    /// Whether no comparison has added a row.
+    private(set) var areAllNoted: Bool = true
 
     subscript(key: [SQLValue]) -> Touch? { indices[EncodedKey(key)].map { touches[$0] } }
 
@@ -52,7 +57,14 @@ final class TouchedRows {
     /// Adds a row that differs from what was last shared, whether or not it was noted.
     func add(_ key: [SQLValue]) {
         let count = touches.count
-        if index(of: key) == count { touches[count].isInherited = false }
+        if index(of: key) == count { (touches[count].isInherited, areAllNoted) = (false, false) }
+    }
+
+    /// Lets the notes of a row follow its key, which a rebuild has converted to another type.
+    func convertKey(at index: Int, to key: [SQLValue]) {
+        guard indices[EncodedKey(key)] == nil else { return }
+        indices[EncodedKey(touches[index].key)] = nil
+        (indices[EncodedKey(key)], touches[index].key) = (index, key)
     }
 
     func setOrigin(_ origin: UInt64, at index: Int) { touches[index].origin = origin }
@@ -76,7 +88,7 @@ final class TouchedRows {
         if event == .update { lastUpdatedKey = key }
         if event != .deletion { mayHaveReplaced = true }
         guard let index = index(of: key) else { return }
-        touches[index].isNoted = true
+        touches[index].noteCount += 1
         if !isInherited { touches[index].isInherited = false }
         if isInherited || event == .insertion || event == .keyChange {
             touches[index].inheritedCounters = isInherited ? [:] : nil

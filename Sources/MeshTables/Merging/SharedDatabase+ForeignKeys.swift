@@ -121,7 +121,15 @@ extension SharedDatabase {
             return parents.map { groups[$0[0]] ?? [] }
         }
         var groups: [[[SQLValue]]] = []
-        for parent in parents { groups.append(try connection.all(query, parent)) }
+        let isUntyped = key.childColumns.map { child.index(of: $0).map { child.columns[$0].affinity } } == [.blob]
+        for parent in parents {
+            var rows = try connection.all(query, parent)
+            // A column without a type still holds integers after a rebuild has made the parent's key a text.
+            if isUntyped, let id = parent[0].referencedID, id != parent[0], parent[0] == SQLValue("\(id)") {
+                rows += try connection.all(query, [id])
+            }
+            groups.append(rows)
+        }
         return groups
     }
 
@@ -150,7 +158,8 @@ extension SharedDatabase {
                     try connection.evaluate(default: child.index(of: name).flatMap { child.columns[$0].defaultValue }))
             }
         case .none:
-            guard old.count == 1, let id = old[0].integer, let origin = change.origin, parentIndices == change.table.key
+            guard old.count == 1, let id = old[0].referencedID?.integer, let origin = change.origin,
+                parentIndices == change.table.key
             else { return [] }
             guard isTaken else {
                 guard let parent = sharedTable(named: key.parent) else { return [] }
@@ -163,7 +172,7 @@ extension SharedDatabase {
                 return []
             }
             // The id now belongs to a row that the child's author did not mean, and which must not adopt it.
-            reference = [try placeholder(for: id, in: key.parent, column: key.parentColumns[0])]
+            reference = [old[0].referring(to: try placeholder(for: id, in: key.parent, column: key.parentColumns[0]))]
         }
         guard reference != old else { return [] }
         var actions: [Action] = []
@@ -288,7 +297,10 @@ extension SharedDatabase {
                 [shared.sqlID, .integer(CaptureTriggers.Event.update.rawValue)] + key)
         }
         if new == nil, let row = try shownRow(childKey, of: shared) {
-            var shown = row.shown
+            // The row may have values for columns that this database does not have yet.
+            var all = try values(of: row.state, shared)
+            for id in all.indices where row[shown: id] != .none { all[id] = row[shown: id] }
+            var shown = all
             if action.cause.origin != nil, let id = shared.description.column(named: key.childColumns[0]),
                 let value = row[shown: id], let number = value.referencedID?.integer,
                 try connection.hasRows(
@@ -300,8 +312,8 @@ extension SharedDatabase {
             }
             try recordLostRow(shown, row)
             // The conflicts of its cells end with the row.
-            for loser in row.state.losers where loser.column < row.shown.count {
-                var values = row.shown
+            for loser in row.state.losers {
+                var values = all
                 values[loser.column] = try value(of: loser, in: row.state)
                 try recordLostRow(values, row)
             }

@@ -59,14 +59,16 @@ extension SharedDatabase {
         guard !numbers.isEmpty else { return false }
         let isOwn = insertions.contains { $0.author == write.version.author && $0 <= write.version }
         if isOwn, numbers.allSatisfy({ $0.stamp > write.version.stamp }) { return true }
-        if write.version.author == author, parent.shownKey == [id] {
+        if write.version.author == author, parent.shownKey == parent.table.key(forID: id) {
             return insertions.contains { $0.stamp <= write.version.stamp }
         }
         guard let context = child.remoteContext, context.includes(write.version),
             !numbers.contains(where: context.includes),
             insertions.contains(where: { context.includes($0) && $0.stamp <= write.version.stamp })
         else { return false }
-        guard !isOwn, let holder = try shownRow([id], of: parent.table), holder.id != parent.id else { return true }
+        guard !isOwn, let holder = try shownRow(withID: id, of: parent.table), holder.id != parent.id else {
+            return true
+        }
         return holder.state.insertion.map { !context.includes($0.version) } ?? true
     }
 }

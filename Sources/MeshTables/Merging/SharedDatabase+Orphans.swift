@@ -97,7 +97,7 @@ extension SharedDatabase {
             let firstID = write.value.referencedID, let id = shown?.referencedID
         else { return nil }
         let meant = EncodedKey([firstID], origins: [write.tag])
-        guard let parent = try shownRow([id], of: table) else {
+        guard let parent = try shownRow(withID: id, of: table) else {
             let isDeleted = try self.row(meant, of: table).state.has(.deletion, Entry.wholeRow)
             if isDeleted || write.tag != 0 {
                 try noteMissingID(id, origin: write.tag, of: table, isShared: true)

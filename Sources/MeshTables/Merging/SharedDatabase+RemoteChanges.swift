@@ -114,7 +114,9 @@ extension SharedDatabase {
     /// - Parameter context: The batches that the sender had applied.
     /// - Returns: The local counterparts of the sender's tables.
     @discardableResult
-    func merge(_ changes: Changes, context: SyncProgress) throws(TablesError) -> [Int64: TableMapping] {
+    func merge(_ changes: Changes, context: SyncProgress, isSnapshot: Bool = false) throws(TablesError) -> [Int64:
+        TableMapping]
+    {
         let mappings = try mappings(for: changes)
         // A sender that lacks compacted batches may still have rows that were deleted and freed here.
         let freed = try context.covers(compactedBatches()) ? nil : try freed
@@ -137,11 +139,13 @@ extension SharedDatabase {
             if let freed, isNew,
                 Self.wasFreed(change.entries, freed: freed, progress: transaction.progress)
             {
+                if !isSnapshot { try repeatDeletion(of: row, mapping.local(change.entries)) }
                 return
             }
             let entries = mapping.local(change.entries)
             if isNew, change.predecessor == nil, !changes.isRepair,
-                !row.table.isBehind, let layout = row.table.writableLayout, layout.isSelfContained
+                !row.table.isBehind, let layout = row.table.writableLayout, layout.isSelfContained,
+                layout.key.count > 1 ? true : try !row.id.hasOrigin
             {
                 if writer?.table !== row.table {
                     writer = TableWriter(self, row.table, layout)
@@ -183,6 +187,14 @@ extension SharedDatabase {
         if row.remoteContext == nil || entries.first?.kind == .deletion { row.remoteContext = context }
         transaction.markChanged(row)
         try confirmInherited(entries, of: row)
+        if row.state.isAlive, row.state.has(.deletion, Entry.wholeRow),
+            entries.contains(where: {
+                $0.kind != .deletion && $0.isLive && row.state.isDeleted($0) && !context.includes($0.version)
+            })
+        {
+            // A restored file has written them in the name of its original, and others may have freed the deletion.
+            try write(row.state[Entry.wholeRow].filter { $0.kind == .deletion }, to: row)
+        }
         guard entries.first?.rank == .preexisting else { return }
         // The sender, or the database that gave it a snapshot, may have freed the deletion.
         if entries[0].kind == .insertion, !row.state.isAlive { try write(row.state.entries, to: row) }

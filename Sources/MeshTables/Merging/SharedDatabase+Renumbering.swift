@@ -41,21 +41,21 @@ extension SharedDatabase {
     }
 
     func resolveNumberCollisions() throws(TablesError) {
+        try adoptAutomaticIDs()
         let changed = Dictionary(grouping: transaction.changedRows) { $0.table.id }
         for table in tablesFromParents {
             guard let layout = table.writableLayout, let rows = changed[table.id],
                 layout.key.contains(where: { layout.fields[$0].idSource != nil })
             else { continue }
-            let highest = layout.hasAutomaticIDs ? try highestID(of: table, layout) : .max
             let hasRows = try hasStoredRows(table)
             var claims: [EncodedKey: [Row]] = [:]
-            var (contested, next): ([EncodedKey], Int64) = ([], highest)
+            var (contested, next): ([EncodedKey], Int64) = ([], .min)
             for row in rows where row.state.isAlive {
                 var key = try key(of: row)
-                // A computer on which a rebuild has made the key a text sends the digits of an id.
-                if layout.hasAutomaticIDs { key[0] = Affinity.numeric.convertingInteger(key[0]) }
+                // The key may have another type here than on the row's computer.
+                if layout.hasAutomaticIDs { key = table.key(forID: key[0]) }
                 let id = EncodedKey(key)
-                next = max(next, key[0].integer ?? 0)
+                next = max(next, key[0].referencedID?.integer ?? 0)
                 if claims[id] == nil, row.shownKey != key, hasRows,
                     let holder = try shownRow(key, of: table), transaction.changedRow(holder.id, of: table) == nil
                 {
@@ -64,6 +64,7 @@ extension SharedDatabase {
                 claims[id, default: []].append(row)
                 if claims[id]?.count == 2 { contested.append(id) }
             }
+            if layout.hasAutomaticIDs, !contested.isEmpty { next = max(next, try highestID(of: table, layout)) }
             // Replicas with the same rows choose the same ids, so the renumbering ends.
             for id in contested.sorted(by: { $0.value.precedes($1.value) }) {
                 let rivals = try deleteDuplicates(among: claims[id] ?? [], layout)
@@ -97,9 +98,10 @@ extension SharedDatabase {
         return ordered
     }
 
-    private func highestID(of table: Table, _ layout: TableLayout) throws(TablesError) -> Int64 {
-        let highest = try connection.integer(
-            "SELECT max(\(layout.definition.keyNames.quotedList)) FROM \(layout.quotedName)")
+    func highestID(of table: Table, _ layout: TableLayout) throws(TablesError) -> Int64 {
+        let name = layout.definition.keyNames.quotedList
+        let id = layout.choosesIDs ? name : "CAST(\(name) AS INTEGER)"
+        let highest = try connection.integer("SELECT max(\(id)) FROM \(layout.quotedName)")
         let query = "SELECT seq FROM sqlite_sequence WHERE name = ?"
         return try connection.compilationError(query) == nil
             ? max(highest, try connection.integer(query, [SQLValue(table.name)])) : highest
@@ -156,13 +158,6 @@ extension SharedDatabase {
         return remaining
     }
 
-    /// Returns the shared table whose primary key a column holds, whatever its type.
-    private func keySource(of field: TableLayout.Field, in table: Table) -> Table? {
-        let source = foreignKeys.source(of: field.name, in: table.name)
-        guard let parent = sharedTable(named: source.table) else { return nil }
-        return parent.key.map { parent.columns[$0].names.folded } == [source.column] ? parent : nil
-    }
-
     /// Marks the shared rows as changed that show the former id of a renumbered row.
     func addChildrenOfRenumberedRows() throws(TablesError) {
         let numbers = Dictionary(grouping: transaction.formerNumbers) { $0.table.id }
@@ -174,11 +169,10 @@ extension SharedDatabase {
                 continue
             }
             for field in layout.fields {
-                // References keep their origins after a rebuild has given the parent's key another type.
-                let parent = field.idSource ?? keySource(of: field, in: table)?.id
-                guard let former = parent.flatMap({ numbers[$0] }) else { continue }
+                guard let former = field.idSource.flatMap({ numbers[$0] }) else { continue }
                 // One query per column reads a table without an index on it only once.
-                let list = former.compactMap { $0.number.integer }.map { "\($0), \"\($0)\"" }.joined(separator: ", ")
+                let list = former.compactMap { $0.number.referencedID?.integer }.map { "\($0), \"\($0)\"" }.joined(
+                    separator: ", ")
                 let query = """
                     SELECT \(layout.definition.keyNames.quotedList) FROM \(layout.quotedName)
                     WHERE \(quoted(field.name)) IN (SELECT value FROM json_each(?))

@@ -82,6 +82,6 @@ extension SharedDatabase {
     }
 
     private func name(of id: SQLValue, _ table: Table, isShared: Bool) -> String {
-        "missing \(table.id) \(id)\(isShared ? "" : " unshared")"
+        "missing \(table.id) \(id.referencedID ?? id)\(isShared ? "" : " unshared")"
     }
 }

@@ -23,6 +23,14 @@ struct EncodedKey: Hashable {
     /// Wraps an encoded key.
     init(_ value: SQLValue) { self.value = value }
 
+    /// Whether a key of one column has an origin.
+    var hasOrigin: Bool {
+        get throws(TablesError) {
+            // Only an integer can have one, and its encoding starts with 1.
+            value.bytes.slice.first == 1 ? try !parts(count: 1).origins.isEmpty : false
+        }
+    }
+
     /// Decodes the key; `origins` is empty if all are zero.
     func parts(count: Int) throws(TablesError) -> (key: [SQLValue], origins: [UInt64]) {
         try decoded { () throws(WireError) in try validatedParts(count: count) }

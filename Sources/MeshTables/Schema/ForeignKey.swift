@@ -57,8 +57,11 @@ extension [ForeignKey] {
     }
 
     /// Whether SQLite may choose the ids of a table, and they are not copied from another table.
-    func hasAutomaticIDs(_ table: TableDefinition) -> Bool {
-        table.hasRowidKey
+    func hasAutomaticIDs(_ table: TableDefinition) -> Bool { table.hasRowidKey && hasOwnKey(table) }
+
+    /// Whether the primary key of a table is one column, whose values are not copied from another table.
+    func hasOwnKey(_ table: TableDefinition) -> Bool {
+        table.key.count == 1
             && source(of: table.keyNames[0], in: table.name) == (table.name.folded, table.keyNames[0].folded)
     }
 }

@@ -207,7 +207,7 @@ struct LateRename {
                 for field in fields {
                     guard var entry = row.state.winner(.value, field.id), let origin = origins[entry.tag],
                         let value = row[shown: field.id], let id = value.referencedID,
-                        let parent = try database.shownRow([id], of: table)
+                        let parent = try database.shownRow(withID: id, of: table)
                     else { continue }
                     entry.version.stamp = HybridLogicalClock.Stamp(entry.version.stamp.rawValue + 1)
                     (entry.value, entry.tag) = (value.referring(to: try parent.id.parts(count: 1).key[0]), origin)

@@ -12,8 +12,8 @@ extension SharedDatabase {
     ) throws(TablesError) -> [Int64: ChangeCollector.Migration] {
         loadedSchema = nil
         let installed = try connection.triggers().filter { $0.owner != nil }
-        let triggers = try withoutThoseOfKeptOriginals(installed)
         let descriptions = Dictionary(uniqueKeysWithValues: tables.map { ($0.id, $0.description) })
+        let triggers = try withoutThoseOfKeptOriginals(installed)
         var migrations: [Int64: ChangeCollector.Migration] = [:]
         let definitions = try findTables(triggers)
         try recordPossibleSuccessors(excluding: definitions.compactMap { $0.1?.name.folded })
@@ -45,11 +45,14 @@ extension SharedDatabase {
             if table.wasCaptured, table.description != descriptions[table.id] { transaction.draft.describe(table) }
             table.description.tablesDigest = tablesDigest
         }
+        try recordRenames(since: descriptions)
         try loadLayouts()
+        try recordPauses()
         try saveTableNames()
         let changed = try replaceTriggers(installed)
         for table in changed {
             migrations[table.id, default: ChangeCollector.Migration()].isFirstShare = !table.wasCaptured
+            migrations[table.id]?.hadAutomaticIDs = try updateIDSource(of: table)
             table.wasCaptured = true
             transaction.touchedTables.insert(table.id)
             if let obstacle = table.obstacle { notify("remote changes will wait for \(obstacle)") }
@@ -137,7 +140,7 @@ extension SharedDatabase {
         }
         let isRenamed = definition.name.folded != table.name.folded
         if isRenamed, table.wasCaptured {
-            let advice = "a new table \(table.name) is shared only once it is named again"
+            let advice = "a new table \(table.name) is shared only once both are named"
             notify("the table \(table.name) is now shared as \(definition.name); \(advice)")
         }
         let hasLostColumn = tracked == nil && table.presentColumns.contains { !ids.contains($0) }

@@ -1,6 +1,6 @@
 import MeshCore
 
-/// Finding a rebuilt table by its rows, because it has another name or the original still has the triggers.
+/// Finding a rebuilt table by its rows, because it has neither its triggers nor its name.
 extension SharedDatabase {
     private static let tableNames: String = "SELECT json_group_array(name) FROM sqlite_schema WHERE type = 'table'"
 
@@ -69,42 +69,40 @@ extension SharedDatabase {
         let query = "SELECT value FROM json_each((\(Self.tableNames))) EXCEPT SELECT value FROM json_each(?)"
         var found: [TableDefinition] = []
         for name in try connection.strings(query, [known]) where !taken.contains(name.folded) {
-            guard let other = try TableDefinition(name, connection), other.key.count == table.key.count,
-                try other.readError(connection) == nil, try isContinued(table, by: other)
-            else { continue }
+            let rows = try overlap(of: table, withTable: name)
+            guard rows.kept > 0, rows.isNearlyComplete, let other = try TableDefinition(name, connection) else {
+                continue
+            }
             found.append(other)
         }
         return found.count == 1 ? found[0] : nil
     }
 
-    /// Leaves out the capture triggers of each table that a rebuild has renamed and kept.
-    ///
-    /// The application goes on with the table that has taken over the name and the rows, so that one stays shared.
-    @_optimize(none)
-    func withoutThoseOfKeptOriginals(_ triggers: [Connection.Trigger]) throws(TablesError) -> [Connection.Trigger] {
-        var remaining = triggers
-        for table in tables where table.isShared {
-            guard let kept = triggers.first(where: { $0.owner == table.id })?.table,
-                !triggers.contains(where: { $0.table.folded == table.name.folded }),
-                let new = try TableDefinition(table.name, connection), new.key.count == table.key.count,
-                try new.readError(connection) == nil, try isContinued(table, by: new)
-            else { continue }
-            remaining.removeAll { $0.owner == table.id }
-            notify("the table \(table.name) counts as rebuilt and stays shared; its original, \(kept), is not shared")
-        }
-        return remaining
+    /// How many of a shared table's rows another table has, judging by their keys and values.
+    struct Overlap {
+        var kept: Int = 0
+        var missing: Int = 0
+        /// A row that triggers have noted may have changed in any way, so it never counts as missing.
+        var keptDespiteNotes: Int = 0
+
+        var isNearlyComplete: Bool { missing <= max(1, kept / 10) }
     }
 
-    /// Whether another table has nearly all rows of a shared one, judging by their keys and values.
     @_optimize(none)
-    private func isContinued(_ table: Table, by other: TableDefinition) throws(TablesError) -> Bool {
+    func overlap(of table: Table, withTable name: String) throws(TablesError) -> Overlap {
+        guard let other = try TableDefinition(name, connection), other.key.count == table.key.count,
+            try other.readError(connection) == nil
+        else { return Overlap() }
         let columns = table.presentColumns
         let common = columns.count { other.index(of: table.columns[$0].names.current) != nil }
         let (layout, noted) = (TableLayout(other), try notedKeys(of: table))
-        var (kept, missing) = (0, 0)
+        var overlap = Overlap()
         try forEachRow(of: table) { row throws(TablesError) in
-            guard let key = row.shownKey, !noted.contains(EncodedKey(key)) else { return }
-            guard let values = try connection.row(matching: key, layout) else { return missing += 1 }
+            guard let key = row.shownKey else { return }
+            let isNoted = noted.contains(EncodedKey(key))
+            guard let values = try connection.row(matching: key, layout) else {
+                return overlap.missing += isNoted ? 0 : 1
+            }
             var (equal, different) = (0, 0)
             for id in columns {
                 guard let old = row[shown: id], old != .null else { continue }
@@ -115,9 +113,15 @@ extension SharedDatabase {
                 }
             }
             let isKept = 2 * common >= columns.count ? equal >= different : equal > 0 && different == 0
-            if isKept { kept += 1 } else { missing += 1 }
+            if isNoted {
+                overlap.keptDespiteNotes += isKept ? 1 : 0
+            } else if isKept {
+                overlap.kept += 1
+            } else {
+                overlap.missing += 1
+            }
         }
-        return kept > 0 && missing <= max(1, kept / 10)
+        return overlap
     }
 
     /// Returns the keys of the rows that may have changed since they were last collected.

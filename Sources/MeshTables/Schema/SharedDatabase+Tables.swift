@@ -35,6 +35,7 @@ extension SharedDatabase {
         for table in tables where table.isRebuilding {
             if try connection.hasRows("SELECT 1 FROM main.\(quoted(table.name)) LIMIT 1") { return false }
         }
+        for table in tables where try isCopiedToRival(table) { return false }
         return true
     }
 
@@ -72,7 +73,7 @@ extension SharedDatabase {
         let triggers = try connection.triggers().filter { $0.owner == nil }
         let isUTF8 = try connection.value("PRAGMA encoding") == "UTF-8"
         for table in tables {
-            (table.layout, table.obstacle) = (nil, nil)
+            (table.layout, table.obstacle, table.rival, table.rivalRowCount) = (nil, nil, nil, 0)
             guard table.isShared, table.description.presence == .present,
                 let definition = try TableDefinition(table.name, connection)
             else { continue }
@@ -84,7 +85,7 @@ extension SharedDatabase {
             let layout = TableLayout(definition, ids: ids, rules: ids.map { table.columns[$0].rule })
             let name = table.name.folded
             layout.isUTF8 = isUTF8
-            layout.hasAutomaticIDs = foreignKeys.hasAutomaticIDs(definition)
+            layout.hasAutomaticIDs = try hasAutomaticIDs(table, definition)
             layout.hasTriggers = triggers.contains { $0.table.folded == name }
             let checks = triggers.filter { $0.table.folded == name }.map { $0.sql.folded }
                 .filter { $0.includes("raise") && $0.includes("insert") }
@@ -104,9 +105,15 @@ extension SharedDatabase {
                 else { continue }
                 table.obstacle = "the rule of \(table.name).\(field.name): \(error)"
             }
+            table.rival = try findRival(of: table)
+            table.obstacle = table.pauseReason ?? table.obstacle
         }
-        for table in tables { if let layout = table.layout { findIDSources(layout) } }
+        findIDSources()
         links = findLinks()
+    }
+
+    func findIDSources() {
+        for table in tables { if let layout = table.layout { findIDSources(layout) } }
     }
 
     private func findIDSources(_ layout: TableLayout) {

@@ -38,6 +38,10 @@ final class Table {
     var layout: TableLayout?
     /// Why this connection cannot write the table.
     var obstacle: String?
+    /// The name of a table that may have replaced this one, which is paused until that is decided.
+    var rival: String?
+    /// How many rows the rival had when it was last found not to be a copy.
+    var rivalRowCount: Int64 = 0
 
     init(id: Int64, _ description: TableDescription) {
         self.id = id
@@ -56,6 +60,14 @@ final class Table {
 
     /// Whether the table was shared and no longer is, or has a successor with another primary key.
     var isUnshared: Bool { wasCaptured && !isShared && description.presence == .dropped }
+
+    /// What a paused table waits for.
+    var pauseReason: String? {
+        rival.map {
+            "a decision whether \($0) replaces \(name), until which \($0) is not shared: if it does, drop \(name), "
+                + "or unshare \(name) and then share \($0); if not, name \(name) among the tables to share"
+        }
+    }
 
     /// The layout, if remote changes can be written to the table.
     var writableLayout: TableLayout? { obstacle == nil ? layout : nil }

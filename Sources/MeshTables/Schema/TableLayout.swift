@@ -21,7 +21,7 @@ final class TableLayout {
     let key: [Int]
     /// The indices of the other fields.
     let cells: [Int]
-    /// Whether SQLite may choose the ids of new rows.
+    /// Whether SQLite may choose the ids of new rows, or has chosen those of earlier or remote ones.
     var hasAutomaticIDs: Bool = false
     /// Whether the application has triggers on the table.
     var hasTriggers: Bool = false
@@ -60,6 +60,9 @@ final class TableLayout {
         let count = definition.columns.count
         self.init(definition, ids: Array(0..<count), rules: Array(repeating: .lastWriterWins, count: count))
     }
+
+    /// Whether SQLite may choose the ids of new rows in this database.
+    var choosesIDs: Bool { hasAutomaticIDs && definition.hasRowidKey }
 
     /// Whether `OR REPLACE` can delete rows without a trigger noticing, so that the rows have to be counted.
     var needsCount: Bool { definition.hasOtherUniqueIndex || definition.hasConflictClause }

@@ -97,7 +97,7 @@ struct Entry: Equatable {
     func mayBeEdit(unknownTo winner: Entry) -> Bool {
         guard winner.rank == .write else { return provenance.source > .zero }
         // The migration may also have read a column that it has kept.
-        if provenance.source > .zero, winner.provenance.seen > .zero, provenance.seen > winner.provenance.seen {
+        if provenance.source > .zero, winner.provenance.seen > .zero, provenance.seen != winner.provenance.seen {
             return true
         }
         return provenance.source > (winner.provenance.source > .zero ? winner.provenance.source : winner.version.stamp)

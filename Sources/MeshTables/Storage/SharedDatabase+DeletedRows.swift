@@ -30,6 +30,14 @@ extension SharedDatabase {
         }
     }
 
+    /// Deletes a row again that a restored file has sent as an old one, which databases that have freed less accept.
+    func repeatDeletion(of row: Row, _ entries: [Entry]) throws(TablesError) {
+        var state = RowState()
+        state.join(entries)
+        try write(state.deletion(), to: row)
+        transaction.markChanged(row)
+    }
+
     /// An SQL condition for the rows whose deletion is no longer in the log, so that all peers have it.
     static let isFreeable: String =
         "deleted IS NOT NULL AND deleted < (SELECT coalesce(min(stamp), 9223372036854775807) FROM mesh_log)"

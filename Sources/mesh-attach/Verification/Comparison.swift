@@ -16,7 +16,7 @@ final class Comparison {
 
         var uncompared: [(name: String, reason: String)] {
             otherColumns.map { ($0, "it has other columns there") } + unshared.map { ($0, "it is not shared there") }
-                + unreadable.map { ($0, "it cannot be read here") }
+                + unreadable.map { ($0, "it is paused or cannot be read here") }
         }
     }
 

@@ -102,6 +102,7 @@ final class Verifier {
             lines.append(
                 ("\(table) also has \(Console.count(count, "row")) with NULL in the key, which Mesh ignores", false))
         }
+        for (table, reason) in try database.pausedTables { fail("\(table) is paused, and waits for \(reason)") }
         if exchange.peers.statuses.isEmpty { fail("nothing was compared, because no other database is attached") }
         for (id, peer) in exchange.peers.statuses {
             if let reason = peer.incompatibility {
@@ -201,7 +202,7 @@ final class Verifier {
         }
         for table in outcome.otherColumns { fail("\(table) was not compared: it has other columns in \(peer)") }
         for table in outcome.unshared { fail("\(table) was not compared: \(peer) does not share it") }
-        for table in outcome.unreadable { fail("\(table) was not compared: it cannot be read in this database") }
+        for table in outcome.unreadable { fail("\(table) was not compared: it is paused or cannot be read here") }
         if outcome.equal.isEmpty, outcome.different.isEmpty { return fail("no table was compared with \(peer)") }
         guard !outcome.equal.isEmpty else { return }
         let names = outcome.equal.map { $0.table }.joined(separator: ", ")

@@ -81,6 +81,20 @@ import Testing
         #expect(try lost(computers) == [["k", 0]])
     }
 
+    @Test(arguments: [conversion, rebuild, fill])
+    func `An unsent edit that becomes the default is listed if a write beats it`(migration: String) throws {
+        let computers = try computers()
+        let isRebuild = migration == Self.rebuild
+        try computers.run("a", "UPDATE t SET price = \(isRebuild ? "NULL" : "0") WHERE id = 'l'")
+        try computers.sync()
+        try computers.commit("a", migration)
+        try computers.run("a", "UPDATE t SET cents = 5 WHERE id < 'm'")
+        try computers.sync()
+        try computers.run("b", "UPDATE t SET price = \(isRebuild ? "NULL" : "0") WHERE id = 'k'; " + migration)
+        try computers.expect(Self.cents, "5 5 300")
+        #expect(try lost(computers) == [["k", isRebuild ? .null : 0]])
+    }
+
     @Test func `An edit of a kept column that becomes the default is listed if a write beats it`() throws {
         let computers = try computers()
         try computers.commit("a", "UPDATE t SET price = 0 WHERE id = 'l'")

@@ -38,12 +38,63 @@ import Testing
         #expect(try computers["a"].conflicts.isEmpty)
     }
 
-    @Test func `A renamed table stays shared if the one with its name has other rows`() throws {
+    @Test(arguments: [false, true])
+    func `A rebuild in several transactions that keeps the original loses no remote change`(moves: Bool) throws {
+        let computers = try computers()
+        var steps = ["ALTER TABLE t RENAME TO old", "CREATE TABLE t \(Self.columns)"]
+        for id in 1...3 {
+            steps.append("INSERT INTO t SELECT * FROM old WHERE id = \(id)")
+            if moves { steps.append("DELETE FROM old WHERE id = \(id)") }
+        }
+        for step in steps {
+            try computers.commit("b", step)
+            try computers.run("a", "UPDATE t SET n = n + 1")
+            try computers.sync()
+        }
+        #expect(try computers["b"].sharedTables == ["t"] && computers["b"].blockedReasons == [])
+        try computers.run("b", "DROP TABLE old")
+        try computers.expect("SELECT id, n FROM t", "1|\(steps.count) 2|\(steps.count) 3|\(steps.count)")
+        #expect(try computers["a"].conflicts == [] && computers["b"].conflicts == [])
+    }
+
+    @Test(arguments: ["drop", "unshare", "keep"])
+    func `A renamed table is paused while one with its name has other rows`(decision: String) throws {
         let computers = try computers()
         try computers.commit("b", Self.keeping + " WHERE id = 1")
-        #expect(try computers["b"].sharedTables == ["old"])
+        try computers.run("a", "UPDATE t SET n = 5 WHERE id = 1; INSERT INTO t (title) VALUES ('oat')")
         try computers.sync()
-        #expect(computers.text("a", "SELECT title FROM t") == "milk tea rye")
+        computers.close("b")
+        try computers["b"].share(Self.counted)
+        #expect(try computers["b"].blockedReasons.map { $0.hasPrefix("a decision whether t replaces old") } == [true])
+        #expect(try computers["b"].unreadableTables == ["old"] && computers["b"].digests().tables == [])
+        #expect(computers.text("b", "SELECT sum(n), count(*) FROM old") == "0|3")
+        if decision == "drop" { try computers.run("b", "DROP TABLE old") }
+        if decision == "unshare" { try computers["b"].unshare("old") }
+        try computers["b"].share([SharedTable(decision == "keep" ? "old" : "t", counters: ["n"])])
+        try computers.sync()
+        let rows = decision == "keep" ? "1|milk|5 2|tea|0 3|rye|0 4|oat|0" : "1|milk|5 4|oat|0"
+        #expect(computers.text("a", "SELECT * FROM t") == rows)
+        #expect(computers.text("b", "SELECT * FROM \(decision == "keep" ? "old" : "t")") == rows)
+        #expect(try computers["b"].blockedReasons == [])
+    }
+
+    @Test func `A copy under the former name does not replace a table that was renamed long before`() throws {
+        let computers = try computers()
+        try computers.commit("b", "ALTER TABLE t RENAME TO u")
+        computers.advanceClock(by: .seconds(7_200))
+        try computers.commit("b", "CREATE TABLE t \(Self.columns); INSERT INTO t SELECT * FROM u")
+        #expect(try computers["b"].pausedTables.map { $0.table } == ["u"])
+        try computers.commit("b", "DROP TABLE t")
+        #expect(try computers["b"].sharedTables == ["u"] && computers["b"].blockedReasons == [])
+    }
+
+    @Test func `An empty table continues under its name once that is shared again`() throws {
+        let computers = try Computers("CREATE TABLE t \(Self.columns)", Self.counted)
+        try computers.commit("b", Self.keeping)
+        try computers.run("a", "INSERT INTO t (title) VALUES ('milk')")
+        try computers.sync()
+        try computers["b"].share(Self.counted)
+        try computers.expect("SELECT title FROM t", "milk")
     }
 
     private static let parents: String = "SELECT k, title FROM c LEFT JOIN t ON t.id = c.t ORDER BY k"
@@ -79,11 +130,40 @@ import Testing
         }
     }
 
+    @Test(arguments: ["INT", "TEXT", "REAL"], [false, true])
+    func `Ids that collide are renumbered although no computer chooses them any more`(type: String, isSeen: Bool)
+        throws
+    {
+        let computers = try collision(["a", "b"], isSeen: isSeen)
+        for name in ["a", "b"] {
+            try computers.commit(name, Self.rebuild(as: type))
+            try computers.run(name, "INSERT INTO c VALUES ('\(name)2', 1)")
+        }
+        try computers.expect(Self.parents, "a|a a2|a b|b b2|b")
+        // An id that the application gives means the same row everywhere.
+        for name in ["a", "b"] { try computers.run(name, "INSERT INTO t VALUES (7, 'given')") }
+        try computers.expect("SELECT count(*) FROM t", "3")
+        #expect(try computers["a"].parkedRows.isEmpty && computers["a"].conflicts.isEmpty)
+    }
+
     @Test(arguments: ["INT", "TEXT"])
-    func `A row is parked if its id collides when no computer has automatic ids any more`(type: String) throws {
+    func `A new computer with the final type of the key keeps colliding rows apart`(type: String) throws {
         let computers = try collision(["a", "b"], isSeen: true)
-        for name in ["a", "b"] { try computers.run(name, Self.rebuild(as: type)) }
-        try computers.expect("SELECT count(*) FROM t", "1")
-        for name in ["a", "b"] { #expect(try computers[name].parkedRows.count == 1) }
+        let children = "CREATE TABLE c (k TEXT PRIMARY KEY, t INTEGER REFERENCES t)"
+        try computers.add("n", "CREATE TABLE t (id \(type) PRIMARY KEY, title); \(children)", ["t", "c"])
+        try computers["n"].apply(computers["b"].batches(after: SyncProgress()))
+        try computers.run("n", "INSERT INTO c VALUES ('n', 1)")
+        try computers["n"].apply(computers["a"].batches(after: SyncProgress()))
+        #expect(computers.text("n", Self.parents) == "a|a b|b n|b")
+        try computers.expect(Self.parents, "a|a b|b n|b")
+    }
+
+    @Test func `A child follows a parent that was inserted while its table was not shared`() throws {
+        let computers = try collision(["a"], isSeen: true)
+        try computers["b"].unshare("t")
+        try computers.commit("b", "INSERT INTO t (title) VALUES ('b'); INSERT INTO c VALUES ('b', 1)")
+        try computers.sync()
+        try computers["b"].share(["t"])
+        try computers.expect(Self.parents, "a|a b|b")
     }
 }

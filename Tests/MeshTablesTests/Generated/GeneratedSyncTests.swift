@@ -27,8 +27,10 @@ struct GeneratedSyncTests {
         for report in campaign.reports(attemptLimit: Int(attemptLimit)) { Issue.record("\(report)") }
         #expect(campaign.invalidSeeds.count <= count / 50, "plain SQLite rejects too many scenarios")
         guard count >= 1_000 || campaign.seeds == 1..<(1 + Self.defaultRunCount) else { return }
-        // Few scenarios need a repair or park a parent; `ShrunkScenarioTests` and `ParkingTests` have some.
-        let expected = SyncRun.Mark.allCases.filter { $0 != .rowsResent && (count >= 1_000 || $0 != .childParked) }
+        // Few scenarios need a repair, park a parent or pause a table; the examples and shrunk scenarios have some.
+        let expected = SyncRun.Mark.allCases.filter {
+            $0 != .rowsResent && (count >= 1_000 || ![.childParked, .paused].contains($0))
+        }
         #expect(expected.filter { !campaign.marks.contains($0) } == [], "no run reached these events")
     }
 

@@ -43,6 +43,8 @@ final class Replica {
         return pastNotices
     }
 
+    var hasKeptTable: Bool { get throws { try application().tableNames().contains(SyncScenario.keptTable) } }
+
     var usesWAL: Bool { index != 1 }
 
     /// The application's connection.

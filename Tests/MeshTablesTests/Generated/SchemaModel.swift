@@ -28,6 +28,8 @@ struct SchemaModel {
         case assignedKey
         /// An `INTEGER PRIMARY KEY` that statements usually provide.
         case integerKey
+        /// An integer key that SQLite chose before a rebuild, and that statements provide since.
+        case givenKey
         /// A key that no other insertion uses.
         case uniqueKey
         /// A key from a small set of values, which replicas often insert concurrently.

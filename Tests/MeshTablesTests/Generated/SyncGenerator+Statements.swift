@@ -53,7 +53,7 @@ extension SyncGenerator {
         for column in table.columns {
             switch column.role {
             case .assignedKey, .generated, .revision, .reference, .witness, .tally: break
-            case .uniqueKey, .smallKey, .marker: values.append((column.id, value(for: column, in: table)))
+            case .givenKey, .uniqueKey, .smallKey, .marker: values.append((column.id, value(for: column, in: table)))
             case .integerKey, .tracked, .small, .counter, .set, .merged:
                 if chance(80) { values.append((column.id, value(for: column, in: table))) }
             }
@@ -137,6 +137,8 @@ extension SyncGenerator {
     private func value(for column: Column, in table: Table) -> String {
         switch column.role {
         case .integerKey: return "\(pick([-1, 0, 1, 2, 3, 4, 1 << 40]))"
+        // The gaps leave room for renumbered rows.
+        case .givenKey: return "\(uniqueValue() % 1000 * 100)"
         case .uniqueKey: return "'k\(uniqueValue() % 1000)'"
         case .marker: return "\(uniqueValue())"
         case .counter: return "\(number(below: 4))"

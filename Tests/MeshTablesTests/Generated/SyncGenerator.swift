@@ -171,6 +171,10 @@ final class SyncGenerator {
         if features.contains(.restores), !scenario.hasSingleWriter, chance(50) {
             scenario.steps += unsentBackupSteps(versions, replica: anyReplica()).filter { _ in keeps(part(.step)) }
         }
+        model = versions[versions.count - 1]
+        if features.contains(.rebuilds), !scenario.comparesTriggerCounts, chance(30) {
+            scenario.steps += lastRebuildSteps().filter { _ in keeps(part(.step)) }
+        }
     }
 
     /// Restores a backup with unsent changes, mostly of a rebuilt table, after the original and a peer have gone on.

@@ -58,12 +58,14 @@ extension SyncRun {
         for replica in [replicas[writer]] + replicas {
             try migrate(replica, to: target)
             try shareAgain(at: replica)
+            try dropKeptTable(at: replica)
         }
         try sync()
         // A replica may need the writer's changes before each of its remaining migrations.
         while let replica = try replicas.first(where: { try $0.application().version < target }) {
             if hasBypassedCapture { try repair() }
             try migrate(replica, to: replica.application().version + 1, isDue: true)
+            try dropKeptTable(at: replica)
             try sync()
         }
         if hasBypassedCapture { try repair() }

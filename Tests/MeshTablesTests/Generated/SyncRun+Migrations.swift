@@ -48,6 +48,17 @@ extension SyncRun {
         }
     }
 
+    /// Drops the original that a rebuild has kept, which also ends a pause of its table.
+    func dropKeptTable(at replica: Replica) throws {
+        guard try replica.hasKeptTable else { return }
+        if try !replica.database().pausedTables.isEmpty { marks.insert(.paused) }
+        let statement = "DROP TABLE \(SyncScenario.keptTable)"
+        log(replica, statement)
+        if let error = try replica.application().error(running: statement) { throw SyncFailure(.application, error) }
+        noteChange(at: replica)
+        replica.hasUnseenMigration = true
+    }
+
     private func run(_ statements: [String], of migration: SyncScenario.Migration, version: Int, at replica: Replica)
         throws
     {

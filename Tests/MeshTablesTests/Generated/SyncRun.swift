@@ -10,7 +10,7 @@ final class SyncRun {
     /// Events that a campaign must reach, because the checks would otherwise pass trivially.
     enum Mark: String, CaseIterable {
         case referenceCompared, writesAccounted, triggersCounted, migrated, restored, compacted, resynced, unshared,
-            keyChanged
+            keyChanged, paused
         case conflictListed, rowParked, childParked, orphanListed, missedChangeFound, rowsResent
     }
 
@@ -169,6 +169,7 @@ final class SyncRun {
 
     /// Makes the library store all local changes as batches in the file.
     func collect(at replica: Replica) throws {
+        try dropKeptTable(at: replica)
         try shareAgain(at: replica)
         let database = try replica.database()
         if hasBypassedCapture, try database.captureMissedChanges() > 0 { tracker.resolveConflicts(at: replica.index) }
@@ -234,7 +235,7 @@ final class SyncRun {
         tracker.record(
             from: before, to: after, at: replica.index,
             changesKeys: transaction.changesKeys, isCaptured: !transaction.mayBypassCapture,
-            hasTriggers: !replica.hasUnseenMigration && replica.unshared.isEmpty)
+            hasTriggers: try !replica.hasUnseenMigration && replica.unshared.isEmpty && !replica.hasKeptTable)
     }
 
     private func run(_ transaction: SyncScenario.Transaction, through database: SharedDatabase) -> [String] {

@@ -100,6 +100,9 @@ struct SyncScenario: Hashable {
         var marker: Int
     }
 
+    /// The name under which a rebuild keeps the original table, until the replicas converge.
+    static let keptTable: String = "kept_table"
+
     /// Values in this range are written at most once in a scenario, so each identifies a write.
     static let uniqueValues: Range<Int64> = 7_000_000..<8_000_000
 

@@ -38,6 +38,8 @@ struct WriteTracker {
     private var increments: (all: Int64, durable: Int64) = (0, 0)
     /// The losing values that each replica lists now.
     private var openConflicts: [Int: [Int64]] = [:]
+    /// The columns in which a replica has listed a losing value.
+    private var contestedColumns: Set<Int> = []
     /// The replicas that may have lost their own writes.
     private var restored: Set<Int> = []
     /// Whether the library has had the chance to see how each id was chosen.
@@ -100,6 +102,7 @@ struct WriteTracker {
         openConflicts[replica] = conflicts.flatMap { $0.lost.compactMap(Self.uniqueValue) }
         for conflict in conflicts {
             if conflict.explanation?.contains("restored") == true { hasListedUncertainty = true }
+            if let column = conflict.column.flatMap({ scenario.ids[$0] }) { contestedColumns.insert(column) }
             // A later insertion on any replica resolves the conflict of a lost row.
             for value in conflict.lost.compactMap(Self.uniqueValue) where conflict.column == nil {
                 writes[value]?.isListed = true
@@ -162,7 +165,10 @@ struct WriteTracker {
             if let column = present[value] {
                 guard column == write.column else { throw SyncFailure(.misplacedValue, "\(value) has moved") }
                 // A restored file that undoes an unsent change looks like a backup from before that change.
-                let isReported = isListed(value) || !write.overwriters.isDisjoint(with: restored)
+                // One that writes a row again sends all its unsent changes as new, and what they displace is listed.
+                let isReported =
+                    isListed(value) || !write.overwriters.isDisjoint(with: restored)
+                    || contestedColumns.contains(column)
                 guard write.overwriters.isEmpty || write.mayReturn || write.mayReturnIfListed && isReported else {
                     throw SyncFailure(.staleValue, "\(value) was overwritten or deleted, and is in the tables")
                 }
@@ -195,9 +201,12 @@ struct WriteTracker {
         var mismatches: Set<Mismatch> = []
         for link in scenario.links {
             guard let child = tables[link.child], let parent = tables[link.parent] else { continue }
-            let markers = Dictionary(zip(parent.values(of: link.key), parent.values(of: link.marker))) { one, _ in one }
+            // A rebuild may have made either column a text.
+            func id(_ value: SQLValue) -> SQLValue { value.string.flatMap { Int64($0) }.map { .integer($0) } ?? value }
+            let keys = parent.values(of: link.key).map(id)
+            let markers = Dictionary(zip(keys, parent.values(of: link.marker))) { one, _ in one }
             for (reference, witness) in zip(child.values(of: link.reference), child.values(of: link.witness)) {
-                guard let chosen = witness.integer, let joined = markers[reference]?.integer else { continue }
+                guard let chosen = witness.integer, let joined = markers[id(reference)]?.integer else { continue }
                 if -chosen != joined { mismatches.insert(Mismatch(chosen: -chosen, joined: joined)) }
             }
         }
