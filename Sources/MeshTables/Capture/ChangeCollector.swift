@@ -188,7 +188,7 @@ final class ChangeCollector {
         if layout.hasAutomaticIDs, !touch.isNoted, migrations[table.id]?.isFirstShare == false {
             unnotedOrigins[table.id, default: []].formUnion(try id.parts(count: 1).origins)
         }
-        try insert(row, values, tag: touch.insertion ?? version.stamp.rawValue, predecessor: predecessor, layout)
+        try insert(row, values, touch, predecessor: predecessor, layout)
     }
 
     /// Whether a write is the work of a migration, whose author does not know what other computers have written.
@@ -240,14 +240,17 @@ final class ChangeCollector {
     }
 
     private func insert(
-        _ row: Row, _ values: [SQLValue], tag: UInt64, predecessor: EncodedKey?, _ layout: TableLayout
+        _ row: Row, _ values: [SQLValue], _ touch: TouchedRows.Touch, predecessor: EncodedKey?, _ layout: TableLayout
     ) throws(TablesError) {
         let isPreexisting = migrations[row.table.id]?.isFirstShare == true
         let isKnown = !row.state.entries.isEmpty
+        // A deletion that has seen the original's insertion also covers that of a restored file, whatever came later.
+        let isInherited = touch.isInsertionInherited && !isPreexisting
         // All rows from before the sharing count as one insertion.
         let insertion = Entry(
-            kind: .insertion, rank: isPreexisting ? .preexisting : .write, version: version,
-            tag: isPreexisting ? 0 : tag)
+            kind: .insertion, rank: isPreexisting ? .preexisting : .write,
+            version: isInherited ? database.version(isInherited: true) : version,
+            tag: isPreexisting ? 0 : touch.insertion ?? version.stamp.rawValue)
         var entries = [Entry](reserving: layout.fields.count + 1)
         entries.append(insertion)
         if layout.hasAutomaticIDs, let origin = try row.id.parts(count: 1).origins.first,
@@ -284,7 +287,7 @@ final class ChangeCollector {
             // An author has one entry per cell, so its writes to a parked row cannot stay beside the new ones.
             try database.recordLostRow(try database.values(of: row.state, row.table), row, isReplaced: true)
         }
-        let isConcurrent = isKnown && (row.state.isAlive || isPreexisting)
+        let isConcurrent = isKnown && (row.state.isAlive || isPreexisting || isInherited)
         try write(entries, to: row, predecessor: predecessor)
         if isConcurrent { database.transaction.markChanged(row) }
         if layout.hasAutomaticIDs { try database.noteTakenID(values[layout.key[0]], of: row.table) }

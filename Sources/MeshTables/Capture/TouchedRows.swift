@@ -104,6 +104,7 @@ final class TouchedRows {
         case .keyChange:
             let formerKey = self[lastUpdatedKey].flatMap { $0.formerKey ?? ($0.insertion == nil ? $0.key : nil) }
             (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (nil, tag, formerKey)
+            if !isInherited { touches[index].isInsertionInherited = false }
             if let old = indices[EncodedKey(lastUpdatedKey)] { touches[old].wasDeleted = true }
         case .deletion: touches[index].wasDeleted = true
         case .update, .automaticID, .counter: break

@@ -98,8 +98,10 @@ extension SharedDatabase {
         else { return nil }
         let meant = EncodedKey([firstID], origins: [write.tag])
         guard let parent = try shownRow(withID: id, of: table) else {
-            let isDeleted = try self.row(meant, of: table).state.has(.deletion, Entry.wholeRow)
-            if isDeleted || write.tag != 0 {
+            let original = try self.row(meant, of: table)
+            let isDeleted = original.state.has(.deletion, Entry.wholeRow)
+            // An application that deletes the parent of a row that it has seen leaves the orphan by itself.
+            if isDeleted ? original.remoteContext?.includes(write.version) != true : write.tag != 0 {
                 try noteMissingID(id, origin: write.tag, of: table, isShared: true)
             }
             return nil

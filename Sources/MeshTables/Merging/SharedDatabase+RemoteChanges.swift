@@ -139,7 +139,7 @@ extension SharedDatabase {
             if let freed, isNew,
                 Self.wasFreed(change.entries, freed: freed, progress: transaction.progress)
             {
-                if !isSnapshot { try repeatDeletion(of: row, mapping.local(change.entries)) }
+                if !isSnapshot { try repeatDeletion(of: row, mapping.local(change.entries), freed: freed) }
                 return
             }
             let entries = mapping.local(change.entries)

@@ -31,10 +31,10 @@ extension SharedDatabase {
     }
 
     /// Deletes a row again that a restored file has sent as an old one, which databases that have freed less accept.
-    func repeatDeletion(of row: Row, _ entries: [Entry]) throws(TablesError) {
+    func repeatDeletion(of row: Row, _ entries: [Entry], freed: SyncProgress) throws(TablesError) {
         var state = RowState()
         state.join(entries)
-        try write(state.deletion(), to: row)
+        try write(state.deletion { freed.includes($0.version) }, to: row)
         transaction.markChanged(row)
     }
 

@@ -123,7 +123,10 @@ extension SyncRun {
     /// Checks that nothing loses while no values are concurrent, as those of old copies and of backfills are.
     private func checkFalseConflicts(at replica: Replica) throws {
         guard reference != nil, scenario.start != .copyBeforeSharing, marks.isDisjoint(with: [.migrated, .restored]),
-            let conflict = try replica.database().conflicts.first
+            // A table that is not shared cannot say which of the rows with a reused id it refers to.
+            let conflict = try replica.database().conflicts.first(where: {
+                !marks.contains(.unshared) || $0.explanation?.hasPrefix("rows of ") != true
+            })
         else { return }
         throw SyncFailure(.falseConflict, "\(replica.name) lists \(conflict)")
     }
