@@ -97,7 +97,7 @@ def exchange(sender: SigningKey, receiver: SigningKey, texts: list[bytes]) -> No
     signer = mesh("keys", "a").decode().split("@")[0]
     arrivals = get("b", "/messages?follow")
     copies = [(["--seal"], text, text) for text in texts]
-    copies += [([], seal(text, sender, receiver), text) for text in texts]
+    copies += [(["--envelope"], seal(text, sender, receiver), text) for text in texts]
     for options, payload, text in copies:
         mesh("dm", "a", "b", *options, text=payload)
         message = json.loads(arrivals.readline())

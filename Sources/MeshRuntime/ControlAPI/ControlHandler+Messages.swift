@@ -1,11 +1,12 @@
 import MeshCore
+import MeshCryptography
 import MeshHTTP
 
 /// The routes that send and receive messages.
 extension ControlHandler {
     static let messageRoutes: [Route] = [
-        Route("POST /messages", body: .any) { $0.send(try $0.payload(of: $1), to: nil) },
-        Route("POST /messages/NODE", options: ["wait"], body: .any) {
+        Route("POST /messages", options: ["envelope"], body: .any) { $0.send(try $0.payload(of: $1), to: nil) },
+        Route("POST /messages/NODE", options: ["wait", "envelope"], body: .any) {
             $0.send(try $0.payload(of: $1), ifLive: try $1.node(at: 1), awaitsReceipt: $1.has("wait"))
         },
         Route("GET /messages?follow") { handler, _ in
@@ -18,7 +19,14 @@ extension ControlHandler {
         guard request.body.count <= limit else {
             throw RequestError(status: 413, "the message exceeds \(limit) bytes; nothing was sent")
         }
-        return Bytes(request.body)
+        let payload = Bytes(request.body)
+        // A receiver acknowledges such a payload before it checks and drops it.
+        guard !SecureMessaging.isEnvelope(payload) || request.has("envelope") else {
+            throw RequestError(
+                "payloads that begin with 0xFF and \"mesh-envelope-1\" are reserved for signed and sealed messages; "
+                    + "nothing was sent; sign the message, or encode it differently")
+        }
+        return payload
     }
 
     private func send(_ payload: Bytes, ifLive node: NodeID, awaitsReceipt: Bool) {

@@ -75,7 +75,8 @@ extension Mesh {
     /// gets the notice ``Notice/Kind/messageConfirmed`` or ``Notice/Kind/messageUndeliverable``.
     ///
     /// - Parameters:
-    ///   - payload: The content of the message.
+    ///   - payload: The content of the message. If it begins with 0xFF and `mesh-envelope-1`, a receiver with a key
+    ///     acknowledges it, but delivers it only if it is a valid signed or sealed message.
     ///   - node: The receiver; `nil` for every node.
     ///   - awaitingReceipt: Whether to wait until the receiver of a direct message has acknowledged it, and to throw
     ///     ``MeshError/outcomeUnknown`` if it does not.

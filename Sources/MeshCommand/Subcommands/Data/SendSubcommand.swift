@@ -3,6 +3,9 @@ import MeshRuntime
 
 /// `mesh send` and `mesh dm`: send a broadcast or a direct message.
 enum SendSubcommand {
+    private static let envelopeOption: Option = Option(
+        name: "--envelope", value: nil, summary: "TEXT is a message that another program has signed or sealed")
+
     static let definition = Subcommand(
         name: "send",
         group: .data,
@@ -12,7 +15,7 @@ enum SendSubcommand {
             Option(
                 name: "--to", value: "NODE", summary: "the receiver's id or folder (default: all nodes)",
                 isRepeatable: true)
-        ] + protectionOptions,
+        ] + protectionOptions + [envelopeOption],
         details: """
             Prints the message's id. If TEXT is omitted or is -, it is read from standard input byte for byte; it can
             have up to 24 KiB. A message to one node is relayed if necessary, and the command waits for its receipt.
@@ -36,7 +39,7 @@ enum SendSubcommand {
         group: .data,
         summary: "send a direct message to one node",
         operands: "FOLDER NODE [TEXT]",
-        options: protectionOptions,
+        options: protectionOptions + [envelopeOption],
         details: """
             The same as "mesh send FOLDER TEXT --to NODE": it waits for the receipt, and prints the message's id.
             NODE is the receiver's id or folder. If TEXT is omitted or is -, it is read from standard input.
@@ -62,7 +65,7 @@ enum SendSubcommand {
             }
             return try await send(
                 StoredValue.value(operands.count == 3 ? operands[2] : nil), to: NodeID(operand: operands[1]),
-                through: NodeFolder(operands[0]))
+                through: NodeFolder(operands[0]), isEnvelope: arguments.has("--envelope"))
         })
 
     private static func run(_ arguments: Arguments) async throws -> ExitStatus {
@@ -84,17 +87,20 @@ enum SendSubcommand {
             return try await send(StoredValue.value(text), route, to: receivers, through: folder)
         }
         guard receivers.count <= 1 else { throw UsageError("a message to several nodes needs --sign or --seal") }
-        return try await send(StoredValue.value(text), to: receivers.first, through: folder)
+        return try await send(
+            StoredValue.value(text), to: receivers.first, through: folder, isEnvelope: arguments.has("--envelope"))
     }
 
     /// Sends a message, waits for the receipt of a direct one, and prints its id.
     ///
     /// - Parameter text: Evaluated once the node is known to run, because it may wait for standard input.
     static func send(
-        _ text: @autoclosure () throws -> [UInt8], to receiver: NodeID?, through folder: NodeFolder
+        _ text: @autoclosure () throws -> [UInt8], to receiver: NodeID?, through folder: NodeFolder,
+        isEnvelope: Bool = false
     ) async throws -> ExitStatus {
         var client = try await folder.connect()
-        let answer = try client.request("POST", receiver.map { "/messages/\($0)?wait" } ?? "/messages", text())
+        let flag = isEnvelope ? (receiver == nil ? "?envelope" : "&envelope") : ""
+        let answer = try client.request("POST", (receiver.map { "/messages/\($0)?wait" } ?? "/messages") + flag, text())
         if answer.status == 504, let receiver {
             Terminal.error("mesh: \(receiver) did not acknowledge the message, which may or may not have arrived")
             return .failure
