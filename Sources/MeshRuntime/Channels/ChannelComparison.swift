@@ -35,6 +35,8 @@ final class ChannelComparison {
         var isFetched: Bool = false
         var firstQuestionTime: Instant
         var nextQuestionTime: Instant
+        /// When the peer was asked to reconcile because it ignores probes.
+        var reconciliationTime: Instant?
 
         var isMatched: Bool { isFetched && answer == .hasBatches }
     }
@@ -46,6 +48,8 @@ final class ChannelComparison {
     var successors: [NodeID] = []
     /// The peers of which one must confirm a handover without successors; `nil` means all.
     var keepers: Set<NodeID>?
+    /// Whether to fetch from peers that ignore probes, which costs a wait if they have nothing.
+    var fetchesWithoutProbes: Bool = false
     private(set) var ticket: UInt64 = .random(in: 0 ... .max)
     let deadline: Instant
     private var completions: [Completion]
@@ -134,6 +138,11 @@ final class ChannelComparison {
             if peers.answersProbes[peer] == nil, now - known.firstQuestionTime >= ChannelPeers.gracePeriod / 2 {
                 peers.answersProbes[peer] = false
             }
+            if fetchesWithoutProbes, peers.answersProbes[peer] == false, known.reconciliationTime == nil {
+                known.reconciliationTime = now
+                peers.outgoing.append(
+                    ChannelEnvelope(machine.enclosed(machine.reconciliationRequest), of: name, to: peer))
+            }
             progress[peer] = known
         }
     }
@@ -167,6 +176,13 @@ final class ChannelComparison {
         }
     }
 
+    /// Whether a peer that ignores probes may still be answering the request to reconcile.
+    private func isFetchingWithoutProbes(at now: Instant) -> Bool {
+        progress.values.contains { known in
+            known.answer == nil && known.reconciliationTime.map { now - $0 < ChannelPeers.gracePeriod / 2 } == true
+        }
+    }
+
     /// Returns whether the goal was reached, or `nil` if the comparison continues.
     func outcome(_ machine: Channel.Node, _ peers: ChannelPeers, at now: Instant) -> Bool? {
         let unmatched = unmatchedPeers(machine, peers, at: now)
@@ -178,6 +194,7 @@ final class ChannelComparison {
             }
         case .catchUp(let awaitsLinks):
             if hasCaughtUp { return true }
+            if isFetchingWithoutProbes(at: now) { break }
             if unmatched.allSatisfy({ progress[$0]?.isFetched == true }), !(awaitsLinks && peers.isConnecting(at: now))
             {
                 return true

@@ -71,6 +71,8 @@ extension HostedChannel {
         }
         if let running = comparisons.first(where: { $0.goal == goal }) { return running.add(finish) }
         compare(goal, within: min(ChannelPeers.gracePeriod, holdTime / 2), at: now, completion: finish)
+        // Earlier releases have no closed channels.
+        comparisons.last?.fetchesWithoutProbes = isNew && closed == nil
     }
 
     func perform(_ action: ChannelHost.Action, at now: ClockReading, _ reply: @escaping Reply<Bool>) {

@@ -74,9 +74,9 @@ extension SharedChannel {
         public let lastSyncTimes: [NodeID: Instant]
         /// The version vector: the number of applied operations of each author.
         public let clock: [NodeID: Int]
-        /// The number of this node's operations that no other member has acknowledged.
+        /// The number of this node's operations that no remaining member has acknowledged.
         public let pendingCount: Int
-        /// The number of this node's operations that another member has acknowledged.
+        /// The number of this node's operations that a remaining member has acknowledged.
         public let acknowledgedCount: Int
 
         init(_ channel: HostedChannel) {
@@ -95,7 +95,7 @@ extension SharedChannel {
             isPaused = channel.isPaused
             lastSyncTimes = channel.lastSyncTimes
             clock = Dictionary(uniqueKeysWithValues: node.latestOperations.map { ($0.author, Int($0.number)) })
-            acknowledgedCount = node.acknowledgedOperationCount
+            acknowledgedCount = channel.countOperationsHeldElsewhere(in: node)
             pendingCount = clock[node.id, default: 0] - acknowledgedCount
             onlineCount = node.onlineMembers.count
             streamCount = node.editedStreams.count
@@ -115,6 +115,16 @@ extension Mesh {
     /// The status and resource usage of this node's channels, sorted by name.
     public var channelHealth: [SharedChannel.Health] {
         get async throws(MeshError) { try await Self.awaitReply { [channels] in channels.post(.healthOfAll($0)) } }
+    }
+}
+
+extension HostedChannel {
+    /// Counts this node's operations that a member has acknowledged which has neither left nor been revoked.
+    fileprivate func countOperationsHeldElsewhere(in node: Channel.Node) -> Int {
+        let count = node.acknowledgedOperationCount
+        // Looking at each member's progress costs much more.
+        guard !peers.revoked.isEmpty || node.members.contains(where: { host.hasLeft($0, name) }) else { return count }
+        return min(count, host.holders(of: name, in: node).map { $0.acknowledgedCount(of: node.id) }.max() ?? 0)
     }
 }
 

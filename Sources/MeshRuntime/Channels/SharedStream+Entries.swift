@@ -10,7 +10,7 @@ extension SharedStream {
         public let authorKey: PublicKey?
         /// The last sequence number of each author that the entry's author had seen, including the entry's own.
         public let vectorClock: [Channel.OperationReference]
-        /// The number of other members that have acknowledged the entry.
+        /// The number of other members that have acknowledged the entry, and have not left since.
         public let acknowledgementCount: Int
     }
 
@@ -54,9 +54,13 @@ extension SharedStream {
     func entry(_ id: Channel.EntryID, at keys: [Bytes]) async throws(MeshError) -> EntryDetails? {
         try await channel.inspect { [name, channel] node in
             guard let entry = node.entry(id, in: node.storedContent(of: name, at: keys).log) else { return nil }
+            let holderCount = channel.host.holders(of: channel.name, in: node).count {
+                $0.acknowledgedCount(of: id.author) >= Int(id.sequence)
+            }
             return EntryDetails(
                 entry: entry, authorKey: channel.key(of: entry, signature: node.authorKeys(of: [entry])[0]),
-                vectorClock: node.vectorClock(of: id), acknowledgementCount: node.acknowledgementCount(of: id))
+                vectorClock: node.vectorClock(of: id),
+                acknowledgementCount: min(node.acknowledgementCount(of: id), holderCount))
         }
     }
 }

@@ -41,6 +41,19 @@ struct ChannelMembershipTests {
         await nodes.stop()
     }
 
+    @Test("A member that has deleted its copy does not count as a holder")
+    func deletedCopy() async throws {
+        let nodes = try await StoringNodes(2)
+        try await nodes[1].channel("c").join()
+        let id = try await nodes.stream(0).appendEntry("first", until: .heldBy(1))
+        #expect(try await nodes.stream(0).entry(id)?.acknowledgementCount == 1)
+        #expect(try await nodes.health(0).pendingCount == 0)
+        try await nodes[1].channel("c").delete()
+        try await nodes.wait { try await nodes.stream(0).entry(id)?.acknowledgementCount == 0 }
+        #expect(try await nodes.health(0).pendingCount == 1)
+        await nodes.stop()
+    }
+
     @Test("The last two members cannot both leave")
     func lastCopy() async throws {
         let nodes = try await StoringNodes(2)

@@ -45,6 +45,12 @@ struct ChannelSyncTests {
         try await new.channel("c").stream("s").append("first", until: .heldBy(1))
         // By the end of these calls, the node has found that its probes get no answer.
         try await LinkedNodes.wait { try await new.channel("c").sync() == [ids[1]] }
+        // Before its first use of a channel, a node asks such a peer for the contents.
+        for isEdit in [false, true] {
+            let (channel, before) = (new.channel(isEdit ? "edited" : "joined"), requests.count.load(ordering: .relaxed))
+            if isEdit { try await channel.stream("s").append("text") } else { try await channel.join() }
+            try await LinkedNodes.wait { requests.count.load(ordering: .relaxed) > before }
+        }
         try await new.channel("other").sync()
         requests.count.store(0, ordering: .relaxed)
         for _ in 0..<3 { #expect(try await new.channel("c").sync(with: ids[1]) == [ids[1]]) }
