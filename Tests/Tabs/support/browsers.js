@@ -162,6 +162,7 @@ export async function startChromium(...flags) {
             const { sessionId } = await connection.call("Target.attachToTarget", { targetId, flatten: true });
             return new ChromiumTab(connection, targetId, sessionId).load(url);
         },
+        threads: () => child.threads(),
         close: () => child.kill(),
     };
 }

@@ -1,7 +1,7 @@
 // Child processes and temporary folders that do not outlive the tests.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "./wait.js";
@@ -44,6 +44,27 @@ export class Child {
             return this.output.match(pattern);
         }, `${this.name} prints ${pattern}`);
         return match[1];
+    }
+
+    /** The threads of the process group by id, with their names and their processor times in milliseconds. */
+    threads() {
+        const threads = new Map();
+        for (const id of readdirSync("/proc").filter(Number)) {
+            try {
+                if (
+                    Number(readFileSync(`/proc/${id}/stat`, "utf8").match(/.*\) \S \d+ (\d+)/s)[1]) !== this.process.pid
+                )
+                    continue;
+                for (const thread of readdirSync(`/proc/${id}/task`)) {
+                    const read = (file) => readFileSync(`/proc/${id}/task/${thread}/${file}`, "utf8").trim();
+                    threads.set(thread, { name: read("comm"), time: parseInt(read("schedstat")) / 1e6 });
+                }
+            } catch (error) {
+                // It has ended meanwhile.
+                if (error.code !== "ENOENT" && error.code !== "ESRCH") throw error;
+            }
+        }
+        return threads;
     }
 
     signal(name) {

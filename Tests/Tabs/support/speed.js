@@ -6,7 +6,9 @@ import { startChromium } from "./browsers.js";
 import { startHub } from "./fixture.js";
 import { serveApplication } from "./site.js";
 
-const [MESSAGES, INTERVAL, PATIENCE, QUIET] = [100, 50, 15_000, 3000];
+const MESSAGES = 30;
+/** Milliseconds between two messages, between two joins, until a tab counts as unlinked, and of a quiet room. */
+const [INTERVAL, PAUSE, PATIENCE, QUIET] = [70, 200, 3000, 1000];
 
 /**
  * `start` runs the servers. `join` runs in the page: it loads the library, calls `linked` for each new link and
@@ -38,8 +40,10 @@ function joinInPage(subject, address) {
         const now = (window.now = () => performance.timeOrigin + performance.now());
         const [start, seen] = [now(), new Set()];
         window.delays = {};
+        const linked = Promise.withResolvers();
+        window.linked = linked.promise;
         window.senders = await ({ ${subject.join} }).join(${JSON.stringify(address)}, (count) => {
-            window.firstLink ??= now() - start;
+            linked.resolve(now() - start);
             window.links = count;
         }, (way, value) => {
             if (seen.has(value) || window.sent?.has(value)) return;
@@ -61,47 +65,63 @@ async function settle(read, isDone, quiet) {
     return value;
 }
 
+/** Runs in a page. The pages send by their own timers, so that the driver is idle while messages travel. */
+function sendInPage(way, times) {
+    for (const time of times) {
+        setTimeout(() => {
+            const value = `${window.now()} ${way} ${time}`;
+            (window.sent ??= new Set()).add(value);
+            window.senders[way](value);
+        }, time - Date.now());
+    }
+}
+
 async function measure(subject, count, result) {
     // Throttling would penalise a library that has its timers on the page.
     const browser = await startChromium("--disable-background-timer-throttling", "--disable-renderer-backgrounding");
     const { page, address, close } = await subject.start();
-    const tabs = [];
+    const tabs = await Promise.all(Array.from({ length: count }, () => browser.open(page)));
     const all = (script, ...args) => Promise.all(tabs.map((tab) => tab.run(script, ...args)));
-    for (let index = 0; index < count; index++) tabs.push(await browser.open(page));
+    let [since, ways] = [new Map(), undefined];
+    /** Adds the browser's processor time since the last call to a phase, by the names of its threads. */
+    const charge = (phase, divisor) => {
+        const now = browser.threads();
+        const sums = (result.processor[phase] ??= {});
+        for (const [id, { name, time }] of now)
+            sums[name] = (sums[name] ?? 0) + (time - (since.get(id)?.time ?? 0)) / divisor / result.rounds;
+        since = now;
+    };
     await sleep(QUIET);
-    let ways;
+    since = browser.threads();
     for (const [index, tab] of tabs.entries()) {
         ways = await tab.run(joinInPage(subject, address));
-        if (index > 0)
-            result.links.push((await settle(() => tab.run(() => window.firstLink), Boolean, PATIENCE)) ?? Infinity);
+        if (index > 0) result.links.push(await Promise.race([tab.run(() => window.linked), sleep(PATIENCE, Infinity)]));
         process.stderr.write(`${index + 1} `);
-        await sleep(500);
+        await sleep(PAUSE);
     }
-    await settle(
-        () => all(() => window.links),
+    const links = await settle(
+        () => all(() => window.links ?? 0),
         () => false,
         QUIET,
     );
+    result.linkCounts.push(links.reduce((sum, count) => sum + count) / 2);
+    charge("for each tab that joins", count);
+    await sleep(QUIET);
+    charge("for each idle second", QUIET / 1000);
     for (const way of ways) {
         process.stderr.write(`${way} `);
-        for (let number = 0; number < MESSAGES; number++) {
-            await tabs[number % count].run(
-                (way, number) => {
-                    const value = `${window.now()} ${way} ${number}`;
-                    (window.sent ??= new Set()).add(value);
-                    window.senders[way](value);
-                },
-                way,
-                number,
-            );
-            await sleep(INTERVAL);
-        }
+        const start = Date.now() + PAUSE;
+        const times = Array.from({ length: MESSAGES }, (_, number) => start + number * INTERVAL);
+        const ownTimes = (index) => times.filter((_, number) => number % count === index);
+        await Promise.all(tabs.map((tab, index) => tab.run(sendInPage, way, ownTimes(index))));
+        await sleep(times.at(-1) + PAUSE - Date.now());
         const due = MESSAGES * (count - 1);
         const delays = await settle(
             async () => (await all((way) => window.delays[way] ?? [], way)).flat(),
             ({ length }) => length === due,
-            QUIET,
+            PATIENCE,
         );
+        charge(`for each ${way}`, MESSAGES);
         result.ways[way] ??= { due: 0, delays: [] };
         result.ways[way].due += due;
         result.ways[way].delays.push(...delays);
@@ -117,25 +137,36 @@ function summary(values) {
     return `best ${at(0)} ms, median ${at(0.5)} ms, 95th percentile ${at(0.95)} ms, worst ${at(1)} ms`;
 }
 
-const { values } = parseArgs({
-    options: { tabs: { type: "string" }, rounds: { type: "string" }, beside: { type: "string" } },
-});
+function report({ links, linkCounts, ways, processor }, listsThreads) {
+    const linked = `${links.filter(Number.isFinite).length} of ${links.length} within ${PATIENCE / 1000} s`;
+    console.log(`    first link: ${summary(links)}; ${linked}; links in the end: ${linkCounts.join(", ")}`);
+    for (const [way, { due, delays }] of Object.entries(ways))
+        console.log(`    ${way}: ${summary(delays)}; ${delays.length} of ${due} delivered`);
+    for (const [phase, sums] of Object.entries(processor)) {
+        const threads = Object.entries(sums).sort(([, first], [, second]) => second - first);
+        const total = threads.reduce((sum, [, time]) => sum + time, 0);
+        const busiest = threads.slice(0, 8).map(([name, time]) => `${name} ${time.toFixed(1)}`);
+        console.log(
+            `    processor time ${phase}: ${total.toFixed(1)} ms${listsThreads ? `; ${busiest.join(", ")}` : ""}`,
+        );
+    }
+}
+
+const text = { type: "string" };
+const { values } = parseArgs({ options: { tabs: text, rounds: text, beside: text, threads: { type: "boolean" } } });
 const subjects = [mesh, ...(values.beside ? (await import(resolve(values.beside))).subjects : [])];
 for (const count of (values.tabs ?? "5,15").split(",").map(Number)) {
-    const results = subjects.map(() => ({ links: [], ways: {} }));
-    for (let round = 1; round <= Number(values.rounds ?? 3); round++) {
+    const rounds = Number(values.rounds ?? Math.ceil(15 / count));
+    const results = subjects.map(() => ({ rounds, links: [], linkCounts: [], ways: {}, processor: {} }));
+    for (let round = 1; round <= rounds; round++) {
         for (const [index, subject] of subjects.entries()) {
             console.error(`${count} tabs, round ${round}, ${subject.name}, at a load of ${loadavg()[0].toFixed(1)}`);
             await measure(subject, count, results[index]);
         }
     }
-    for (const [index, { links, ways }] of results.entries()) {
+    for (const [index, result] of results.entries()) {
         console.log(`${subjects[index].name}, ${count} tabs`);
-        console.log(
-            `    first link: ${summary(links)}; ${links.filter(Number.isFinite).length} of ${links.length} linked`,
-        );
-        for (const [way, { due, delays }] of Object.entries(ways))
-            console.log(`    ${way}: ${summary(delays)}; ${delays.length} of ${due} delivered`);
+        report(result, values.threads);
     }
 }
 process.exit();
