@@ -1,5 +1,6 @@
 // The parts of the library that need no browser and no core.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { webcrypto } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -164,6 +165,23 @@ export const tests = {
         for (const wrong of [text.slice(1), `${text}a`, text[1] + text[0] + text.slice(2), "n1", undefined]) {
             assert.throws(() => parseKey(wrong), { code: "bad-argument" });
         }
+    },
+
+    "the manual explains every error code"() {
+        const sources = execFileSync("grep", ["-rh", "", "web/library", "Sources/MeshTab", "Sources/MeshRoom"], {
+            encoding: "utf8",
+        });
+        const pattern = /(?:(?:MeshError|Failure)\(\s*|code: |case \.\w+: \()"([a-z-]+)",/g;
+        const codes = new Set(Array.from(sources.matchAll(pattern), ([, code]) => code));
+        assert.ok(["no-path", "no-raft-group", "insecure-context"].every((code) => codes.has(code)));
+        const table = fs
+            .readFileSync("docs/guides/browsers.md", "utf8")
+            .split("\n## ")
+            .find((part) => part.startsWith("Errors"));
+        assert.deepEqual(
+            [...codes].filter((code) => !table.includes(`\`${code}\``)),
+            [],
+        );
     },
 
     "the emitter chains, counts and removes its listeners"() {

@@ -54,6 +54,43 @@ export const tests = {
         );
     },
 
+    async "a remote edit does not disturb the composition of an input method"(t) {
+        const tab = await t.tab("chromium", (await t.hub()).link);
+        await tab.run(async () => {
+            window.text = window.room.channel("doc").text("body");
+            await window.text.set("abcdef");
+            window.field = document.body.appendChild(document.createElement("textarea"));
+            window.text.bind(window.field);
+            await null;
+            window.field.focus();
+            window.field.setSelectionRange(2, 5);
+        });
+        const compose = (text) => tab.call("Input.imeSetComposition", { text, selectionStart: 2, selectionEnd: 2 });
+        await compose("ni");
+        await tab.run(() => Promise.all([window.text.insert(3, "+"), window.text.insert(0, "R")]));
+        await compose("nihao");
+        await tab.call("Input.insertText", { text: "你好" });
+        await tab.call("Input.insertText", { text: "!" });
+        await tab.untilEqual(() => [window.text.value, window.field.value], ["Rab你好!+f", "Rab你好!+f"]);
+    },
+
+    async "rooms with one secret keep their data apart, and a map has the keys of its CRDTs"(t) {
+        const { link } = await t.hub();
+        const tab = await t.tab("chromium", link);
+        const found = await tab.run(async (link) => {
+            const likes = window.room.channel("doc").map("likes");
+            await Promise.all([window.room.state.set("title", "first"), likes.counter("ada").add()]);
+            const found = [likes.keys(), likes.has("ada")];
+            for (const next of [link.replace("room=", "room=other-"), link]) {
+                await window.room.leave();
+                await window.enter(next, {});
+                found.push(window.room.state.value);
+            }
+            return found;
+        }, link);
+        assert.deepEqual(found, [["ada"], true, {}, { title: "first" }]);
+    },
+
     async "the hooks render a room in React's strict mode, and leave it on unmounting"(t) {
         const { link } = await t.hub();
         const [other, page] = [await t.tab("chromium", link, { name: "<b>Ada</b>" }), await t.page("chromium")];

@@ -6,7 +6,7 @@ import { HubSockets } from "./hub-sockets.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { SequenceBridge } from "./sequence-bridge.js";
 import { openMemoryStore, toStoreError } from "./store.js";
-import { toHex } from "./values.js";
+import { concatenate, toHex, toUTF8 } from "./values.js";
 
 /** @typedef {import("./core.js").Item} Item */
 
@@ -84,7 +84,7 @@ export class Host {
         if (name === "failed") throw new MeshError(first, second);
         const secret = await importKeyPair("Ed25519", first);
         const opening = persist
-            ? this.#platform.openStore(toHex(second ?? secret.publicKey), formerSlots)
+            ? this.#platform.openStore(await storeName(second ?? secret.publicKey, link), formerSlots)
             : openMemoryStore();
         const store = await opening.catch((error) => Promise.reject(toStoreError(error)));
         if (this.#isStopped) return store.close();
@@ -226,7 +226,7 @@ export class Host {
                     (error) => {
                         const problem = {
                             peer: null,
-                            code: "cryptography-failed",
+                            code: "cryptography",
                             message: `cannot ${name}: ${messageOf(error)}`,
                         };
                         this.#toPage.push(["event", "problem", problem]);
@@ -262,4 +262,14 @@ export class Host {
         await this.#node?.store.close().catch((closing) => (error ??= toStoreError(closing)));
         this.#platform.post([["stopped", error === undefined ? undefined : toFailure(error)]]);
     }
+}
+
+/**
+ * Two rooms may have the same issuer, or the same name.
+ * @param {Uint8Array} issuer
+ * @param {string} link
+ */
+async function storeName(issuer, link) {
+    const name = new URLSearchParams(link.replace(/^[^#]*#/, "").replaceAll("+", "%2B")).getAll("room").at(-1) ?? "";
+    return toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", concatenate([issuer, toUTF8(name)]))));
 }

@@ -33,7 +33,7 @@ export class KeyValue extends Watchable {
      * @returns {Value}
      */
     get(key) {
-        return this.has(key) ? this.value[key] : undefined;
+        return this.#shown.has(key) ? this.value[key] : undefined;
     }
 
     /** @param {string} key */

@@ -1,6 +1,7 @@
 import { checkArgument } from "./errors.js";
-import { assignments, field, read } from "./tree.js";
-import { encodeValue, isPlainObject } from "./values.js";
+import { isContainer, Mirror } from "./mirror.js";
+import { assignments, define, read } from "./tree.js";
+import { encodeValue } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -18,59 +19,113 @@ const ARRAY_MUTATORS = ["copyWithin", "fill", "pop", "push", "reverse", "shift",
 export async function observe(map) {
     checkArgument(typeof map?.assign === "function", "observe() takes a channel's map, or room.state");
     await map.ready;
+    const mirror = new Mirror();
+    /** @type {[WeakMap<object, object>, WeakMap<object, object>]} */
+    const [proxies, targets] = [new WeakMap(), new WeakMap()];
+    /** @type {unknown} */
+    let mirrored;
 
-    /**
-     * Calls `change` with a copy of the outermost array on a path, which is then written as a whole.
-     * @param {string[]} path
-     * @param {(copy: any) => unknown} change Receives the part of the copy at `path`.
-     */
-    function changeInArray(path, change) {
-        const length = path.findIndex((_, index) => Array.isArray(read(map, path.slice(0, index + 1)))) + 1;
-        const copy = JSON.parse(JSON.stringify(read(map, path.slice(0, length))));
-        const result = change(path.slice(length).reduce(field, copy));
-        write(path.slice(0, length), copy);
-        return result;
+    /** @type {(target: any) => any} */
+    function current(target) {
+        if (mirrored !== map.value) mirror.update(read(map, []));
+        mirrored = map.value;
+        return target;
     }
 
-    /** @type {(path: string[], value: Value) => void} */
-    function write(path, value) {
-        const values = assignments(map, path, value, false);
+    /**
+     * Copies a value that is about to be put into `parent`. The observed objects in it keep their identity.
+     * @type {(value: Value, parent: object, ancestors?: unknown[]) => Value}
+     */
+    function adopt(value, parent, ancestors = []) {
+        if (!isContainer(value)) return value;
+        const target = targets.get(value);
+        const isCyclic = target ? mirror.pathsTo(parent, target).length > 0 : ancestors.includes(value);
+        checkArgument(!isCyclic, "a shared object cannot contain itself");
+        if (target) return target;
+        const copy = (/** @type {Value} */ inner) => adopt(inner, parent, [...ancestors, value]);
+        if (Array.isArray(value)) return value.map(copy);
+        return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, copy(inner)]));
+    }
+
+    /**
+     * Changes an object of the mirror, and writes that field, or the outermost array around it.
+     * @type {(target: any, name: string, change: () => unknown) => any}
+     */
+    function write(target, name, change) {
+        const paths = mirror.pathsTo(current(target));
+        checkArgument(
+            paths.length > 0 || !mirror.wasDropped(target),
+            "this object was removed or replaced by another writer; read it from the shared object again",
+        );
+        // If the change is not stored, the next access restores the mirror.
+        mirrored = undefined;
+        const [result, values] = [change(), Object.create(null)];
+        for (const path of paths) {
+            const { prefix, value } = mirror.storedValue([...path, name]);
+            Object.assign(values, assignments(map, prefix, value, false));
+        }
         // What cannot be stored throws at the assignment.
         for (const leaf of Object.values(values)) if (leaf !== undefined) encodeValue(leaf);
         map.assign(values);
+        return result;
     }
 
-    /** @type {(path: string[], name: string | symbol, value: Value) => boolean} */
-    function set(path, name, value) {
+    /** @type {(target: any, name: string | symbol, value: Value) => boolean} */
+    function set(target, name, value) {
         checkArgument(typeof name === "string", "a shared object has no symbol keys");
-        if (!path.some((_, index) => Array.isArray(read(map, path.slice(0, index + 1))))) write([...path, name], value);
-        else changeInArray(path, (copy) => (value === undefined ? delete copy[name] : (copy[name] = value)));
+        const adopted = adopt(value, current(target));
+        write(target, name, () => {
+            if (value === undefined) delete target[name];
+            else if (Object.hasOwn(target, name)) target[name] = adopted;
+            else define(target, name, adopted);
+        });
         return true;
     }
 
-    /** @type {(path: string[]) => any} */
-    function view(path) {
-        const value = read(map, path);
-        const isArray = Array.isArray(value);
-        if (!isArray && !isPlainObject(value)) return value;
-        const current = () => {
-            const now = read(map, path);
-            return (isArray ? Array.isArray(now) : isPlainObject(now)) ? now : isArray ? [] : {};
-        };
-        return new Proxy(isArray ? [] : {}, {
-            get(_, name) {
-                if (typeof name === "string" && Object.hasOwn(current(), name)) return view([...path, name]);
-                if (!isArray || !ARRAY_MUTATORS.includes(String(name))) return Reflect.get(current(), name);
-                return (/** @type {unknown[]} */ ...args) => changeInArray(path, (copy) => copy[name](...args));
-            },
-            set: (_, name, value) => set(path, name, value),
-            deleteProperty: (_, name) => set(path, name, undefined),
-            defineProperty: () => false,
-            has: (_, name) => name in current(),
-            ownKeys: () => Reflect.ownKeys(current()),
-            getOwnPropertyDescriptor: (_, name) => Reflect.getOwnPropertyDescriptor(current(), name),
-        });
+    /** @type {(target: any, name: string, args: unknown[]) => unknown} */
+    function mutate(target, name, args) {
+        const adopted = args.map((argument) => adopt(argument, current(target)));
+        const result = write(target, "length", () => target[name](...adopted));
+        return name === "splice" ? result.map(view) : view(result);
     }
 
-    return view([]);
+    /** @type {ProxyHandler<any>} */
+    const handler = {
+        get(target, name) {
+            if (Object.hasOwn(current(target), name)) return view(target[name]);
+            if (!Array.isArray(target) || !ARRAY_MUTATORS.includes(String(name))) return Reflect.get(target, name);
+            return (/** @type {unknown[]} */ ...args) => mutate(target, String(name), args);
+        },
+        set,
+        deleteProperty: (target, name) => set(target, name, undefined),
+        defineProperty: () => false,
+        preventExtensions: () => false,
+        has: (target, name) => name in current(target),
+        // Fields are sorted, so that all peers list them alike.
+        ownKeys: (target) =>
+            Reflect.ownKeys(
+                Array.isArray(current(target))
+                    ? target
+                    : Object.fromEntries(
+                          Object.keys(target)
+                              .sort()
+                              .map((name) => [name, 0]),
+                      ),
+            ),
+        getOwnPropertyDescriptor(target, name) {
+            const descriptor = Reflect.getOwnPropertyDescriptor(current(target), name);
+            return descriptor && { ...descriptor, value: view(descriptor.value) };
+        },
+    };
+
+    /** @type {(value: Value) => any} */
+    function view(value) {
+        if (!isContainer(value)) return value;
+        const proxy = proxies.get(value) ?? new Proxy(value, handler);
+        proxies.set(value, proxy);
+        targets.set(proxy, value);
+        return proxy;
+    }
+
+    return view(mirror.root);
 }

@@ -2,6 +2,7 @@
 import { differingRange, splitsCharacter } from "./diff.js";
 import { checkArgument } from "./errors.js";
 import { applySplices, fromSplice, OperationQueue } from "./operations.js";
+import { bindField } from "./text-field.js";
 import { checkName, decodeValue, encodeValue, fromHex, toHex } from "./values.js";
 import { Watchable } from "./watchable.js";
 
@@ -200,42 +201,6 @@ export class SharedText extends Sequence {
      * @returns {() => void} A function that stops it.
      */
     bind(field) {
-        // A field drops or changes line ends, which would shift its indices. Each is shown as one other character.
-        const hidden = field.tagName === "TEXTAREA" ? /\r/g : /[\r\n]/g;
-        /** @param {string} text */
-        const displayed = (text) => text.replace(hidden, " ");
-        const wasReadOnly = field.readOnly;
-        let isTyping = false;
-        const onInput = () => {
-            const { index, removed, inserted } = differingRange(
-                displayed(this.value),
-                field.value,
-                field.selectionEnd ?? undefined,
-            );
-            const text = this.value.slice(0, index) + inserted + this.value.slice(index + removed);
-            isTyping = true;
-            this.set(text, index + inserted.length).catch((error) => {
-                field.value = displayed(this.value);
-                this.#host.report(error);
-            });
-            isTyping = false;
-        };
-        field.readOnly = true;
-        const stop = this.watch((text, change) => {
-            if (!change) {
-                field.readOnly = wasReadOnly;
-                field.value = displayed(text);
-            } else if (!isTyping) {
-                field.setRangeText(displayed(change.inserted), change.index, change.index + change.removed, "preserve");
-            }
-            // Another watcher may have edited in reply to the keystroke.
-            if (text === this.value && field.value !== displayed(text)) field.value = displayed(text);
-        });
-        field.addEventListener("input", onInput);
-        return () => {
-            stop();
-            field.readOnly = wasReadOnly;
-            field.removeEventListener("input", onInput);
-        };
+        return bindField(this, field, (error) => this.#host.report(error));
     }
 }

@@ -32,6 +32,14 @@ export class SharedMap extends KeyValue {
         );
     }
 
+    /**
+     * Whether a key has a value or holds another CRDT.
+     * @param {string} key
+     */
+    has(key) {
+        return super.has(key) || this.#keysWithoutValue.includes(key);
+    }
+
     /** The keys that have a value or hold another CRDT. */
     keys() {
         return [...new Set([...super.keys(), ...this.#keysWithoutValue])].sort();

@@ -27,7 +27,7 @@ function toPath(key) {
  * @param {string} name
  * @param {Value} value
  */
-function define(object, name, value) {
+export function define(object, name, value) {
     Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
     return value;
 }

@@ -1,0 +1,134 @@
+import { define, field } from "./tree.js";
+import { encodeValue, fromUTF8, isPlainObject } from "./values.js";
+
+/** @typedef {import("./values.js").Value} Value */
+
+/** @param {Value} value */
+export function isContainer(value) {
+    return Array.isArray(value) || isPlainObject(value);
+}
+
+/** A mutable copy of a tree. It is updated in place, so that a reference to one of its objects stays valid. */
+export class Mirror {
+    /** @type {Record<string, Value>} */
+    root = {};
+    /** @type {WeakSet<object>} */
+    #dropped = new WeakSet();
+    /**
+     * The objects that the current update has reached, with their new values.
+     * @type {Map<object, Value>}
+     */
+    #updated = new Map();
+
+    /** @param {Record<string, Value>} tree */
+    update(tree) {
+        this.#merge(this.root, tree);
+        this.#updated.clear();
+    }
+
+    /**
+     * Whether an update has taken an object out of the tree.
+     * @param {object} target
+     */
+    wasDropped(target) {
+        return this.#dropped.has(target);
+    }
+
+    /**
+     * An object that was assigned twice has two paths, and one that was removed has none.
+     * @param {object} target
+     * @param {Value} from
+     * @returns {string[][]}
+     */
+    pathsTo(target, from = this.root) {
+        if (from === target) return [[]];
+        return Object.entries(from).flatMap(([name, inner]) =>
+            isContainer(inner) ? this.pathsTo(target, inner).map((path) => [name, ...path]) : [],
+        );
+    }
+
+    /**
+     * Returns the value at a path, or the outermost array on the way, because that is stored as one value.
+     * @param {string[]} path
+     */
+    storedValue(path) {
+        let [value, length] = /** @type {[Value, number]} */ ([this.root, 0]);
+        while (length < path.length && !Array.isArray(value)) value = field(value, path[length++]);
+        return { prefix: path.slice(0, length), value };
+    }
+
+    /** @type {(old: Value, value: Value) => Value} */
+    #merge(old, value) {
+        if (this.#updated.has(old)) {
+            if (JSON.stringify(this.#updated.get(old)) === JSON.stringify(value)) return old;
+            return this.#merge(undefined, value);
+        }
+        const isAlike = isContainer(old) && isContainer(value) && Array.isArray(old) === Array.isArray(value);
+        if (!isAlike) this.#drop(old);
+        if (!isContainer(value)) return value;
+        const target = isAlike ? old : Array.isArray(value) ? [] : {};
+        this.#updated.set(target, value);
+        if (Array.isArray(value)) {
+            const [before, matches] = [target.splice(0), new Set()];
+            for (const [index, match] of matchElements(before, value).entries()) {
+                target.push(this.#merge(match, value[index]));
+                matches.add(match);
+            }
+            for (const element of before) if (!matches.has(element)) this.#drop(element);
+            return target;
+        }
+        for (const name of Object.keys(target)) {
+            if (Object.hasOwn(value, name)) continue;
+            this.#drop(target[name]);
+            delete target[name];
+        }
+        for (const [name, inner] of Object.entries(value))
+            define(target, name, this.#merge(field(target, name), inner));
+        return target;
+    }
+
+    /** @param {Value} value */
+    #drop(value) {
+        if (!isContainer(value)) return;
+        this.#dropped.add(value);
+        for (const inner of Object.values(value)) this.#drop(inner);
+    }
+}
+
+/**
+ * Returns the former object for each element of an array: an equal one, or else one with the same field `id`.
+ * @param {Value[]} before
+ * @param {Value[]} after
+ */
+function matchElements(before, after) {
+    /** @type {Value[]} */
+    const matches = after.map(() => undefined);
+    let unmatched = before.filter(isContainer);
+    for (const keyOf of [canonical, (/** @type {Value} */ element) => JSON.stringify(field(element, "id"))]) {
+        /** @type {Map<string | undefined, Value[]>} */
+        const candidates = new Map();
+        for (const element of unmatched.reverse()) {
+            const key = keyOf(element);
+            candidates
+                .set(key, candidates.get(key) ?? [])
+                .get(key)
+                ?.push(element);
+        }
+        for (const [index, element] of after.entries()) {
+            const key = matches[index] === undefined && isContainer(element) ? keyOf(element) : undefined;
+            if (key !== undefined) matches[index] = candidates.get(key)?.pop();
+        }
+        unmatched = [...candidates.values()].flat().reverse();
+    }
+    return matches;
+}
+
+/** @param {Value} value */
+function canonical(value) {
+    try {
+        return fromUTF8(encodeValue(value));
+    } catch {
+        // The assignment of this element has thrown, and the update removes it.
+        return undefined;
+    }
+}
