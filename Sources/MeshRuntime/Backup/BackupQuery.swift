@@ -6,6 +6,8 @@ enum BackupQuery: Sendable {
     case survey(bucketHashes: [UInt64])
     /// Asks for the items of a channel; the answer is empty unless the node has applied all the given batches.
     case channel(Bytes, including: [Channel.BatchReference])
+    /// Asks only for the ``Holding/service(_:)`` values of a survey.
+    case services
 
     /// One item of the answer to a survey.
     enum Holding: Sendable {
@@ -46,9 +48,7 @@ enum BackupQuery: Sendable {
             if mesh.problems.current.contains(where: { SharedWarnings.kinds.contains($0.kind) }) {
                 try await emit(Holding.unacknowledgedLoss.bytes)
             }
-            for service in mesh.configuration.folder.map({ FolderInventory.ServiceLog.all(in: $0) }) ?? [] {
-                try await emit(Holding.service(service).bytes)
-            }
+            for holding in serviceLogs(of: mesh) { try await emit(holding.bytes) }
             let channels = try await stored(nil, of: mesh)
             if channels.contains(where: { $0.readers.map { !$0.isEmpty && !$0.contains(asker) } == true }) {
                 try await emit(Holding.withheld.bytes)
@@ -73,6 +73,29 @@ enum BackupQuery: Sendable {
                 let stable = channel.stable, heads.allSatisfy({ machine.contains(reference: $0) })
             else { return }
             for item in BackupItem.items(of: name, machine, stable) { try await emit(item.bytes) }
+        case .services: for holding in serviceLogs(of: mesh) { try await emit(holding.bytes) }
+        }
+    }
+
+    private static func serviceLogs(of mesh: Mesh) -> [Holding] {
+        (mesh.configuration.folder.map { FolderInventory.ServiceLog.all(in: $0) } ?? []).map { .service($0) }
+    }
+
+    /// Returns whether one of some peers answers in time that it has the log of a service.
+    static func isUsed(_ service: FolderInventory.ServiceLog, by peers: [NodeID], askedBy mesh: Mesh) async -> Bool {
+        await withTaskGroup(of: Bool.self) { group in
+            for peer in peers {
+                group.addTask {
+                    var isUsed = false
+                    _ = try? await mesh.channels.backups.fetch(
+                        BackupQuery.services.bytes, from: peer, timeout: ChannelPeers.gracePeriod
+                    ) { if case .service(service) = try Holding($0) { isUsed = true } }
+                    return isUsed
+                }
+            }
+            defer { group.cancelAll() }
+            for await isUsed in group where isUsed { return true }
+            return false
         }
     }
 
@@ -105,6 +128,7 @@ enum BackupQuery: Sendable {
             writer.bytes(name)
             writer.number(heads.count)
             for head in heads { head.encode(into: &writer) }
+        case .services: writer.byte(2)
         }
         return Bytes(writer.take())
     }
@@ -118,6 +142,7 @@ enum BackupQuery: Sendable {
             self = .survey(bucketHashes: hashes)
         case 1:
             self = .channel(try BackupItem.channelName(&reader), including: try reader.list(limit: Frame.byteLimit))
+        case 2: self = .services
         case let tag: throw .unknownTag(UInt64(tag))
         }
     }

@@ -37,7 +37,7 @@ extension Mesh {
         return true
     }
 
-    /// Stops accepting gossip writes and channel edits, and waits until other nodes have stored the earlier ones.
+    /// Stops accepting writes other than to the store, and waits until other nodes have stored the earlier ones.
     ///
     /// The replicated log needs no such step, because the remaining voters commit the removal after all its entries.
     ///
@@ -45,6 +45,7 @@ extension Mesh {
     private func depart(force: Bool) async throws(MeshError) -> [String] {
         let keepers = try await inspect { $0.node.groupMembers }
         mailbox.beginDeparture()
+        services.beginDeparture()
         let (answers, answer) = AsyncStream.makeStream(of: Result<[UnconfirmedChannel], MeshError>.self)
         channels.post(.depart(keepers: keepers) { answer.yield($0) })
         do throws(MeshError) {
@@ -91,6 +92,7 @@ extension Mesh {
 
     private func cancelDeparture(mayHaveLeft: Bool = false) {
         mailbox.cancelDeparture()
+        services.cancelDeparture()
         dht.cancelHandOver()
         channels.post(.cancelDeparture)
         if !mayHaveLeft { _ = try? problems.acknowledge(.dataLeftBehind, includesInherited: false) }

@@ -20,6 +20,8 @@ final class ServiceHost: Sendable {
 
     private struct State {
         var writeRefusal: String?
+        /// The number of attempts to leave the cluster that are in progress.
+        var departureCount: Int = 0
         var identity: Identity?
         /// `nil` while the node is not running.
         var send: (@Sendable ([ChannelEnvelope]) -> Void)?
@@ -41,7 +43,15 @@ final class ServiceHost: Sendable {
     func sign(as identity: Identity) { state.withLock { $0.identity = identity } }
 
     /// Why the node accepts no writes; `nil` if it does.
-    var writeRefusal: MeshError? { state.withLock { $0.writeRefusal }.map { .configuration($0) } }
+    var writeRefusal: MeshError? {
+        state.withLock { $0.writeRefusal ?? ($0.departureCount > 0 ? "this node is leaving its cluster" : nil) }
+            .map { .configuration($0) }
+    }
+
+    /// Refuses writes, which the hand-over would miss, until ``cancelDeparture()`` or until the node stops.
+    func beginDeparture() { state.withLock { if $0.send != nil { $0.departureCount += 1 } } }
+
+    func cancelDeparture() { state.withLock { $0.departureCount = max(0, $0.departureCount - 1) } }
 
     /// Refuses further writes with an explanation, or with `nil` accepts them again.
     func refuseWrites(because reason: String?) { state.withLock { $0.writeRefusal = reason } }

@@ -1,4 +1,3 @@
-import Glibc
 import MeshCore
 import MeshCryptography
 import MeshVault
@@ -7,11 +6,11 @@ extension VaultStore {
     /// Waits until every object on this node's disk is on a majority of the replicas that it has once this node is
     /// gone.
     ///
-    /// A node without a vault log has nothing to hand over, and does not start the vault.
+    /// If neither this node nor a connected member has a vault log, it does not start the vault.
     ///
     /// - Throws: Also if no remaining member can decrypt an object that this node can.
     func handOver() async throws(MeshError) {
-        guard let path = mesh.services.folder(of: Self.service.name), unsafe access(path, F_OK) == 0 else { return }
+        guard try await isInUse() else { return }
         let readable: [Info]
         do throws(VaultError) {
             let ids = try await send(Vault.Request(.inventory)).success.ids
@@ -41,6 +40,14 @@ extension VaultStore {
         throw .configuration(
             "no other node can decrypt \(unshared.count) of its vault objects, so the node has not left; \(remedy); "
                 + "to leave anyway, add --force")
+    }
+
+    /// Whether the cluster has a vault; a node that has lost its log may still own objects in it.
+    private func isInUse() async throws(MeshError) -> Bool {
+        guard let folder = mesh.configuration.folder, mesh.services.identity != nil else { return false }
+        if FolderInventory.ServiceLog.all(in: folder).contains(.vault) { return true }
+        let (group, reachable) = try await mesh.inspect { ($0.node.groupMembers, $0.peers.reachable) }
+        return await BackupQuery.isUsed(.vault, by: reachable.filter { group?.contains($0) != false }, askedBy: mesh)
     }
 
     /// The other members of the vault, without those that have gone since it was last told.

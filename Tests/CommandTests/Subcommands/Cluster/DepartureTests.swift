@@ -29,6 +29,26 @@ struct DepartureTests {
         #expect(try nodes.eventually { try nodes.mesh("leave", "c").status == 0 })
     }
 
+    @Test("A node that is leaving refuses writes to the DHT and the vault, and accepts them again if it stays")
+    func serviceWrites() throws {
+        let nodes = try NodeProcesses(["a", "b"], starting: ["a"], options: ["--patience", "3s"])
+        try #require(try nodes.eventually { try nodes.mesh("set", "a", "k", "v").status == 0 })
+        func isRefused(_ words: String...) throws -> Bool {
+            try MeshCommand.run(words, folder: nodes.folder).error.contains("is leaving")
+        }
+        let isSeen = try nodes.eventually {
+            let leaving = DispatchGroup()
+            DispatchQueue.global().async(group: leaving) { _ = try? nodes.mesh("leave", "a") }
+            defer { leaving.wait() }
+            while leaving.wait(timeout: .now()) == .timedOut {
+                guard try isRefused("dht", "put", "a", "k", "v", "--timeout", "100ms") else { continue }
+                return try isRefused("vault", "put", "a", "k", "v")
+            }
+            return false
+        }
+        #expect(try isSeen && !isRefused("dht", "put", "a", "k", "v", "--timeout", "100ms"))
+    }
+
     @Test("A removal counts the closed channels of which the remover knows no copy")
     func closedChannels() throws {
         let nodes = try cluster()

@@ -137,7 +137,12 @@ struct VaultCommandTests {
             let leaving = try nodes.mesh("leave", name)
             #expect(leaving.status == 2 && leaving.error.contains(remedy), "\(leaving)")
         }
-        #expect(try vault("grant c notes b").status == 0)
+        // The objects of a node outlast its own copies.
+        #expect(nodes.stop("c") == 0)
+        try FileManager.default.removeItem(atPath: nodes.path("c/log/vault"))
+        try nodes.start("c")
+        #expect(try nodes.mesh("leave", "c").status == 2)
+        #expect(try nodes.eventually { try vault("grant c notes b").status == 0 })
         #expect(try nodes.eventually { try nodes.mesh("leave", "c").status == 0 })
     }
 
