@@ -2,7 +2,7 @@ import MeshCore
 
 /// Telling a table that was renamed from the original that a rebuild has renamed and kept.
 ///
-/// In both cases a similar table may take the former name. If it has the rows, it stays shared in place of the original.
+/// In both cases a similar table may take the former name. If it has the rows, it is shared instead of the original.
 /// Otherwise it is a *rival*, and the shared table is paused until the operator decides: remote changes are stored but
 /// not written, and deletions are not sent. Either table can then continue from the rows that both started with.
 extension SharedDatabase {
