@@ -1,5 +1,6 @@
 #if MUTANTS
 import Foundation
+import BFTSimulation
 import DHTSimulation
 import OverlaySimulation
 import VaultSimulation
@@ -22,6 +23,7 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
     case overlay
     case dht
     case vault
+    case bft
 
     init(stringLiteral name: String) { self = .template(name) }
 
@@ -39,6 +41,7 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
         case .overlay: "overlay"
         case .dht: "dht"
         case .vault: "vault"
+        case .bft: "bft"
         }
     }
 
@@ -62,6 +65,7 @@ enum Campaign: Equatable, CustomStringConvertible, ExpressibleByStringLiteral {
         case .overlay: return .generated(SimulatedOverlayNode.self, SimulatedOverlayNode.generateScenario)
         case .dht: return .generated(SimulatedDHT.self, SimulatedDHT.generateScenario)
         case .vault: return .generated(SimulatedVaultNode.self, SimulatedVaultNode.generateScenario)
+        case .bft: return .generated(BFTSubject.self, BFTSubject.generateScenario)
         case .joinedStates: return .joinedStates
         case .channel(let name):
             guard let text = FileManager.default.contents(atPath: "scenarios/journal/\(name).mesh") else {

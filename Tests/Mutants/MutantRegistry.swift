@@ -1,5 +1,6 @@
 #if MUTANTS
 import Foundation
+import MeshBFT
 import MeshCore
 import MeshDHT
 import MeshOverlay
@@ -9,7 +10,8 @@ import MeshVault
 enum MutantRegistry {
     /// The errors in the lists: mutants that are declared but not listed, and mutants that share a number.
     static func errors() throws -> [String] {
-        let listed = Mutant.allCases + Mutant.overlayMutants + Mutant.dhtMutants + Mutant.vaultMutants
+        let listed =
+            Mutant.allCases + Mutant.overlayMutants + Mutant.dhtMutants + Mutant.vaultMutants + Mutant.bftMutants
         let declared = try declaredNames()
         var errors: [String] = []
         for name in declared where !listed.contains(where: { $0.description == name }) {

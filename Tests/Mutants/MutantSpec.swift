@@ -145,7 +145,8 @@ struct MutantSpec {
         MutantSpec(.amnesiacStaleAckCounted, "", .rottenGroup, ["raft-match", "raft-quorum-commit"]),
     ]
 
-    private static let others: [MutantSpec] = failureDetection + gossip + broadcast + channels + overlay + dht + vault
+    private static let others: [MutantSpec] =
+        failureDetection + gossip + broadcast + channels + overlay + dht + vault + bft
 
     private static let channels: [MutantSpec] = [
         MutantSpec(

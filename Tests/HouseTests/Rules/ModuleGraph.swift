@@ -3,7 +3,7 @@ enum ModuleGraph {
     /// The targets that must behave identically on every machine.
     static let pure: [String] = [
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
-        "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
+        "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",
         "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshDriver", "MeshTab", "RoomSimulation",
     ]
 
@@ -26,6 +26,8 @@ enum ModuleGraph {
         "VaultSimulation": [
             "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshVault",
         ],
+        "MeshBFT": ["MeshCore", "MeshCryptography"],
+        "BFTSimulation": ["MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshBFT"],
         // System and OpenSSL headers, for the runtime only.
         "CLinux": [],
         "COpenSSL": [],
@@ -86,7 +88,7 @@ enum ModuleGraph {
         "CSystemCalls": ["CNodeThread", "COpenSSL"],
         "mutants": [
             "MeshCore", "Simulator", "Scenarios", "MeshTestKit", "MeshCryptography", "MeshOverlay", "MeshDHT",
-            "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation",
+            "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",
         ],
         "MeshTestKit": ["MeshCore", "Simulator", "Scenarios"],
         "async-misuse": ["AsyncSimulation", "MeshCommand"],

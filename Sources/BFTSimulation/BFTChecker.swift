@@ -1,0 +1,126 @@
+import MeshBFT
+package import MeshCore
+import MeshCryptography
+package import Scenarios
+package import Simulator
+
+/// Checks the safety properties of Byzantine consensus over the honest nodes.
+///
+/// A node is Byzantine from its first step as a twin, under a Byzantine fault or after a loss of its disk. The checker
+/// does not count them: with more than (n - 1) / 3, it reports what breaks.
+package struct BFTChecker: Checker {
+    package typealias Machine = Twins<SimulatedBFT>
+
+    package static var properties: [Property] {
+        [
+            BFTProperties.agreement, BFTProperties.finality, BFTProperties.certificates, BFTProperties.votes,
+            BFTProperties.resumption, BFTProperties.authentic, BFTProperties.accusations, BFTProperties.memory,
+        ]
+    }
+
+    private(set) var monitor = BFTMonitor()
+
+    package init() {}
+
+    package var violations: [Violation] { monitor.violations }
+
+    package func untestedReason(for property: Property) -> UntestedReason? {
+        guard !monitor.hasExecuted else { return nil }
+        return UntestedReason(
+            reason: "no honest node executed a block", advice: "add \"workload kv\", and leave a quorum connected")
+    }
+
+    package mutating func willStep(
+        _ input: borrowing Input<Machine>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) {
+        guard monitor.isHonest(node) else { return }
+        if simulation[node].isTwinned
+            || SimulatedBFT.byzantineFaults.contains(where: { simulation.hasFault($0, at: node) })
+        {
+            return monitor.distrust(node)
+        }
+        guard case .command(let command) = copy input else { return }
+        switch command {
+        case .submit(_, let entry): monitor.didSubmit(entry, at: node)
+        case .approve: monitor.didSubmit(simulation[node].copies[0].approval, at: node)
+        }
+    }
+
+    package mutating func didStep(
+        _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) {
+        guard monitor.isHonest(node) else { return }
+        let context = simulation.eventContext(at: node)
+        checkState(of: simulation[node].copies[0].node, context)
+        effects.forEach { effect in
+            guard case .persist(let record, _) = effect, case .snapshot(let proof, let bytes) = record.content,
+                Hash256(hashing: bytes.storage) != proof.header.checkpoint.hash
+            else { return }
+            monitor.report(
+                BFTProperties.agreement, "\(node.description) stores a snapshot that is not its checkpoint's",
+                [context.evidence("stores the snapshot")])
+        }
+    }
+
+    private mutating func checkState(of node: BFT.Node, _ context: EventContext) {
+        if let vote = monitor.lastVotes[context.node], (node.epoch, node.view) < (vote.epoch, vote.view) {
+            monitor.report(
+                BFTProperties.resumption,
+                "\(context.node.description) is in view \(node.epoch).\(node.view) after it sent \(vote.description)",
+                [context.evidence("resumes")])
+        }
+        let (footprint, voterCount) = (node.footprint, node.configuration.voters.count)
+        let interval = max(node.settings.checkpointBytes, node.checkpoint.byteCount) / BFT.Block.overhead + 1
+        // Each view that is not final took a quorum, so no peer can add to those.
+        let openViews = Int(clamping: node.view &- node.finalized.view)
+        let excess: StaticString? =
+            if footprint.views - Int(BFT.viewWindow) > openViews {
+                "views"
+            } else if footprint.votes > 3 * voterCount {
+                "votes in one view"
+            } else if footprint.submissions > BFT.poolLimit * voterCount {
+                "submissions"
+            } else if footprint.unverified > BFT.verificationLimit * (voterCount + 1) {
+                "unverified messages"
+            } else if footprint.blocks - 8 * interval - 32 > openViews {
+                "blocks"
+            } else {
+                nil
+            }
+        guard let excess else { return }
+        monitor.report(
+            BFTProperties.memory, "\(context.node.description) keeps too many \(excess.description)",
+            [context.evidence("exceeds the bound in view \(node.view)")])
+    }
+
+    package mutating func willRelease(
+        _ effect: borrowing Effect<Machine>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) {
+        guard monitor.isHonest(node) else { return }
+        let context = simulation.eventContext(at: node)
+        switch copy effect {
+        case .output(let output): monitor.didOutput(output, context)
+        case .send(let message, to: _):
+            let configurations = simulation[node].copies[0].node.configurations
+            guard let vote = monitor.didSend(message.content, configurations, context) else { return }
+            let stable = simulation.stable(of: node).first
+            guard (stable.epoch, stable.finalizedView) < (vote.epoch, vote.view), !stable.votes.contains(vote) else {
+                return
+            }
+            monitor.report(
+                BFTProperties.votes, "\(node.description) sends \(vote.description), which is not on its disk",
+                [context.evidence("sends the vote")])
+        case .setTimer, .cancelTimer, .persist: break
+        }
+    }
+
+    package mutating func didChange(_ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Machine>)
+    {
+        switch change {
+        case .crashed(let mode): if mode == .wiped { monitor.distrust(node) }
+        case .salvaged, .refused: monitor.distrust(node)
+        case .started: if simulation[node].isTwinned { monitor.distrust(node) }
+        case .paused, .resumed, .storageFailed: break
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package import MeshBFT
+package import MeshCore
+package import Scenarios
+
+/// The subject of `run bft`: a key-value store under Byzantine consensus, some of whose nodes may be twins.
+package enum BFTSubject: Subject {
+    package typealias Machine = Twins<SimulatedBFT>
+    package typealias PropertyChecker = BFTChecker
+
+    /// The settings of `run bft`.
+    package struct Settings: CustomSettings {
+        /// The settings of a node, small enough that a run of seconds has timeouts, checkpoints and chunks.
+        package var node = BFT.Settings()
+        /// How many nodes vote in each epoch; all.
+        package var voters: Int?
+        package var twins = TwinSettings()
+
+        package init() {
+            node.viewTimeout = .milliseconds(100)
+            node.batchDelay = .milliseconds(1)
+            node.checkpointBytes = 8 << 10
+            node.chunkBytes = 256
+        }
+
+        package mutating func list(into list: inout SettingList) {
+            node.list(into: &list)
+            twins.list(into: &list)
+            list.add("voters", &voters)
+            if let voters, voters < 1 || voters > BFT.voterLimit {
+                list.reject("voters must be 1 to \(BFT.voterLimit)")
+            }
+        }
+    }
+
+    package static var name: StaticString { "bft" }
+
+    package static var faults: [StaticString] {
+        SimulatedBFT.byzantineFaults + ["slow cryptography", "cryptography fails"]
+    }
+
+    package static var recovers: Bool { true }
+
+    package static var operations: [StaticString] { ["approve", "propose"] }
+
+    package static func makeMachine(_ plan: NodePlan<Settings>) -> Machine {
+        Twins(plan.id, of: plan.nodes, settings: plan.settings.twins, random: plan.random) { random in
+            SimulatedBFT(
+                plan.id, of: plan.nodes, voterCount: plan.settings.voters ?? plan.nodes.count,
+                settings: plan.settings.node, random: random)
+        }
+    }
+
+    package static func command(for request: KeyValueStore.Request) -> SimulatedBFT.Command? {
+        .submit(id: request.id, .request(request))
+    }
+
+    /// The operations have the ID 0, which no client's request has.
+    package static func command(for operation: CustomOperation) -> SimulatedBFT.Command? {
+        operation.name == "approve" ? .approve(id: 0) : .submit(id: 0, .opaque(operation.value))
+    }
+
+    package static func answer(in output: BFT.Output) -> KeyValueStore.Reply? {
+        if case .reply(let reply, _) = output, reply.request != 0 { reply } else { nil }
+    }
+
+    package static func facts(of machine: borrowing Machine) -> [Fact] {
+        let (node, tally) = (machine.copies[0].node, machine.copies[0].tally)
+        return [
+            Fact("epoch", node.epoch), Fact("view", node.view), Fact("height", node.ledger.height),
+            Fact("installed", tally.installed), Fact("accused", tally.accused), Fact("signatures", tally.signatures),
+            Fact("verifications", tally.verifications),
+        ]
+    }
+}

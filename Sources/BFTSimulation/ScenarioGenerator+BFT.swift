@@ -1,0 +1,92 @@
+import MeshCore
+package import ScenarioLanguage
+import Scenarios
+
+extension BFTSubject {
+    /// Generates a scenario with network, disk and process faults, and with as many Byzantine voters as are tolerated.
+    package static func generateScenario(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
+        var generator = ScenarioGenerator(seed: seed)
+        generator.generateBFT()
+        return try Scenario.parse(Array(generator.text.utf8), knowing: vocabulary).sampled(seed: seed)
+    }
+}
+
+extension ScenarioGenerator {
+    fileprivate mutating func generateBFT() {
+        chooseNodeCount([4, 4, 4, 4, 5, 6, 7])
+        begin("Byzantine consensus", running: "bft")
+        title = "Byzantine consensus of \(nodes)"
+        faultStart = 200
+        faultEnd = faultStart + chooser.number(2, 5, "storm") * 1_000
+        recoveryTime = BFTChecker.settlingTime.nanoseconds / 1_000_000 + 3_000
+        let changesVoters = chooser.chance(35, "changes voters")
+        let voters = changesVoters ? chooser.number(4, nodes, "voters") : nodes
+        let byzantineCount = chooser.chance(80, "byzantine") ? (voters - 1) / 3 : 0
+        let twins = chooser.chance(45, "twins") ? byzantineCount : 0
+        cluster.append(
+            "bft voters \(voters)  view-timeout \(chooser.one(of: [30, 60, 150] as [Int64], "timeout"))ms"
+                + "  checkpoint \(chooser.one(of: [1_024, 4_096, 65_536] as [Int64], "checkpoint"))"
+                + "  batch \(chooser.one(of: [100, 65_536] as [Int64], "batch"))"
+                + "  session-limit \(chooser.one(of: [2, 64] as [Int64], "sessions"))"
+                + "  twins \(twins)  split-period \(chooser.one(of: [40, 150, 600] as [Int64], "split"))ms"
+                + "  split-until \(faultEnd)ms")
+        generateNetwork(roundTrip: 15, timeout: 100)
+        generateDisk(slowest: 10)
+        generateSwarm(share: chooser.one(of: [10, 25, 50], "swarm"), hasDisk: chooser.chance(50, "disk faults"))
+        generateBFTFaults()
+        generateBFTWorkloads(honestCount: nodes - twins, changesVoters: changesVoters)
+        timeline.append("at \(faultEnd)ms  heal everything")
+        for node in nodes - byzantineCount + 1..<nodes + 1 { generateByzantineFaults(of: "n\(node)") }
+        expect += ["always bft-safety", "always linearizable", "always bft-progress", "always bft-silence"]
+    }
+
+    private mutating func generateBFTFaults() {
+        if chooser.chance(40, "long absence") {
+            let start = chooser.number(faultStart, faultEnd / 2, "absent from")
+            let absence = chooser.one(of: ["isolate random 1", "crash random 1", "partition halves"], "absence")
+            timeline.append("at \(start)ms  \(absence) for \((faultEnd - start) / 2)ms")
+        }
+        // A node that is back at once is still in the view in which it has voted.
+        if chooser.chance(35, "quick restarts") {
+            timeline.append("every ~150ms \(window)  crash random 1 losing unsynced for 1ms")
+        }
+        if chooser.chance(20, "power cut") {
+            timeline.append("at \(faultEnd - 20)ms  crash all losing unsynced for 10ms")
+        }
+        for fault in ["slow cryptography", "cryptography fails"] where chooser.chance(20, fault) {
+            timeline.append(
+                "every \(faultInterval(fault)) \(window)  fault \"\(fault)\" on random 1 for \(faultDuration(fault))")
+        }
+    }
+
+    private mutating func generateByzantineFaults(of node: String) {
+        for fault in ["withholds", "replays", "mutates", "floods"]
+        where chooser.chance(fault == "mutates" ? 60 : 25, "\(node) \(fault)") {
+            timeline.append("at \(faultStart)ms  fault \"\(fault)\" on \(node) for \(faultEnd - faultStart)ms")
+            // Progress must not depend on a Byzantine node's returning to the protocol.
+            if chooser.chance(50, "\(node) \(fault) for ever") {
+                timeline.append("at \(faultEnd + 1)ms  fault \"\(fault)\" on \(node)")
+            }
+        }
+        guard chooser.chance(15, "\(node) is wiped") else { return }
+        timeline.append("at \(chooser.number(faultStart, faultEnd - 500, "wiped at"))ms  crash \(node) wiped for 50ms")
+    }
+
+    private mutating func generateBFTWorkloads(honestCount: Int64, changesVoters: Bool) {
+        let rate = chooser.one(of: [20, 60, 200] as [Int64], "rate")
+        let end = "until \(faultEnd)ms"
+        let keys = chooser.one(of: ["1", "3", "20"], "keys")
+        let load = "rate \(rate)/s  keys \(keys)  \(end)\n  mix put 40% get 40% cas 20%\n"
+        let clients = chooser.one(of: [4, 16] as [Int64], "clients")
+        workloads.append("workload kv\n  clients \(clients)  \(load)  on n1..n\(honestCount)\n")
+        if chooser.chance(50, "retries") {
+            // A session belongs to the node that opened it, so clients that roam are mostly refused.
+            let last = chooser.chance(25, "roaming") ? honestCount : 1
+            let target = last > 1 ? "n1..n\(last)" : "n1"
+            workloads.append("workload kv\n  clients 3  \(load)  on \(target)\n  sessions on  retry 100ms\n")
+        }
+        workloads.append(
+            "workload own\n  clients \(nodes)  rate \(changesVoters ? 12 : 8)/s  \(end)\n"
+                + (changesVoters ? "  mix approve 80% propose 20%\n" : "  mix propose 100%\n"))
+    }
+}

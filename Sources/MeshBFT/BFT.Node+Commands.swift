@@ -1,0 +1,160 @@
+import MeshCore
+import MeshCryptography
+
+extension BFT {
+    /// The node's own commands, from their arrival to their answer.
+    struct CommandQueue: Sendable {
+        struct Waiting: Sendable {
+            let id: UInt64
+            let entry: Entry
+        }
+
+        struct Undecided: Sendable {
+            /// It has an empty signature until the provider answers.
+            var submission: Submission
+            /// The IDs of its entries.
+            let ids: [UInt64]
+        }
+
+        private(set) var waiting: [Waiting] = []
+        private(set) var byteCount: Int = 0
+        /// Whether the waiting commands have waited long enough for others.
+        var isDue: Bool = false
+        var undecided: [Undecided] = []
+        /// The view in which the last submission was made.
+        var lastView: UInt64 = 0
+
+        mutating func insert(_ commands: [Waiting], at index: Int) {
+            waiting.insert(contentsOf: commands, at: index)
+            for command in commands { byteCount += command.entry.byteCount }
+        }
+
+        /// Removes the first command, and as many more as fit.
+        mutating func take(byteLimit: Int) -> [Waiting] {
+            var (count, total) = (0, 0)
+            for command in waiting.prefix(Submission.entryLimit) {
+                let size = command.entry.byteCount
+                guard count == 0 || total + size <= byteLimit else { break }
+                (count, total) = (count + 1, total + size)
+            }
+            defer { waiting.removeFirst(count) }
+            byteCount -= total
+            return Array(waiting.prefix(count))
+        }
+    }
+}
+
+/// Signs the node's own commands in batches, and keeps everyone's until they are decided.
+extension BFT.Node {
+    mutating func handleSubmit(_ id: UInt64, _ entry: BFT.Entry, at now: Instant, _ outbox: inout Effects) {
+        guard ownIndex != nil, queue.byteCount < settings.queueBytes, entry.isValid else {
+            return outbox.output(.reply(KeyValueStore.Reply(to: id, nil)))
+        }
+        if queue.waiting.isEmpty {
+            queue.isDue = settings.batchDelay == .zero
+            if !queue.isDue { outbox.setTimer(.batch, at: now + settings.batchDelay) }
+        }
+        queue.insert([.init(id: id, entry: entry)], at: queue.waiting.count)
+    }
+
+    /// Makes a submission of the waiting commands, at most one in each view while an earlier one is undecided.
+    mutating func submitQueuedCommands(_ outbox: inout Effects) {
+        guard let ownIndex else { return dismissCommands(&outbox) }
+        guard !queue.waiting.isEmpty, queue.isDue, ledger.epoch == epoch, !ledger.isFrozen,
+            queue.undecided.isEmpty || (view > queue.lastView && queue.undecided.count < BFT.pipelineLimit)
+        else { return }
+        let last = max(ledger.sequences[ownIndex], queue.undecided.last?.submission.sequence ?? 0)
+        // Only another holder of this node's key can use up its sequence numbers.
+        guard last < .max else { return dismissCommands(&outbox) }
+        let commands = queue.take(byteLimit: settings.batchBytes)
+        let submission = BFT.Submission(
+            epoch: epoch, origin: ownIndex, sequence: last + 1, nonce: nonce, entries: commands.map { $0.entry })
+        queue.undecided.append(.init(submission: submission, ids: commands.map { $0.id }))
+        queue.lastView = view
+        requestSignature(of: .submission(submission.hash), &outbox)
+    }
+
+    /// Answers all commands of a node that can no longer have them decided.
+    private mutating func dismissCommands(_ outbox: inout Effects) {
+        for undecided in queue.undecided { for id in undecided.ids { outbox.output(.outcomeUnknown(id: id)) } }
+        for command in queue.waiting { outbox.output(.reply(KeyValueStore.Reply(to: command.id, nil))) }
+        queue = BFT.CommandQueue()
+    }
+
+    mutating func sendSubmission(_ hash: Hash256, _ signature: Bytes, _ outbox: inout Effects) {
+        guard let index = queue.undecided.firstIndex(where: { $0.submission.hash == hash }),
+            queue.undecided[index].submission.epoch == epoch
+        else { return }
+        queue.undecided[index].submission.signature = signature
+        addToPool(queue.undecided[index].submission)
+        broadcast(.submission(queue.undecided[index].submission), &outbox)
+    }
+
+    /// Sends the node's own submissions again, and the first of each other origin, which may have reached nobody else.
+    mutating func repeatSubmissions(_ outbox: inout Effects) {
+        for undecided in queue.undecided where undecided.submission.epoch == epoch {
+            if undecided.submission.signature.isEmpty {
+                requestSignature(of: .submission(undecided.submission.hash), &outbox)
+            } else {
+                broadcast(.submission(undecided.submission), &outbox)
+            }
+        }
+        for origin in configuration.voters.indices where origin != ownIndex || queue.undecided.isEmpty {
+            if let first = pool.first(where: { $0.origin == origin }) { broadcast(.submission(first), &outbox) }
+        }
+    }
+
+    // MARK: - The pool
+
+    func hasRoom(for submission: BFT.Submission) -> Bool {
+        guard ledger.epoch < epoch || ledger.isNew(submission) else { return false }
+        var count = 0
+        for pooled in pool where pooled.origin == submission.origin {
+            if pooled.sequence == submission.sequence { return false }
+            count += 1
+        }
+        return count < BFT.poolLimit
+    }
+
+    mutating func addToPool(_ submission: BFT.Submission) {
+        guard hasRoom(for: submission) else { return }
+        pool.insert(submission, at: pool.firstIndex { $0.sequence > submission.sequence } ?? pool.count)
+    }
+
+    // MARK: - Outcomes
+
+    /// Answers the commands of an applied submission, if this incarnation made it.
+    ///
+    /// - Parameter position: The position in the log before its first entry.
+    mutating func reply(
+        to submission: BFT.Submission, after position: UInt64, _ results: [KeyValueStore.Result?],
+        _ outbox: inout Effects
+    ) {
+        guard let index = queue.undecided.firstIndex(where: { $0.submission.hash == submission.hash }) else { return }
+        for (offset, id) in queue.undecided.remove(at: index).ids.enumerated() {
+            outbox.output(.reply(KeyValueStore.Reply(to: id, results[offset]), index: position + UInt64(offset + 1)))
+        }
+    }
+
+    /// Removes the submissions that the ledger has passed.
+    ///
+    /// - Parameter hasSkippedBlocks: Whether they may have been applied unseen. Otherwise they never take effect, and
+    ///   the node's own commands in them are queued again.
+    mutating func discardObsoleteSubmissions(hasSkippedBlocks: Bool, _ outbox: inout Effects) {
+        if ledger.epoch == epoch { pool = pool.filter { ledger.isNew($0) } }
+        var again: [BFT.CommandQueue.Waiting] = []
+        while let first = queue.undecided.first, !ledger.isNew(first.submission) {
+            queue.undecided.removeFirst()
+            for (id, entry) in zip(first.ids, first.submission.entries) {
+                if hasSkippedBlocks {
+                    outbox.output(.outcomeUnknown(id: id))
+                } else {
+                    again.append(.init(id: id, entry: entry))
+                }
+            }
+        }
+        guard !again.isEmpty else { return }
+        queue.insert(again, at: 0)
+        queue.isDue = true
+    }
+}

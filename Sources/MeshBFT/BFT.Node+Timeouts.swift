@@ -1,0 +1,75 @@
+import MeshCore
+import MeshCryptography
+
+extension BFT {
+    /// The state of the timers that end views.
+    struct Pacemaker: Sendable {
+        /// The view for which the timers were set; `nil` while the node is idle.
+        var timedView: UInt64?
+        /// Whether that view has timed out, so that the timer must be set again.
+        var hasExpired: Bool = false
+        var hasProposalTimer: Bool = false
+        var isProposalDue: Bool = false
+        /// The leaders that have sent nothing since their last view timed out.
+        var silent: [NodeID] = []
+
+        func isProposalDue(in view: UInt64) -> Bool { isProposalDue && timedView == view }
+    }
+}
+
+/// Times views out while there is something to decide.
+extension BFT.Node {
+    /// Whether a command or a change of voters waits for a finalized block.
+    package var hasWork: Bool {
+        #if MUTANTS
+        if Mutant.bftTimerRunsWhileIdle.isEnabled { return ownIndex != nil }
+        #endif
+        return ownIndex != nil
+            && (!pool.isEmpty || !queue.undecided.isEmpty || (ledger.isFrozen && ledger.epoch == epoch))
+    }
+
+    mutating func updateTimers(at now: Instant, _ outbox: inout Effects) {
+        let wanted = hasWork ? view : nil
+        guard wanted != pacemaker.timedView || pacemaker.hasExpired else { return }
+        #if MUTANTS
+        if Mutant.bftStaleTimeoutNullifies.isEnabled, wanted != nil, let timed = pacemaker.timedView, timed < view,
+            let round = rounds[timed], round.notarization != nil,
+            round.votes.contains(where: { $0.statement.kind == .nullify })
+        {
+            outbox.persist(.vote(BFT.Statement(nullifying: timed, epoch: epoch)))
+            requestSignature(of: .vote(BFT.Statement(nullifying: timed, epoch: epoch)), &outbox)
+        }
+        #endif
+        if pacemaker.hasProposalTimer { outbox.cancelTimer(.proposal) }
+        let isRepeat = wanted == pacemaker.timedView
+        pacemaker = BFT.Pacemaker(timedView: wanted, silent: pacemaker.silent)
+        guard wanted != nil else { return outbox.cancelTimer(.view) }
+        let leader = configuration.voters[configuration.leader(of: view)].node
+        var timeout = settings.viewTimeout * (1 << Int64(min(max(view - finalized.view, 1) - 1, 5)))
+        // Deviation: a leader that seems to be down gets less time, or it would cost a whole timeout in each turn.
+        if !isRepeat, pacemaker.silent.contains(leader) { timeout = timeout / 16 }
+        outbox.setTimer(.view, at: now + timeout)
+        guard leader == own.node, !isRepeat else { return }
+        pacemaker.hasProposalTimer = true
+        outbox.setTimer(.proposal, at: now + settings.viewTimeout / 4)
+    }
+
+    /// Nullifies the view, and repeats whatever the peers need in order to do the same.
+    mutating func handleViewTimeout(_ outbox: inout Effects) {
+        pacemaker.hasExpired = true
+        let leader = configuration.voters[configuration.leader(of: view)].node
+        if leader != own.node, rounds[view]?.proposal == nil, !pacemaker.silent.contains(leader) {
+            pacemaker.silent.append(leader)
+        }
+        catchUp.reportedGap = gap
+        broadcast(.status(status), &outbox)
+        repeatSubmissions(&outbox)
+        #if MUTANTS
+        if Mutant.bftFinalizesAfterNullify.isEnabled, let block = rounds[view - 1]?.notarization?.statement.block {
+            outbox.persist(.vote(BFT.Statement(.finalize, epoch: epoch, block)))
+            requestSignature(of: .vote(BFT.Statement(.finalize, epoch: epoch, block)), &outbox)
+        }
+        #endif
+        cast(BFT.Statement(nullifying: view, epoch: epoch), &outbox)
+    }
+}
