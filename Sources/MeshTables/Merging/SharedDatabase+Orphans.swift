@@ -8,13 +8,16 @@ extension SharedDatabase {
     func mistakenParents(of rows: [Row]) throws(TablesError) -> [ParentChange] {
         var changes: [ParentChange] = []
         let returned = Set(transaction.returnedRows.map { $0.reference })
+        var deletions: [Row.Reference: SyncProgress] = [:]
+        for row in rows where !row.state.isAlive { deletions[row.reference] = row.remoteContext }
         for row in rows {
             guard row.shownKey != nil, let layout = row.table.layout else { continue }
             for index in layout.fields.indices {
                 guard let id = layout.fields[index].idSource, !layout.hasAutomaticIDs || index != layout.key[0],
                     let table = table(id), let parentLayout = table.layout,
                     let (parent, meant) = try mistakenParent(
-                        of: row, at: index, layout, in: table, hasReturned: returned.contains(row.reference))
+                        of: row, at: index, layout, in: table, hasReturned: returned.contains(row.reference),
+                        deletions: deletions)
                 else { continue }
                 let values = TableWriter(self, table, parentLayout).shownValues(of: parent)
                 var change = ParentChange(parentLayout.definition, old: values, new: nil, context: nil)
@@ -80,7 +83,11 @@ extension SharedDatabase {
         return changes
     }
 
-    private func mistakenParent(of row: Row, at index: Int, _ layout: TableLayout, in table: Table, hasReturned: Bool)
+    /// - Parameter deletions: What the authors of the deletions that have just arrived had seen.
+    private func mistakenParent(
+        of row: Row, at index: Int, _ layout: TableLayout, in table: Table, hasReturned: Bool,
+        deletions: [Row.Reference: SyncProgress]
+    )
         throws(TablesError) -> (parent: Row, meant: Row)?
     {
         let (column, position) = (layout.fields[index].id, layout.key.firstIndex(of: index))
@@ -101,7 +108,7 @@ extension SharedDatabase {
             let original = try self.row(meant, of: table)
             let isDeleted = original.state.has(.deletion, Entry.wholeRow)
             // An application that deletes the parent of a row that it has seen leaves the orphan by itself.
-            if isDeleted ? original.remoteContext?.includes(write.version) != true : write.tag != 0 {
+            if isDeleted ? deletions[original.reference]?.includes(write.version) != true : write.tag != 0 {
                 try noteMissingID(id, origin: write.tag, of: table, isShared: true)
             }
             return nil

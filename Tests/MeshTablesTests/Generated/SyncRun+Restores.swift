@@ -70,6 +70,9 @@ extension SyncRun {
         } else if hasChanges, backup?.isRecognizable == false {
             tracker.recordUncertainChanges()
         }
+        if backup != nil, !knowsTime { tracker.recordUnknownBackup() }
+        // A row whose deletion the peers have freed holds its id until they hear of it, and would displace a new one.
+        if backup == nil, reference != nil, !isWriter, marks.contains(.compacted) { try sync() }
         guard isWriter, reference != nil else { return }
         // A migration is a write, before which a replica that was set back with its sidecar must hear from a peer.
         if replica.isRolledBack { try sync() }

@@ -141,6 +141,11 @@ struct WriteTracker {
         for value in writes.keys { writes[value]?.mayReturnIfListed = true }
     }
 
+    /// Records a restore whose sidecar file cannot show that the backup has no unsent changes.
+    ///
+    /// What follows an unseen rebuild may then count as such a change, so increments may be lost if that is listed.
+    mutating func recordUnknownBackup() { hasUncertainChanges = true }
+
     /// Records that a restored backup will send changes again which the original file has already sent.
     mutating func recordRepeatedChanges() {
         for value in writes.keys { writes[value]?.mayReturn = true }
