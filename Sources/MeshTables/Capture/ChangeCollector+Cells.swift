@@ -36,13 +36,15 @@ extension ChangeCollector {
 
     /// Adds the entries for a cell of an inserted row.
     func addInsertion(
-        of value: SQLValue, _ field: TableLayout.Field, over seen: RowState, tag: UInt64, to entries: inout [Entry]
+        of value: SQLValue, _ field: TableLayout.Field, _ row: Row, over seen: RowState, tag: UInt64,
+        to entries: inout [Entry]
     ) throws(TablesError) {
         overwrite(field.id, in: seen, &entries)
         if field.rule == .counter, case .integer(let count) = value {
             // The counter starts at zero, unless it was shared earlier with another value and not deleted. A row that
             // is shared later may be a copy of this one, and so must not add to it.
-            let rank: Entry.Rank = seen.has(.deletion, Entry.wholeRow) ? .backfill : .preexisting
+            let wasDeleted = try seen.has(.deletion, Entry.wholeRow) ? true : database.wasDeletedBefore(row)
+            let rank: Entry.Rank = wasDeleted ? .backfill : .preexisting
             entries.append(Entry(column: field.id, kind: .value, rank: rank, version: version, value: 0))
             return addIncrement(of: field.id, from: 0, to: count, RowState(), tag: tag, to: &entries)
         }
@@ -105,6 +107,21 @@ extension ChangeCollector {
             provenance.source = stamp
         }
         return provenance
+    }
+
+    /// Lists a deleted row if a peer has written a column of it that this database does not have yet.
+    ///
+    /// The usual defaults do not count, because every row that the peer inserts has them.
+    func listAwaitedValues(of row: Row) throws(TablesError) {
+        let hidden = row.state.entries.first {
+            $0.kind == .value && $0.isLive && $0.rank == .write && row.table.columns[$0.column].presence == .awaited
+                && ![.null, 0, ""].contains($0.value)
+        }
+        guard let hidden else { return }
+        let name = row.table.columns[hidden.column].names.current
+        try database.recordConflict(
+            row, explanation: "deleted while its \(name), \(hidden.value), waited for that column",
+            lost: SharedDatabase.encodeLostRow(try database.values(of: row.state, row.table)))
     }
 
     /// Adds the entries for a changed cell.

@@ -119,6 +119,13 @@ extension ChangeCollector {
         }
     }
 
+    /// Lets references follow the rows that were renumbered while their table was unshared or their key undeclared.
+    func followEarlierRenumberings(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        let parents = layout.fields.compactMap { $0.idSource }
+        guard parents.contains(where: { migrations[$0] != nil || migrations[table.id] != nil }) else { return }
+        if try database.hasNumbers { table.isBehind = true }
+    }
+
     /// Whether a value may refer to a row that has taken over the id of a deleted one in this batch.
     func isReusedID(_ value: SQLValue, in field: TableLayout.Field) -> Bool {
         field.idSource.flatMap(database.table).flatMap { touched[$0.id]?[$0.key(forID: value)]?.origin } != nil

@@ -89,6 +89,7 @@ final class ChangeCollector {
             guard let layout = table.layout else { continue }
             try identifyParents(of: table, layout)
             try followLateForeignKeys(of: table, layout)
+            try followEarlierRenumberings(of: table, layout)
             try fillParkedRows(of: table, layout)
             guard let former = migrations[table.id]?.former, let change = try KeyChange(from: former, in: database)
             else { continue }
@@ -142,7 +143,7 @@ final class ChangeCollector {
     /// Adds the entries of an inserted or updated row to the next batch.
     private func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey?) throws(TablesError) {
         if version.author != database.author {
-            try database.recordInherited(entries, of: row, version: version)
+            try database.recordInherited(entries, of: row, version: version, isNoted: isNoted)
         }
         if !isFullyNoted, entries.contains(where: { $0.rank == .write }) {
             database.transaction.hasUnnotedChanges = true
@@ -222,12 +223,15 @@ final class ChangeCollector {
         {
             try database.recordLostRow(row.shown, row)
         }
-        if !row.table.isAppendOnly { try LateRename.listHiddenWrites(of: row, in: database) }
+        if !row.table.isAppendOnly, try !LateRename.listHiddenWrites(of: row, in: database) {
+            try listAwaitedValues(of: row)
+        }
         row.shownKey = nil
         if row.table.isAppendOnly {
             try revert(row, key)
         } else if row.state.isAlive {
             try KeyChange.deleteSource(of: row, in: database)
+            try database.recordDeletionOfInherited(row)
             if tablesWithDeletions.insert(row.table.id).inserted { try database.noteParkedChildren(of: row.table) }
             try database.write(row.state.deletion(), to: row)
         }
@@ -271,12 +275,17 @@ final class ChangeCollector {
             row.shown[field.id] = .some(values[index])
             if isPreexisting {
                 entries.append(try entry(values[index], field, rank: .preexisting))
+            } else if let fill = migrations[row.table.id]?.newColumns[field.id],
+                version.author != database.author || isInherited && values[index].isEquivalent(to: fill.declared)
+            {
+                // The original may have inserted the row without the column, and a peer may have filled it since.
+                try addFill(values[index], fill, field, row, to: &entries)
             } else if field.rule == .counter, predecessor != nil, !row.state.isAlive {
                 // Two computers that make the same change of the key must not add up the values that they carry over.
                 overwrite(field.id, in: seen, &entries)
                 entries.append(try entry(values[index], field))
             } else {
-                try addInsertion(of: values[index], field, over: seen, tag: insertion.tag, to: &entries)
+                try addInsertion(of: values[index], field, row, over: seen, tag: insertion.tag, to: &entries)
             }
         }
         if row.state.isAlive,

@@ -11,6 +11,7 @@ extension SharedDatabase {
     /// The days for which a listed change can still be confirmed.
     private static let confirmationDays: Int64 = 7
     private static let originalPrefix: String = "inherited from "
+    private static let unnotedPrefix: String = "inherited without notes "
 
     private func settings(startingWith prefix: String) throws(TablesError) -> [[SQLValue]] {
         try connection.all(
@@ -52,7 +53,7 @@ extension SharedDatabase {
 
     /// Records entries that are about to be written in the name of the original.
     @_optimize(none)
-    func recordInherited(_ entries: [Entry], of row: Row, version: WriteVersion) throws(TablesError) {
+    func recordInherited(_ entries: [Entry], of row: Row, version: WriteVersion, isNoted: Bool) throws(TablesError) {
         let own = entries.filter { $0.version == version && $0.isLive && $0.rank == .write }
         guard !own.isEmpty else { return }
         var inherited = InheritedRow(
@@ -66,7 +67,30 @@ extension SharedDatabase {
             notify(
                 "sending changes that the original of this file may have sent or undone, starting in \(row.table.name)")
         }
+        if !isNoted, !transaction.isUpgrade {
+            try connection.set(Self.unnotedPrefix + "\(row.table.id)", to: SQLValue(unsigned: version.stamp.rawValue))
+        }
+        try listIfRepeated(&inherited, row)
         try add(inherited, for: row)
+    }
+
+    /// Lists an increment without a note if another database has made a later one, until the original confirms it.
+    ///
+    /// That database may have restored the same backup, and have sent the increment as its own.
+    private func listIfRepeated(_ inherited: inout InheritedRow, _ row: Row) throws(TablesError) {
+        let version = inherited.version
+        let hasLaterIncrement = inherited.entries.contains { own in
+            own.kind == .count
+                && row.state[own.column].contains {
+                    $0.kind == .count && $0.version.stamp > version.stamp
+                        && ![version.author, author].contains($0.version.author)
+                }
+        }
+        guard hasLaterIncrement, inherited.listingDay == 0,
+            try connection.setting(Self.unnotedPrefix + "\(row.table.id)").unsigned == version.stamp.rawValue
+        else { return }
+        try recordConflict(row, explanation: Self.explanation, lost: inherited.values)
+        inherited.listingDay = max(1, today)
     }
 
     /// Records that a row was inserted before the backup and deleted after the restore, in case the original sent it.
@@ -79,6 +103,22 @@ extension SharedDatabase {
                 table: table.id, id: row.id, version: version, entries: [deletion], values: Bytes(),
                 listingDay: max(1, today)),
             for: row)
+    }
+
+    /// Records that a row is deleted whose insertion a restored file has made in the name of its original.
+    ///
+    /// The original's own insertion has yet to arrive, and is too late for the deletion to cover it.
+    func recordDeletionOfInherited(_ row: Row) throws(TablesError) {
+        guard let insertion = row.state.insertion, insertion.rank == .write,
+            ![author, .legacyWriter].contains(insertion.version.author),
+            !transaction.progress.includes(insertion.version)
+        else { return }
+        guard !transaction.isDeferred else { return transaction.needsLock = true }
+        let deletion = Entry(kind: .deletion, version: insertion.version, tag: insertion.tag)
+        try add(
+            InheritedRow(
+                table: row.table.id, id: row.id, version: insertion.version, entries: [deletion],
+                values: Self.encodeLostRow(try values(of: row.state, row.table)), listingDay: max(1, today)), for: row)
     }
 
     private func add(_ inherited: InheritedRow, for row: Row) throws(TablesError) {
@@ -101,6 +141,8 @@ extension SharedDatabase {
             guard let insertion = row.state.insertion, insertion.tag == undone.tag,
                 insertion.version.author == undone.version.author
             else { return }
+            let sent = try values(of: row.state, row.table)
+            if !inherited.values.isEmpty, inherited.values != Self.encodeLostRow(sent) { try recordLostRow(sent, row) }
             // Later changes of the row are concurrent with its deletion.
             try write(row.state.deletion { $0.version == insertion.version }, to: row)
             return try forget(inherited, name)
@@ -116,6 +158,7 @@ extension SharedDatabase {
         }
         inherited.confirm(by: entries)
         guard !inherited.entries.isEmpty else { return try forget(inherited, name) }
+        try listIfRepeated(&inherited, row)
         try connection.set(name, to: inherited.encoded)
     }
 

@@ -300,6 +300,8 @@ extension SharedDatabase {
             // The row may have values for columns that this database does not have yet.
             var all = try values(of: row.state, shared)
             for id in all.indices where row[shown: id] != .none { all[id] = row[shown: id] }
+            // Capture may have missed a change.
+            for (field, value) in zip(layout.fields, action.values) { all[field.id] = .some(value) }
             var shown = all
             if action.cause.origin != nil, let id = shared.description.column(named: key.childColumns[0]),
                 let value = row[shown: id], let number = value.referencedID?.integer,

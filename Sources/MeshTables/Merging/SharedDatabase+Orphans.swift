@@ -99,7 +99,14 @@ extension SharedDatabase {
             shown = row.shownKey?[position]
         }
         let earlier = transaction.earlierProgress
-        let context = earlier.includes(write.version) ? nil : row.remoteContext
+        // A row from before the sharing is no news to a database that has had another copy of it.
+        let hadCopy =
+            write.rank < .write
+            && row.state[write.column].contains {
+                $0.kind == write.kind && $0.rank < .write && earlier.includes($0.version)
+                    && (position != nil || $0.value == write.value && $0.tag == write.tag)
+            }
+        let context = hadCopy || earlier.includes(write.version) ? nil : row.remoteContext
         guard try number(of: write.tag) != nil || hasReturned || context?.covers(earlier) == false,
             let firstID = write.value.referencedID, let id = shown?.referencedID
         else { return nil }

@@ -182,8 +182,24 @@ extension SharedDatabase {
         for (move, predecessor) in zip(moves, predecessors) { move.row.predecessor = predecessor }
     }
 
+    /// Sends the first values of a row again that are concurrent with the insertion by which it survives a deletion.
+    ///
+    /// A database drops such values if the deletion reaches it before that insertion.
+    private func resendFirstValues(of row: Row, after entries: [Entry], context: SyncProgress) throws(TablesError) {
+        let insertions = row.state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }.map { $0.version }
+        guard entries.contains(where: { $0.kind == .deletion || $0.rank < .write }),
+            !insertions.allSatisfy(context.includes)
+        else { return }
+        let values = row.state.entries.filter { $0.rank < .write && !insertions.contains($0.version) }
+        if !values.isEmpty { try write(values, to: row) }
+    }
+
     func merge(_ entries: [Entry], into row: Row, context: SyncProgress) throws(TablesError) {
+        let before = row.state
         try join(entries, into: row)
+        if row.state.has(.deletion, Entry.wholeRow), row.state != before {
+            try resendFirstValues(of: row, after: entries, context: context)
+        }
         if row.remoteContext == nil || entries.first?.kind == .deletion { row.remoteContext = context }
         transaction.markChanged(row)
         try confirmInherited(entries, of: row)

@@ -36,8 +36,11 @@ struct LateRename {
     // MARK: - Columns
 
     /// Lists the writes that a deleted row has never shown, if only because a renamed column may count as new.
-    static func listHiddenWrites(of row: Row, in database: SharedDatabase) throws(TablesError) {
+    ///
+    /// - Returns: Whether it has listed any.
+    static func listHiddenWrites(of row: Row, in database: SharedDatabase) throws(TablesError) -> Bool {
         let table = row.table
+        var isListed = false
         for entry in row.state.entries where entry.kind == .value && entry.isLive && entry.rank == .write {
             guard [.dropped, .awaited].contains(table.columns[entry.column].presence), entry.value != .null,
                 row[shown: entry.column] != .some(entry.value)
@@ -48,14 +51,16 @@ struct LateRename {
             }
             let position = table.records[entry.column].position
             guard let id = unconfirmed.first(where: { table.records[$0].position == position }) ?? unconfirmed.first
-            else { return }
+            else { break }
             var values = try database.values(of: row.state, table)
             values[id] = .some(try database.value(of: entry, in: row.state))
             let (name, former) = (table.columns[id].names.current, table.columns[entry.column].names.current)
             try database.recordConflict(
                 row, explanation: "deleted without having shown \(former), which may be \(name) renamed",
                 lost: SharedDatabase.encodeLostRow(values))
+            isListed = true
         }
+        return isListed
     }
 
     /// Returns the entries that turn the first value of a cell into a change of what it held before.

@@ -31,7 +31,9 @@ enum Affinity: UInt8 {
         switch value {
         case .null, .blob: true
         case .integer: self == .blob || self == .numeric
-        case .real(let number): !number.isNaN && (self == .blob || self == .real && number != 0)
+        case .real(let number):
+            !number.isNaN
+                && (self == .blob || self == .real && number != 0 || self == .numeric && Int64(exactly: number) == nil)
         case .text: self == .blob || self == .text
         }
     }

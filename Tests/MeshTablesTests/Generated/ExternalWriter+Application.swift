@@ -112,6 +112,24 @@ extension ExternalWriter {
         return try !copy.run("VACUUM") || !copy.integrityErrors().isSubset(of: before)
     }
 
+    /// Whether a transaction damages a plain copy.
+    ///
+    /// SQLite 3.40 corrupts an index if an update replaces the row's own parent, and an action changes its reference.
+    func isDamaged(by transaction: SyncScenario.Transaction) throws -> Bool {
+        let query = """
+            SELECT sql FROM sqlite_schema, pragma_foreign_key_list(name) WHERE "table" = name AND on_delete LIKE 'SET %'
+            """
+        guard case let definitions = text(query), !definitions.isEmpty,
+            (transaction.statements + [definitions]).contains(where: { $0.contains("REPLACE") })
+        else { return false }
+        let copy = try plainCopy()
+        let before = try copy.integrityErrors()
+        copy.run("PRAGMA foreign_keys = ON")
+        let errors = copy.run(transaction)
+        return try errors.contains { $0.contains("malformed") }
+            || copy.integrityErrors().subtracting(before).contains { $0.contains(" index ") }
+    }
+
     func tableNames() throws -> [String] {
         let query = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'mesh_*' ORDER BY name"
         return try read(query).rows.compactMap { $0[0].string }

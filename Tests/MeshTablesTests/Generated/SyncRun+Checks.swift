@@ -76,10 +76,15 @@ extension SyncRun {
             !transcript.contains(where: { $0.contains("RAISE(") || $0.contains("FAIL") })
         else { return }
         let query = """
-            SELECT c."table", f.on_delete FROM pragma_foreign_key_check AS c, pragma_foreign_key_list(c."table") AS f
+            SELECT c."table", f.on_delete, f."to"
+            FROM pragma_foreign_key_check AS c, pragma_foreign_key_list(c."table") AS f
             WHERE f.id = c.fkid AND f.on_delete IN ('CASCADE', 'SET NULL', 'SET DEFAULT')
             """
-        guard let orphan = try replicas[0].application().read(query).rows.first else { return }
+        // A parent also goes when its unique value loses against a concurrent one, which is no deletion.
+        let orphans = try replicas[0].application().read(query).rows.filter { row in
+            row[2].string.flatMap { scenario.ids[$0] }.map(tracker.contestedColumns.contains) != true
+        }
+        guard let orphan = orphans.first else { return }
         throw SyncFailure(.foreignKeyAction, "\(orphan[0]) has an orphan despite ON DELETE \(orphan[1])")
     }
 

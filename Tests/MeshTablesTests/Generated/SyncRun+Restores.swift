@@ -16,6 +16,10 @@ extension SyncRun {
         var isRecognizable: Bool = false
         /// Whether the backup may have changes that bypassed capture, which count again after a restore.
         var hasMissedChanges: Bool = false
+        /// Whether it may have changes of a table without triggers.
+        var hasUnnotedChanges: Bool = false
+        /// The replicas that have restored it.
+        var restorers: Set<Int> = []
     }
 
     func backUp(_ replica: Replica, by method: SyncScenario.BackupMethod, isCollected: Bool) throws {
@@ -25,7 +29,7 @@ extension SyncRun {
         if isCollected { try collect(at: replica) }
         backup = Backup(
             path: "\(folder)/backup-\(transcript.count).db", isCollected: isCollected, replica: replica.index,
-            source: replica.index, hasMissedChanges: hasBypassedCapture)
+            source: replica.index, hasMissedChanges: hasBypassedCapture, hasUnnotedChanges: !isCollected && !hasNotes)
         try replica.backUp(to: backup?.path ?? "", by: method)
         guard !isCollected, hasNotes, scenario.hasSingleWriter || transcript.count % 3 != 0 else { return }
         log(replica, "-- collect changes")
@@ -71,6 +75,12 @@ extension SyncRun {
             tracker.recordUncertainChanges()
         }
         if backup != nil, !knowsTime { tracker.recordUnknownBackup() }
+        backup?.restorers.insert(replica.index)
+        if let backup, backup.hasUnnotedChanges, backup.restorers.count > 1 { tracker.recordSecondRestore() }
+        // The journal still continues a backup that has the last of its notes.
+        if hasChanges, scenario.defersBookkeeping, backup?.replica == replica.index {
+            tracker.recordUndoneBypasses(at: replica.index)
+        }
         // A row whose deletion the peers have freed holds its id until they hear of it, and would displace a new one.
         if backup == nil, reference != nil, !isWriter, marks.contains(.compacted) { try sync() }
         guard isWriter, reference != nil else { return }

@@ -189,6 +189,7 @@ final class SyncRun {
 
     private func write(_ transaction: SyncScenario.Transaction, at replica: Replica) throws {
         try makeWriter(replica)
+        if scenario.enforcesForeignKeys, try replica.application().isDamaged(by: transaction) { return }
         let notes = (transaction.route == .application ? "" : " -- \(transaction.route)")
         log(
             replica,
@@ -200,7 +201,6 @@ final class SyncRun {
             _ = try replica.database().progress
             try recordConflicts(at: replica)
         }
-        // The library may also return parked rows, so only a copy shows the effect of its transaction alone.
         let application = try replica.application()
         if replica.hasInheritedChanges { tracker.recordUncertainChanges() }
         let plain = try reference ?? (transaction.route == .library ? application.plainCopy() : application)
@@ -231,9 +231,8 @@ final class SyncRun {
             try resetReference()
         }
         guard reference == nil else { return }
-        let after = try plain === application ? replica.contents() : plain.contents(ids: scenario.ids)
         tracker.record(
-            from: before, to: after, at: replica.index,
+            from: before, to: try replica.contents(), at: replica.index,
             changesKeys: transaction.changesKeys, isCaptured: !transaction.mayBypassCapture,
             hasTriggers: try !replica.hasUnseenMigration && replica.unshared.isEmpty && !replica.hasKeptTable)
     }
@@ -291,6 +290,7 @@ final class SyncRun {
         log(replica, "-- share again")
         replica.unshared = []
         try replica.shareTables()
+        if replica.attached != nil { try recordConflicts(at: replica) }
     }
 
     private func compact(_ replica: Replica, ignoring ignored: Int?) throws {

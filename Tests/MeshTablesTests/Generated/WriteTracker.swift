@@ -22,6 +22,7 @@ struct WriteTracker {
         /// Whether a restored backup may bring the value back, provided that it lists this.
         var mayReturnIfListed: Bool = false
         var isPreexisting: Bool = false
+        var isCaptured: Bool = true
     }
 
     /// The marker of the parent that a child's author chose, and that of the parent which it joins instead.
@@ -39,7 +40,7 @@ struct WriteTracker {
     /// The losing values that each replica lists now.
     private var openConflicts: [Int: [Int64]] = [:]
     /// The columns in which a replica has listed a losing value.
-    private var contestedColumns: Set<Int> = []
+    private(set) var contestedColumns: Set<Int> = []
     /// The replicas that may have lost their own writes.
     private var restored: Set<Int> = []
     /// Whether the library has had the chance to see how each id was chosen.
@@ -49,6 +50,8 @@ struct WriteTracker {
     private var hasUncertainChanges: Bool = false
     /// Whether a replica has listed such a change.
     private var hasListedUncertainty: Bool = false
+    /// Whether two replicas have sent the same changes without notes, of which an increment may count twice if listed.
+    private var hasRepeatedUncertainty: Bool = false
     /// Whether no value that marks a row can have been inserted twice.
     private var checksDuplicates: Bool = true
 
@@ -79,7 +82,8 @@ struct WriteTracker {
         resolveConflicts(at: replica)
         let (old, new) = (uniqueValues(in: before), uniqueValues(in: after))
         for (value, column) in new where writes[value] == nil {
-            writes[value] = Write(column: column, author: replica, isPreexisting: before.isEmpty)
+            writes[value] = Write(
+                column: column, author: replica, isPreexisting: before.isEmpty, isCaptured: isCaptured)
         }
         for (value, column) in old {
             if new[value] == nil, !hasTriggers, scenario.markers.contains(column) {
@@ -146,6 +150,16 @@ struct WriteTracker {
     /// What follows an unseen rebuild may then count as such a change, so increments may be lost if that is listed.
     mutating func recordUnknownBackup() { hasUncertainChanges = true }
 
+    /// Records a restore that only undoes changes without notes, and so leaves the same files as another such change.
+    mutating func recordUndoneBypasses(at replica: Int) {
+        for (value, write) in writes where write.author == replica && !write.isCaptured {
+            writes[value]?.mayBeLost = true
+        }
+    }
+
+    /// Records that a second replica has restored a backup with unsent changes that have no notes.
+    mutating func recordSecondRestore() { hasRepeatedUncertainty = true }
+
     /// Records that a restored backup will send changes again which the original file has already sent.
     mutating func recordRepeatedChanges() {
         for value in writes.keys { writes[value]?.mayReturn = true }
@@ -193,7 +207,8 @@ struct WriteTracker {
         }
         let total = tally(in: tables)
         let durable = hasUncertainChanges && hasListedUncertainty ? 0 : increments.durable
-        guard columns.contains(scenario.tally), total & ~increments.all != 0 || ~total & durable != 0 else { return }
+        let allowed = increments.all | (hasRepeatedUncertainty && hasListedUncertainty ? increments.all << 1 : 0)
+        guard columns.contains(scenario.tally), total & ~allowed != 0 || ~total & durable != 0 else { return }
         throw SyncFailure(.counter, "the total is \(total), and the increments add up to \(increments.all)")
     }
 
