@@ -69,7 +69,7 @@ extension SharedDatabase {
             ]
         }
         if table.isRebuilding { return ["the rebuild of \(table.name)"] }
-        guard table.description.presence == .present else { return [] }
+        guard table.description.presence == .present else { return table.obstacle.map { [$0] } ?? [] }
         let isBlocked = table.isBehind || table.layout == nil || table.rival != nil
         var reasons = isBlocked ? table.obstacle.map { [$0] } ?? [] : []
         for column in table.columns where column.presence == .awaited {

@@ -81,7 +81,9 @@ extension SharedDatabase {
         get throws(TablesError) {
             try withCurrentState { () throws(TablesError) in
                 tables.filter {
-                    $0.rival != nil || $0.layout == nil && ($0.description.presence == .present || $0.isRebuilding)
+                    $0.rival != nil
+                        || $0.layout == nil
+                            && ($0.description.presence == .present || $0.isRebuilding || $0.obstacle != nil)
                 }
                 .map { $0.name }
             }

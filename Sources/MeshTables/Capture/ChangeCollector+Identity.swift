@@ -81,51 +81,6 @@ extension ChangeCollector {
         }
     }
 
-    /// Adds origins to this database's references to rows that were written while their table had no triggers.
-    @_optimize(none)
-    func identifyParents(of table: Table, _ layout: TableLayout) throws(TablesError) {
-        let fields = layout.cells.map { layout.fields[$0] }.filter { field in
-            field.idSource.map { migrations[$0]?.isFirstShare == true || unnotedOrigins[$0] != nil } == true
-        }
-        guard !fields.isEmpty, migrations[table.id]?.isFirstShare != true else { return }
-        for row in try database.allRows(of: table) where row.shownKey != nil {
-            var entries: [Entry] = []
-            for field in fields {
-                for var entry in row.state[field.id] where entry.version.author == database.author && entry.tag == 0 {
-                    guard entry.isLive, row[shown: field.id] == .some(entry.value) else { continue }
-                    // With its version unchanged, the entry replaces itself and beats no other.
-                    let shared = try sharedID(entry.value, in: field)
-                    (entry.value, entry.tag) = (shared.id, shared.origin)
-                    let isNew = field.idSource.flatMap { unnotedOrigins[$0] }?.contains(entry.tag) ?? true
-                    if entry.tag != 0, isNew { entries.append(entry) }
-                }
-            }
-            if entries.isEmpty { continue }
-            try database.write(entries, to: row)
-            try database.save(row)
-        }
-        table.isBehind = true
-    }
-
-    /// Lets the references of a foreign key that a migration has declared follow the rows that were renumbered before.
-    func followLateForeignKeys(of table: Table, _ layout: TableLayout) throws(TablesError) {
-        guard migrations[table.id]?.isFirstShare == false,
-            layout.cells.contains(where: { layout.fields[$0].idSource != nil }),
-            try database.hasNumbers
-        else { return }
-        for row in try database.allRows(of: table) where try database.identifyRenumberedParents(of: row) {
-            try database.save(row)
-            table.isBehind = true
-        }
-    }
-
-    /// Lets references follow the rows that were renumbered while their table was unshared or their key undeclared.
-    func followEarlierRenumberings(of table: Table, _ layout: TableLayout) throws(TablesError) {
-        let parents = layout.fields.compactMap { $0.idSource }
-        guard parents.contains(where: { migrations[$0] != nil || migrations[table.id] != nil }) else { return }
-        if try database.hasNumbers { table.isBehind = true }
-    }
-
     /// Whether a value may refer to a row that has taken over the id of a deleted one in this batch.
     func isReusedID(_ value: SQLValue, in field: TableLayout.Field) -> Bool {
         field.idSource.flatMap(database.table).flatMap { touched[$0.id]?[$0.key(forID: value)]?.origin } != nil

@@ -105,6 +105,27 @@ extension ChangeCollector {
             }
             rows.presumeReplaced(key, origin: ([row.id.value] + values).digest | 1)
             database.notify("\(table.name) \(key.listed) counts as a new row with a reused id, judging by its values")
+            try listRemoteChildren(of: row, id: key[0])
+        }
+    }
+
+    /// Lists a replaced row if children that other databases have given to it now refer to its replacement.
+    @_optimize(none)
+    private func listRemoteChildren(of row: Row, id: SQLValue) throws(TablesError) {
+        for link in database.links where link.parent === row.table && link.parentFields == row.table.layout?.key {
+            guard let layout = link.child.layout else { continue }
+            let field = layout.fields[link.childFields[0]]
+            let query =
+                "SELECT \(layout.definition.keyNames.quotedList) FROM \(layout.quotedName) WHERE \([field.name].condition)"
+            for key in try database.connection.all(query, [id]) where touched[link.child.id]?[key]?.isNoted != true {
+                guard let child = try database.shownRow(key, of: link.child),
+                    let write = child.state.winner(.value, field.id) ?? child.state.insertion,
+                    write.rank == .write, write.version.author != database.author
+                else { continue }
+                let explanation = "rows of \(link.child.name) that refer to it may mean a deleted row that had its id"
+                try database.recordConflict(row, explanation: explanation)
+                break
+            }
         }
     }
 

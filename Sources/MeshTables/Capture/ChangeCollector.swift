@@ -232,7 +232,10 @@ final class ChangeCollector {
         } else if row.state.isAlive {
             try KeyChange.deleteSource(of: row, in: database)
             try database.recordDeletionOfInherited(row)
-            if tablesWithDeletions.insert(row.table.id).inserted { try database.noteParkedChildren(of: row.table) }
+            if tablesWithDeletions.insert(row.table.id).inserted {
+                try database.noteParkedChildren(of: row.table)
+                try database.noteWaitingChildren(of: row.table)
+            }
             try database.write(row.state.deletion(), to: row)
         }
         try database.save(row)

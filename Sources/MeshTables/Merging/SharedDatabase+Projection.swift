@@ -23,14 +23,22 @@ extension SharedDatabase {
     }
 
     private func addRowsOfBehindTables() throws(TablesError) {
+        var hasCaughtUp = false
         for table in tables where table.isBehind {
             guard let layout = table.writableLayout else { continue }
             table.isBehind = false
+            let blindLinks = try linksToDeletedParents(from: table)
             let writer = TableWriter(self, table, layout)
             try forEachRow(of: table) { row throws(TablesError) in
-                if try !writer.isCurrent(row) { transaction.markChanged(row) }
+                guard try !writer.isCurrent(row) else { return }
+                if !row.state.isAlive, row.remoteContext == nil { row.remoteContext = try contextOfDeletion(of: row) }
+                if try showsReference(row, through: blindLinks, writer) { transaction.returnedRows.append(row) }
+                transaction.markChanged(row)
             }
+            try forgetContextsOfDeletions(in: table)
+            hasCaughtUp = true
         }
+        if hasCaughtUp { try forgetDeletionsOfParents() }
     }
 
     private func writeChangedRows() throws(TablesError) {
@@ -46,6 +54,7 @@ extension SharedDatabase {
             } else {
                 table.isBehind = true
                 for row in rows { try save(row) }
+                try saveContextsOfDeletions(among: rows, in: table)
             }
         }
         try startApplying()

@@ -153,6 +153,11 @@ extension SharedDatabase {
             let namesakes = absent.filter { table.columns[$0].names.folded == names.folded }
             if let id = ids[index] {
                 if table.records[id].affinity != column.affinity { migration.convertedColumns.append(id) }
+                if migration.convertedColumns.last == id, table.columns[id].rule == .counter,
+                    !column.affinity.preserves(1)
+                {
+                    notify("the counter \(definition.name).\(column.name) has no integer type; its last writer wins")
+                }
             } else {
                 let known =
                     namesakes.first { table.columns[$0].presence == .awaited } ?? namesakes.first

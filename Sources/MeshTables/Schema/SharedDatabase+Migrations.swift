@@ -20,8 +20,10 @@ extension SharedDatabase {
         for (table, definition) in definitions {
             guard let definition else {
                 let advice = try likelySuccessor(of: table).map { "\($0) has its rows; share it to continue" }
-                setAbsent(
-                    table, "the table \(table.name) no longer exists; \(advice ?? "it is shared again if it returns")")
+                let loss =
+                    try TableDefinition(table.name, connection)?.key.isEmpty == true
+                    ? "has lost its primary key" : "no longer exists"
+                setAbsent(table, "the table \(table.name) \(loss); \(advice ?? "it is shared again if it returns")")
                 continue
             }
             let tracker = triggers.first { $0.name == CaptureTriggers.name("columns", of: table.id) }

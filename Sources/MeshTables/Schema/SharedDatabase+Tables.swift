@@ -74,6 +74,11 @@ extension SharedDatabase {
         let isUTF8 = try connection.value("PRAGMA encoding") == "UTF-8"
         for table in tables {
             (table.layout, table.obstacle, table.rival, table.rivalRowCount) = (nil, nil, nil, 0)
+            if table.isShared, table.description.presence == .dropped,
+                try TableDefinition(table.name, connection)?.key.isEmpty == true
+            {
+                table.obstacle = "a primary key of \(table.name), without which it is not shared"
+            }
             guard table.isShared, table.description.presence == .present,
                 let definition = try TableDefinition(table.name, connection)
             else { continue }

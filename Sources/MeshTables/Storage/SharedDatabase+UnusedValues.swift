@@ -64,6 +64,7 @@ extension SharedDatabase {
     /// Deletes all that is stored for a table but its record.
     func retire(_ table: Table) throws(TablesError) {
         (table.description.presence, table.isShared) = (.retired, false)
+        try forgetContextsOfDeletions(in: table)
         for name in ["rows", "parked", "conflicts"] {
             try connection.run("DELETE FROM mesh_\(name) WHERE t = ?", [table.sqlID])
         }

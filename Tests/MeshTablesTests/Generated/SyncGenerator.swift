@@ -174,6 +174,8 @@ final class SyncGenerator {
         model = versions[versions.count - 1]
         if features.contains(.rebuilds), !scenario.comparesTriggerCounts, chance(30) {
             scenario.steps += lastRebuildSteps().filter { _ in keeps(part(.step)) }
+        } else if !scenario.hasSingleWriter, chance(50) {
+            scenario.steps += unsharedParentSteps().filter { _ in keeps(part(.step)) }
         }
     }
 
@@ -197,7 +199,11 @@ final class SyncGenerator {
         steps.append(.backUp(replica: replica, pick(SyncScenario.BackupMethod.allCases), isCollected: false))
         steps += write(replica, 40) + [.sync] + write(peer, 60) + [.sync]
         if has(.compaction, 50) { steps.append(.compact(replica: peer, ignoring: nil)) }
-        return steps + [.restore(replica: replica, pick([.copy, .move, .backupAPI]))] + write(replica, 50)
+        steps.append(.restore(replica: replica, pick([.copy, .move, .backupAPI])))
+        // The restored file may also be attached for a while before it hears what its original has sent.
+        let isAttachedFirst = extraChance(40)
+        let last = write(replica, 50)
+        return steps + (isAttachedFirst && !last.isEmpty ? [.attach(replica: replica)] : []) + last
     }
 
     private func operatorSteps(replica: Int, writer: Int, other: Int) -> [SyncScenario.Step] {

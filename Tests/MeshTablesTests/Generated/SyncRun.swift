@@ -148,6 +148,10 @@ final class SyncRun {
         case .detach(let index):
             log(replicas[index], "-- detach")
             replicas[index].detach()
+        case .attach(let index):
+            log(replicas[index], "-- attach")
+            _ = try replicas[index].database().progress
+            try recordConflicts(at: replicas[index])
         case .crash(let index, let transaction):
             log(replicas[index], "-- crash during: \(transaction.statements.joined(separator: "; "))")
             try replicas[index].crash(during: transaction.statements)

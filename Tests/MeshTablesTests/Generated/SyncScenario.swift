@@ -67,6 +67,8 @@ struct SyncScenario: Hashable {
         case migrate(replica: Int, version: Int)
         /// Closes the library's connection until a later step needs it.
         case detach(replica: Int)
+        /// Opens the library's connection, which collects the local changes but receives nothing.
+        case attach(replica: Int)
         case unshare(replica: Int, table: String)
         case shareAgain(replica: Int)
         /// Compacts the log without waiting for the replica `ignoring`.

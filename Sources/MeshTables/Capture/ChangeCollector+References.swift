@@ -1,0 +1,96 @@
+import MeshCore
+
+/// Completing the references that were shared before the origin of their parent was known.
+extension ChangeCollector {
+    /// Adds origins to this database's references to rows that were written while their table had no triggers.
+    @_optimize(none)
+    func identifyParents(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        let indices = layout.fields.indices.filter { index in
+            guard let source = layout.fields[index].idSource, !layout.hasAutomaticIDs || index != layout.key[0] else {
+                return false
+            }
+            return migrations[source]?.isFirstShare == true || migrations[source]?.wasUnshared == true
+                || unnotedOrigins[source] != nil
+        }
+        guard !indices.isEmpty, migrations[table.id]?.isFirstShare != true else { return }
+        for row in try database.allRows(of: table) where row.state.isAlive {
+            var entries: [Entry] = []
+            for field in indices.filter({ !layout.key.contains($0) }).map({ layout.fields[$0] }) {
+                for var entry in row.state[field.id] where entry.version.author == database.author && entry.tag == 0 {
+                    guard entry.isLive, row.shownKey == nil || row[shown: field.id] == .some(entry.value),
+                        let parent = try lateParent(entry.value, in: field)
+                    else { continue }
+                    // With its version unchanged, the entry replaces itself and beats no other.
+                    (entry.value, entry.tag) = (parent.id, parent.origin)
+                    entries.append(entry)
+                }
+            }
+            if !entries.isEmpty {
+                try database.write(entries, to: row)
+                try database.save(row)
+            }
+            try identifyParents(inKeyOf: row, at: indices, layout)
+        }
+        table.isBehind = true
+    }
+
+    /// Returns the row to which a value refers, if its origin may have been unknown when the value was shared.
+    private func lateParent(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> SharedID? {
+        guard let source = field.idSource, case let parent = try sharedID(value, in: field), parent.origin != 0 else {
+            return nil
+        }
+        let isLate = migrations[source]?.wasUnshared == true || unnotedOrigins[source]?.contains(parent.origin) != false
+        return isLate ? parent : nil
+    }
+
+    /// Gives a row that only this database has inserted the identity in which its parents have their origins.
+    @_optimize(none)
+    private func identifyParents(inKeyOf row: Row, at indices: [Int], _ layout: TableLayout) throws(TablesError) {
+        let insertions = row.state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }
+        guard var insertion = insertions.first, insertions.count == 1, insertion.rank == .write,
+            insertion.version.author == database.author
+        else { return }
+        var (key, origins) = try row.id.parts(count: layout.key.count)
+        if origins.isEmpty { origins = key.map { _ in 0 } }
+        for (position, index) in layout.key.enumerated() where indices.contains(index) && origins[position] == 0 {
+            guard let parent = try lateParent(key[position], in: layout.fields[index]) else { continue }
+            (key[position], origins[position]) = (parent.id, parent.origin)
+        }
+        let id = EncodedKey(key, origins: origins)
+        guard id != row.id else { return }
+        let successor = try database.row(id, of: row.table)
+        guard successor.shownKey == nil else { return }
+        // The values keep their versions, unless a deletion of an earlier row with that identity would cover them.
+        var entries = row.state.entries.filter { $0.column != Entry.wholeRow }
+        insertion.version = database.version()
+        for index in entries.indices where entries[index].isLive && successor.state.isDeleted(entries[index]) {
+            entries[index].version = insertion.version
+        }
+        (successor.shownKey, successor.shown, row.shownKey) = (row.shownKey, row.shown, nil)
+        try database.write(row.state.deletion(), to: row)
+        try database.write([insertion] + entries, to: successor, predecessor: row.id)
+        for changed in [row, successor] {
+            try database.save(changed)
+            database.transaction.markChanged(changed)
+        }
+    }
+
+    /// Lets the references of a foreign key that a migration has declared follow the rows that were renumbered before.
+    func followLateForeignKeys(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        guard migrations[table.id]?.isFirstShare == false,
+            layout.cells.contains(where: { layout.fields[$0].idSource != nil }),
+            try database.hasNumbers
+        else { return }
+        for row in try database.allRows(of: table) where try database.identifyRenumberedParents(of: row) {
+            try database.save(row)
+            table.isBehind = true
+        }
+    }
+
+    /// Lets references follow the rows that were renumbered while their table was unshared or their key undeclared.
+    func followEarlierRenumberings(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        let parents = layout.fields.compactMap { $0.idSource }
+        guard parents.contains(where: { migrations[$0] != nil || migrations[table.id] != nil }) else { return }
+        if try database.hasNumbers { table.isBehind = true }
+    }
+}
