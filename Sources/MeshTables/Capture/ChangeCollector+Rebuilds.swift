@@ -115,8 +115,8 @@ extension ChangeCollector {
         for link in database.links where link.parent === row.table && link.parentFields == row.table.layout?.key {
             guard let layout = link.child.layout else { continue }
             let field = layout.fields[link.childFields[0]]
-            let query =
-                "SELECT \(layout.definition.keyNames.quotedList) FROM \(layout.quotedName) WHERE \([field.name].condition)"
+            let keyList = layout.definition.keyNames.quotedList
+            let query = "SELECT \(keyList) FROM \(layout.quotedName) WHERE \([field.name].condition)"
             for key in try database.connection.all(query, [id]) where touched[link.child.id]?[key]?.isNoted != true {
                 guard let child = try database.shownRow(key, of: link.child),
                     let write = child.state.winner(.value, field.id) ?? child.state.insertion,

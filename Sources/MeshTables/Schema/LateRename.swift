@@ -11,6 +11,8 @@ struct LateRename {
     /// The author of the first values.
     private let author: NodeID
     private let collector: ChangeCollector
+    /// Whether the values are a copy of the former column, which may have received remote changes after it was made.
+    private var isCopy: Bool = false
 
     private static func setting(_ column: Int, of table: Table) -> String { "unconfirmed \(table.id) \(column)" }
 
@@ -27,6 +29,12 @@ struct LateRename {
         guard author != .null else { return nil }
         (self.database, self.table, self.author) = (database, table, NodeID(author.unsigned))
         self.collector = ChangeCollector(database)
+    }
+
+    /// Prepares for a column that this database has filled, and that has then taken the name of a dropped one.
+    init(replacementIn table: Table, in database: SharedDatabase) {
+        (self.database, self.table, self.author) = (database, table, database.author)
+        (self.collector, self.isCopy) = (ChangeCollector(database), true)
     }
 
     func confirm(_ column: Int) throws(TablesError) {
@@ -85,7 +93,11 @@ struct LateRename {
         let value = try database.value(of: first, in: RowState(stored: counts))
         let winner = former.state.winner(.value, id)
         var entries: [Entry] = []
-        if first.rank == .write || !counts.isEmpty || !value.isEquivalent(to: old) {
+        let copyTime = first.rank == .write ? first.version.stamp : first.provenance.seen
+        let isStale =
+            isCopy
+            && winner.map { $0.rank == .write && $0.version.author != author && $0.version.stamp > copyTime } == true
+        if !isStale, first.rank == .write || !counts.isEmpty || !value.isEquivalent(to: old) {
             collector.version = version
             try collector.addWrite(of: value, field(id), former, to: &entries)
         } else if winner == nil {

@@ -172,12 +172,17 @@ extension SharedDatabase {
                 if table.wasCaptured, known != nil { table.isBehind = true }
             }
             guard let id = ids[index] else { continue }
+            let oldNames = table.columns[id].names
             table.columns[id].names.rename(to: column.name)
             table.columns[id].presence = .present
             if table.columns[id].names.tokens.isEmpty { table.columns[id].names.addTokens([newToken()]) }
             (table.records[id].position, table.records[id].affinity) = (index, column.affinity)
             for other in namesakes where other != id {
-                if table.columns[other].presence == .awaited { try absorb(column: other, into: id, of: table) }
+                if table.columns[other].presence == .awaited {
+                    try absorb(column: other, into: id, of: table)
+                } else if try isReplacement(id, named: oldNames, of: other, in: table) {
+                    try replace(column: other, by: id, in: table)
+                }
                 table.columns[other].presence = .retired
             }
         }

@@ -252,13 +252,14 @@ extension SharedDatabase {
         }
     }
 
-    func absorb(column source: Int, into id: Int, of table: Table) throws(TablesError) {
+    /// - Parameter replacement: Corrects the values of a column that the application has copied from the source.
+    func absorb(column source: Int, into id: Int, of table: Table, replacement: LateRename? = nil) throws(TablesError) {
         let mapping = TableMapping(table: table, columns: table.columns.indices.map { $0 == source ? id : nil })
         let rename = try LateRename(id, of: table, in: self)
         table.isBehind = true
         for row in try allRows(of: table) where !row.state[source].isEmpty {
             let moved = mapping.local(Array(row.state[source]))
-            let correction = try rename?.correction(of: id, from: mapping.local(row), to: row) ?? []
+            let correction = try (replacement ?? rename)?.correction(of: id, from: mapping.local(row), to: row) ?? []
             row.state = RowState(stored: row.state.entries.filter { $0.column != source })
             try join(moved + correction, into: row)
             if !correction.isEmpty { try write(correction, to: row) }
