@@ -14,7 +14,7 @@ extension BFT {
         case approval(epoch: UInt64, voters: [KeyedNode])
 
         /// Whether the entry is within the limits that its decoder and the ledger enforce.
-        var isValid: Bool {
+        package var isValid: Bool {
             var reader = WireReader(encoding)
             guard (try? Entry(from: &reader)) != nil else { return false }
             guard case .approval(_, let voters) = self else { return true }
@@ -27,7 +27,7 @@ extension BFT {
             return writer.take()
         }
 
-        var byteCount: Int {
+        package var byteCount: Int {
             var writer = WireWriter.counting()
             list(into: &writer)
             return writer.count

@@ -96,7 +96,7 @@ def test_same_digests(browser):
     """scenarios end with the verdict, the digest and the events of the command"""
     root = os.path.join(ROOT, "scenarios")
     paths = sorted(os.path.relpath(path, root) for path in glob.glob(root + "/**/*.mesh", recursive=True))
-    paths = [path for path in paths if path.split("/")[0] not in ("journal", "overlay", "dht", "vault")]
+    paths = [path for path in paths if path.split("/")[0] not in ("journal", "overlay", "dht", "vault", "bft")]
     if os.environ.get("MESH_BROWSER") != "all":
         paths = SAMPLE
     begin(browser)

@@ -25,7 +25,7 @@ struct BadInputTests {
         "send": ["FILE hello"], "backup": ["FILE out", "--offline FILE out"], "restore": ["FILE new"],
         "dm": ["FILE n1 hello"], "interactive": ["FILE"], "test": ["-w echo --time-limit 1 --bin FILE"],
         "dht": ["get FILE k"], "vault": ["get FILE k"], "invite": ["FILE"], "doctor": ["FILE"],
-        "signal": ["FILE mesh-offer-a"],
+        "signal": ["FILE mesh-offer-a"], "voters": ["FILE", "FILE --remove n1"],
         // It generates its own scenarios.
         "crash-matrix": [],
         // They take a word, a port or messages.

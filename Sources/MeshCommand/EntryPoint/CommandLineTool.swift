@@ -1,3 +1,4 @@
+import BFTSimulation
 import DHTSimulation
 import Foundation
 import MeshCore
@@ -17,7 +18,10 @@ struct CommandLineTool: Sendable {
 
     /// The built-in protocols that run alone.
     static var standaloneSubjects: [any Subject.Type] {
-        [SimulatedChannelNode.self, SimulatedOverlayNode.self, SimulatedDHT.self, SimulatedVaultNode.self]
+        [
+            SimulatedChannelNode.self, SimulatedOverlayNode.self, SimulatedDHT.self, SimulatedVaultNode.self,
+            BFTSubject.self,
+        ]
     }
 
     private static let storage = Mutex(CommandLineTool())

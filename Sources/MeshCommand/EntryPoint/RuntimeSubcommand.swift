@@ -2,7 +2,7 @@
 /// them.
 enum RuntimeSubcommand: String, CaseIterable {
     case test, maelstrom
-    case `init`, node, status, peers, token, join, keys, leave, remove, sync, pause, resume
+    case `init`, node, status, peers, token, join, keys, leave, remove, voters, sync, pause, resume
     case recover, backup, restore, wal, hub, invite, signal, doctor
     case propose, entries, set, get, watch, send, dm, interactive, events, channel, attach
     case dht, vault
@@ -29,6 +29,7 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .keys: KeysSubcommand.definition
         case .leave: LeaveSubcommand.definition
         case .remove: RemoveSubcommand.definition
+        case .voters: VotersSubcommand.definition
         case .recover: RecoverSubcommand.definition
         case .backup: BackupSubcommand.definition
         case .restore: RestoreSubcommand.definition
@@ -67,7 +68,7 @@ enum RuntimeSubcommand: String, CaseIterable {
         case .test: .customProtocols
         case .maelstrom: .builtInProtocols
         case .`init`, .node, .status, .token, .join, .keys, .leave, .remove, .sync, .recover, .wal: .cluster
-        case .peers, .pause, .resume, .backup, .restore, .hub, .invite, .signal, .doctor: .cluster
+        case .peers, .pause, .resume, .backup, .restore, .hub, .invite, .signal, .doctor, .voters: .cluster
         case .propose, .entries, .set, .get, .watch, .send, .dm, .interactive, .events, .channel, .attach: .data
         case .dht, .vault: .data
         }

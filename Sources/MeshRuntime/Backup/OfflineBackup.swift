@@ -34,6 +34,7 @@ package struct OfflineBackup {
     }
 
     func emit(to sink: BackupItem.Sink) async throws {
+        guard configuration.bft == nil, !BFTFolder.exists(in: folder) else { throw MeshError.noBackupOfBFT }
         var node = MeshNode(configuration.node, random: Random(seed: 0))
         node.restore(try Self.recover(folder, configuration.storage))
         try BackupItem.checkIsNoWitness(node)

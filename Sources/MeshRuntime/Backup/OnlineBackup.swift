@@ -29,6 +29,7 @@ struct OnlineBackup: Sendable {
     }
 
     private func emit(to sink: BackupItem.Sink) async throws {
+        guard mesh.configuration.bft == nil else { throw MeshError.noBackupOfBFT }
         let time = SystemClock.now.wall
         try BackupItem.checkIsNoWitness(try await mesh.inspect { $0.node })
         // The log comes first, because it lists the members.

@@ -25,7 +25,7 @@ extension ControlHandler {
         inspect { inspection in
             let members = inspection.members
             let health: JSON = [
-                "ready": .flag(inspection.isHealthy), "leader": .node(inspection.node.raft?.leader),
+                "ready": .flag(inspection.isHealthy), "leader": .node(inspection.leader),
                 "paused": .flag(inspection.isPaused), "problems": .list(inspection.problems.map(\.json)),
                 "members": .count(members.count), "membersAlive": .count(members.count { $0.status == .alive }),
             ]

@@ -55,8 +55,8 @@ extension ControlHandler {
         let (mesh, events) = (mesh, mesh.events { if case .applied = $0 { true } else { false } })
         let start = Mutex(Raft.LogIndex.zero)
         let begin: @Sendable () async throws -> Void = {
-            guard let applied = try await mesh.inspect({ $0.node.raft?.appliedIndex }) else {
-                throw MeshError.switchedOff("the replicated log")
+            guard let applied = try await mesh.inspect({ $0.node.raft?.appliedIndex ?? $0.bft?.appliedIndex }) else {
+                throw mesh.configuration.bft == nil ? MeshError.switchedOff("the replicated log") : .notRunning
             }
             start.withLock { $0 = index ?? applied }
         }

@@ -16,7 +16,9 @@ extension ControlHandler {
     /// Waits until the node has applied everything committed before the request, and has the same gossip state and
     /// channels as one peer or all.
     private static func sync(_ mesh: Mesh, with peer: NodeID?) async throws(MeshError) -> JSON {
-        func applied(_ status: Mesh.Status) -> UInt64 { status.raft?.appliedIndex.rawValue ?? 0 }
+        func applied(_ status: Mesh.Status) -> UInt64 {
+            (status.raft?.appliedIndex ?? status.bft?.appliedIndex)?.rawValue ?? 0
+        }
         let before = applied(try await mesh.status)
         if let problem = mesh.problems.current.first(where: { [.logDiverged, .memberRecovered].contains($0.kind) }) {
             throw .configuration(problem.text)

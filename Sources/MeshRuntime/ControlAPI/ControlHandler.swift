@@ -5,7 +5,7 @@ struct ControlHandler: Sendable {
     /// All routes of the control API; the most frequent come first.
     static let routes: [Route] = [
         keyRoutes, channelRoutes, messageRoutes, monitoringRoutes, syncRoutes, membershipRoutes, nodeRoutes,
-        backupRoutes, secureMessageRoutes, serviceRoutes, roomRoutes,
+        backupRoutes, secureMessageRoutes, serviceRoutes, roomRoutes, voterRoutes,
     ].flatMap { $0 }
 
     let mesh: Mesh

@@ -22,6 +22,14 @@ extension Mesh.Status {
                 ("voters", .list(raft.configuration.voters.map { .node($0) })),
             ]
         }
+        if let bft {
+            pairs += [
+                ("consensus", "bft"), ("role", .text(bft.voters.contains(id) ? "voter" : "outsider")),
+                ("term", .number(bft.epoch)), ("view", .number(bft.view)),
+                ("committed", .number(bft.appliedIndex.rawValue)), ("applied", .number(bft.appliedIndex.rawValue)),
+                ("catchingUp", .flag(bft.isCatchingUp)), ("voters", .list(bft.voters.map { .node($0) })),
+            ]
+        }
         pairs += [
             ("keys", ["store": .count(keyCounts.store), "state": .count(keyCounts.gossip)]),
             ("peers", .list(peers.map { .node($0) })),

@@ -27,10 +27,9 @@ enum ValueFetches {
         }
         // Most requests need not ask for the size.
         guard count > byteLimit / KeyValueStore.longValueByteLimit else { return start(finish) }
-        mesh.post(
-            .inspect { inspection in
-                let size = (try? inspection.get())?.node.store?.manifest(of: key)?.valueByteCount ?? 0
-                if count * size > byteLimit { finish(.failure(.busy)) } else { start(finish) }
-            })
+        mesh.inspectStore { store in
+            let size = store?.manifest(of: key)?.valueByteCount ?? 0
+            if count * size > byteLimit { finish(.failure(.busy)) } else { start(finish) }
+        }
     }
 }

@@ -20,6 +20,12 @@ package struct NodeInspection: Sendable {
     let overview: TransportOverview
     let lastSyncs: [NodeID: Instant]
     let applyTimes: ApplyTimes
+    let runsBFT: Bool
+    let bft: Mesh.BFTStatus?
+
+    var leader: NodeID? { node.raft?.leader ?? bft?.leader }
+
+    var storeKeyCount: Int? { node.store?.count ?? bft?.keyCount }
 
     var isPaused: Bool { peers.suspension.isTotal }
 
@@ -29,6 +35,13 @@ package struct NodeInspection: Sendable {
     /// Whether the node can do all of its job: it is not paused, has no error, and knows a leader if it runs Raft.
     var isHealthy: Bool {
         !isPaused && !problems.contains { $0.severity == .error } && (node.raft == nil || node.raft?.leader != nil)
+            && (!runsBFT || hasBFTQuorum)
+    }
+
+    /// Whether the node is linked with a quorum of the voters of its Byzantine consensus, counting itself.
+    var hasBFTQuorum: Bool {
+        guard let bft else { return false }
+        return bft.voters.count { $0 == node.id || linked.contains($0) } >= bft.quorum
     }
 }
 

@@ -44,6 +44,7 @@ where Log.Stable == MeshNode.Stable {
         mailbox.open(transport.alarm)
         channels.open { mailbox.post(.sendEnvelopes($0)) }
         services.open(waking: transport.alarm) { mailbox.post(.sendEnvelopes($0)) }
+        handler.bft?.open(in: services, handler.notifier, waking: transport.alarm)
         let (id, notifier) = (driver.machine.id, handler.notifier)
         overlay = transport.overview.overlayHost
         overlay?.report = { notice in
@@ -81,6 +82,7 @@ where Log.Stable == MeshNode.Stable {
         mailbox.close()
         channels.close()
         services.close()
+        handler.bft?.close()
         room.host?.close()
         handler.end(failure ?? .notRunning)
         return failure
@@ -106,7 +108,10 @@ where Log.Stable == MeshNode.Stable {
         takeArrived(at: now)
         let isAmnesiac = driver.machine.raft?.isAmnesiac == true
         if !exchange(&wasAmnesiac, with: isAmnesiac), isAmnesiac { channels.noteLostLog() }
-        for peer in transport.takeRelinked() where peers.reachable.contains(peer) { channels.greet(peer) }
+        for peer in transport.takeRelinked() where peers.reachable.contains(peer) {
+            channels.greet(peer)
+            handler.bft?.greet(peer)
+        }
         var envelopes = transport.takeOwnMessages()
         envelopes.removeAll { peers.suspension.contains($0.from) }
         room.unwrap(&envelopes) { transport.overview.connections[$0] != nil }
@@ -285,7 +290,7 @@ where Log.Stable == MeshNode.Stable {
         for request in requests {
             if request.isOperation { counters.operations += 1 }
             if let text = objection(to: request) {
-                request.refuse(.configuration(text))
+                request.refuse(handler.bft == nil ? .configuration(text) : .needsApproval)
                 continue
             }
             switch request {
@@ -321,7 +326,7 @@ where Log.Stable == MeshNode.Stable {
             counters: counters, transport: transport.counters, duplicateCommands: handler.duplicateCommands,
             metrics: metrics, peers: peers, revoked: handler.revoked, overview: transport.overview,
             lastSyncs: handler.gossipSyncs.lastSyncs,
-            applyTimes: handler.applyTimes)
+            applyTimes: handler.applyTimes, runsBFT: handler.bft != nil, bft: handler.bft?.status)
     }
 
     /// Why this node may not make the change of trust that a request implies; `nil` if it may.
@@ -416,6 +421,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         peers.lastSeen[peer] = now.wall
         hasNewTopology = true
         if !updateReachable(at: now).contains(peer) { channels.greet(peer) }
+        handler.bft?.greet(peer)
         handler.notifier.problems.clear(.revokedByMember, subject: "\(peer)")
         // Two meshes merge when their nodes trust each other, and a member that was given up returns.
         if let swim = driver.machine.swim, !swim.hasLeft, swim.status(of: peer) ?? .dead == .dead {

@@ -20,15 +20,14 @@ extension Mesh {
         post(
             .read(key) { [self] read in
                 if case .failure(let error) = read { return reply(.failure(error)) }
-                post(
-                    .inspect { [self] inspection in
-                        guard let store = try? inspection.get().node.store else { return reply(.failure(.notRunning)) }
-                        let current = store.value(of: key)
-                        guard current == expected, let manifest = store.manifest(of: key) else {
-                            return reply(.success(.mismatch(current)))
-                        }
-                        propose(.compareAndSwap(key: key, expected: manifest.bytes, value: value), reply)
-                    })
+                inspectStore { [self] store in
+                    guard let store else { return reply(.failure(.notRunning)) }
+                    let current = store.value(of: key)
+                    guard current == expected, let manifest = store.manifest(of: key) else {
+                        return reply(.success(.mismatch(current)))
+                    }
+                    propose(.compareAndSwap(key: key, expected: manifest.bytes, value: value), reply)
+                }
             })
     }
 }
@@ -75,12 +74,11 @@ private struct ChunkedStoreWrite: Sendable {
             manifest.milliseconds
             - min(
                 manifest.milliseconds, UInt64(Self.garbageAge.nanoseconds / 1_000_000))
-        mesh.post(
-            .inspect { [mesh] inspection in
-                // Collect the chunks of writers that crashed halfway.
-                let families = (try? inspection.get())?.node.store?.abandonedKeyPrefixes(before: oldest) ?? []
-                for family in families { mesh.post(.propose(.delete(key: family)) { _ in }) }
-            })
+        mesh.inspectStore { [mesh] store in
+            // Collect the chunks of writers that crashed halfway.
+            let families = store?.abandonedKeyPrefixes(before: oldest) ?? []
+            for family in families { mesh.post(.propose(.delete(key: family)) { _ in }) }
+        }
         send(0)
     }
 

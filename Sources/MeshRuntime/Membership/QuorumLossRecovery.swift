@@ -18,6 +18,9 @@ package struct QuorumLossRecovery: ~Copyable {
     /// - Throws: ``MeshError/storage(_:)`` if another process has locked the log, or if it is damaged.
     package init(_ configuration: Mesh.Configuration, _ identity: Identity) throws(MeshError) {
         guard let folder = configuration.folder else { throw .configuration("a node without a folder has no log") }
+        guard configuration.bft == nil, !BFTFolder.exists(in: folder) else {
+            throw .configuration("a cluster with Byzantine consensus cannot continue without a quorum of its voters")
+        }
         let log = try Self.open(folder, configuration.storage)
         // A recovery must not find this out after it has revoked the other members.
         try IncarnationHistory.verify(in: folder, as: identity.publicKey.id)

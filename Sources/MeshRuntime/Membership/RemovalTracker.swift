@@ -80,7 +80,11 @@ struct RemovalTracker: Sendable {
     mutating func advance(
         _ node: borrowing MeshNode, _ running: RunningNodes, at now: Instant
     ) -> [MeshNode.Command] {
-        guard let status = node.raft?.status else { return [] }
+        guard let status = node.raft?.status else {
+            // Without Raft, a revocation leaves nothing to remove, and a deadline in the past would keep the loop busy.
+            nextDeadline = nil
+            return []
+        }
         let group = status.configuration
         let isCommitted = status.configurationIndex <= status.commitIndex
         let revokedMembers = group.members.filter { revoked.contains($0.id) && $0.id != node.id }

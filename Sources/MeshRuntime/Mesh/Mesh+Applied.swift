@@ -46,8 +46,7 @@ extension Mesh {
             public mutating func next() async -> Decision? {
                 while true {
                     if let next = fetched.popFirst() { return next }
-                    let after = position
-                    guard let part = try? await mesh.inspect({ $0.decisions(after: after) }) else { return nil }
+                    guard let part = try? await mesh.decisions(after: position) else { return nil }
                     position = part.position
                     for decision in part.decisions { fetched.append(decision) }
                     guard fetched.isEmpty else { continue }
@@ -56,6 +55,15 @@ extension Mesh {
                 }
             }
         }
+    }
+}
+
+extension Mesh {
+    private func decisions(
+        after position: Raft.LogIndex
+    ) async throws(MeshError) -> (decisions: [Decision], position: Raft.LogIndex) {
+        guard let host = configuration.bftHost else { return try await inspect { $0.decisions(after: position) } }
+        return try await host.decisions(after: position)
     }
 }
 

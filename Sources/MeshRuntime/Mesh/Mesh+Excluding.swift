@@ -5,6 +5,7 @@ extension Mesh {
     func exclude(
         _ node: NodeID, _ request: @escaping @Sendable (@escaping Reply<Bool>) -> Request
     ) async throws(MeshError) -> (isChanged: Bool, census: ChannelCensus) {
+        guard configuration.bft == nil else { throw .needsApproval }
         // Every node discards the records of a revoked one.
         let census = try await ChannelCensus(of: node, on: self)
         let isChanged = try await submit(request)

@@ -43,6 +43,7 @@ extension Mesh {
     ///
     /// - Returns: What a forced departure has overridden, of which the remaining nodes are warned.
     private func depart(force: Bool) async throws(MeshError) -> [String] {
+        guard configuration.bft == nil else { throw .needsApproval }
         let keepers = try await inspect { $0.node.groupMembers }
         mailbox.beginDeparture()
         services.beginDeparture()

@@ -11,6 +11,8 @@ extension Mesh {
         var guarded = configuration
         let slot = AmnesiaGuard.Slot()
         guarded.amnesiaGuard = slot
+        guarded.bftHost = configuration.bft.map { BFTHost($0, id: configuration.node.id) }
+        if configuration.bft != nil { guarded.node.raft = nil }
         let room = configuration.room.map { RoomHost($0, transport.identity) }
         guarded.roomHost = room
         if room != nil {
@@ -29,7 +31,14 @@ extension Mesh {
             var transport = transport
             transport.room = room
             transport.overlay = configuration.overlay.map { .init(settings: $0, plainTimeToLive: timeToLive) }
-            if let folder = configuration.folder {
+            if let bft = configuration.bft {
+                try bft.check(configuration, transport)
+                // Without a history, no peer can stop this node by calling it a copy.
+                if let folder = configuration.folder {
+                    try BFTFolder.prepare(in: folder, bft, configuration.storage, transport)
+                }
+                transport.isOpen = false
+            } else if let folder = configuration.folder {
                 transport.history = try IncarnationHistory(
                     startingIn: folder, as: configuration.node.id, marker: transport.firstStartMarker)
             }

@@ -40,12 +40,18 @@ extension Mesh {
         ///
         /// It needs ``Mesh/init(_:over:)``.
         public var room: WebRTCRoom.Settings?
+        /// Replaces Raft by Byzantine consensus; `nil`, the default, keeps Raft.
+        ///
+        /// It needs ``Mesh/init(_:over:)``, and turns the transport's introductions off.
+        public var bft: BFTSettings?
         /// The node's problems; each ``Mesh`` puts its own registry into its copy of the configuration.
         var problems: ProblemRegistry = ProblemRegistry()
         /// Set by the initializer for TCP.
         var amnesiaGuard: AmnesiaGuard.Slot?
         /// Set by that initializer too, if there is a ``room``.
         var roomHost: RoomHost?
+        /// Set by that initializer too, for ``bft``.
+        var bftHost: BFTHost?
 
         /// Creates the default configuration, with Raft, failure detection, the gossip state and messaging.
         ///
@@ -96,6 +102,12 @@ extension Mesh {
             }
             guard room == nil || roomHost != nil else {
                 throw .configuration("a room needs the TCP transport; create the node with Mesh(_:over:)")
+            }
+            guard bft == nil || bftHost != nil else {
+                throw .configuration("Byzantine consensus needs the TCP transport; create the node with Mesh(_:over:)")
+            }
+            if bft == nil, let folder, BFTFolder.exists(in: folder) {
+                throw .configuration("\(folder): this node has run with Byzantine consensus, and cannot change to Raft")
             }
             if let problem = node.validationErrors.first { throw .configuration(problem.text) }
         }

@@ -21,6 +21,10 @@ extension Mesh {
     ///   - limit: The maximum number of entries; fewer are returned once their commands exceed 1 MiB.
     public func logEntries(after position: Raft.LogIndex? = nil, limit: Int = 100) async throws(MeshError) -> [LogEntry]
     {
+        if let host = configuration.bftHost {
+            _ = try host.service
+            return host.entries(after: position, limit: limit).entries
+        }
         guard configuration.node.raft != nil else { throw .switchedOff("the replicated log") }
         return try await inspect { inspection in
             guard let raft = inspection.node.raft, limit > 0 else { return [] }

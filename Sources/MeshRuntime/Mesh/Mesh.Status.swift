@@ -6,6 +6,8 @@ extension Mesh {
         public let id: NodeID
         /// The node's Raft status; `nil` if Raft is disabled.
         public let raft: Raft.Status?
+        /// The status of its Byzantine consensus; `nil` without one, and until the node has read its log.
+        public let bft: BFTStatus?
         /// Every member known to the failure detector or to Raft, including this node, sorted by id.
         ///
         /// One that the node has not heard of since its start is `dead`.
@@ -17,6 +19,8 @@ extension Mesh {
         /// Whether the node is running or paused.
         public let lifecycle: Lifecycle
         /// Whether the node is not paused, has no problem of severity `error`, and knows a leader if it runs Raft.
+        ///
+        /// With Byzantine consensus, it must be linked with a quorum of voters, counting itself.
         public let isHealthy: Bool
         /// The node's current problems, oldest first.
         public let problems: [Problem]
@@ -44,13 +48,13 @@ extension Mesh {
         /// Whether the node would accept another link without closing one.
         public var canAcceptPeers: Bool { lifecycle == .running && peers.count < linkLimit ?? .max }
 
-        public var leader: NodeID? { raft?.leader }
+        public var leader: NodeID? { raft?.leader ?? bft?.leader }
 
         /// Compares all but the times, the counters and the details of connections.
         public static func == (left: Status, right: Status) -> Bool {
             left.id == right.id && left.raft == right.raft && left.members == right.members
                 && left.peers == right.peers && left.keyCounts == right.keyCounts && left.lifecycle == right.lifecycle
-                && left.problems == right.problems && left.found == right.found
+                && left.problems == right.problems && left.found == right.found && left.bft == right.bft
         }
 
         /// Hashes the node's id and its Raft status.
@@ -80,7 +84,7 @@ extension Mesh {
     public var peers: [NodeID] { get async throws(MeshError) { try await inspect { $0.linked.sorted() } } }
 
     /// The leader known to this node.
-    public var leader: NodeID? { get async throws(MeshError) { try await inspect { $0.node.raft?.leader } } }
+    public var leader: NodeID? { get async throws(MeshError) { try await inspect { $0.leader } } }
 }
 
 extension Mesh.Status {
@@ -90,8 +94,9 @@ extension Mesh.Status {
         let failed = readings.failures.values.reduce(0, +)
         let pending = inspection.counters.operations - min(inspection.counters.operations, done)
         self.init(
-            id: node.id, raft: node.raft?.status, members: members, peers: inspection.linked.sorted(),
-            keyCounts: (node.store?.count ?? 0, node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0),
+            id: node.id, raft: node.raft?.status, bft: inspection.bft, members: members,
+            peers: inspection.linked.sorted(),
+            keyCounts: (inspection.storeKeyCount ?? 0, node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0),
             lifecycle: inspection.isPaused ? .paused : .running, isHealthy: inspection.isHealthy,
             problems: inspection.problems, uptime: inspection.uptime, incarnation: node.swim?.incarnation,
             clock: node.gossip?.clock.last, operationCounts: (Int(pending), Int(done - failed), Int(failed)),
@@ -121,8 +126,8 @@ extension NodeInspection {
         if !members.isEmpty {
             // The failure detectors start without members, and never learn of one that died before.
             let known = Set(members.map(\.id))
-            for member in node.raft?.configuration.members ?? [] where !known.contains(member.id) {
-                members.append(Mesh.Member(id: member.id, status: .dead, metadata: nil))
+            for id in node.raft?.configuration.members.map(\.id) ?? bft?.voters ?? [] where !known.contains(id) {
+                members.append(Mesh.Member(id: id, status: .dead, metadata: nil))
             }
         }
         return members.filter { !node.hasDeparted($0.id, revoked: revoked) }.sorted { $0.id < $1.id }

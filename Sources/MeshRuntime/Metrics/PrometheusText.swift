@@ -48,8 +48,14 @@ struct PrometheusText {
                 "mesh_raft_uncommitted_bytes", "Bytes of uncommitted commands.",
                 UInt64(UInt(raft.uncommittedBytes)))
         }
-        if let store = node.store {
-            gauge("mesh_store_keys", "Keys of the replicated store.", UInt64(UInt(store.count)))
+        if let bft = inspection.bft {
+            gauge("mesh_bft_has_quorum", "1 if linked with a quorum of voters.", inspection.hasBFTQuorum ? 1 : 0)
+            gauge("mesh_bft_epoch", "The number of changes of voters.", bft.epoch)
+            gauge("mesh_bft_view", "The current view of that epoch.", bft.view)
+            counter("mesh_bft_applied_index", "Index of the last applied entry.", bft.appliedIndex.rawValue)
+        }
+        if let count = inspection.storeKeyCount {
+            gauge("mesh_store_keys", "Keys of the replicated store.", UInt64(UInt(count)))
         }
         if let gossip = node.gossip {
             gauge("mesh_state_keys", "Keys of the gossip state.", UInt64(UInt(ChunkedGossipValue.keyCount(gossip))))

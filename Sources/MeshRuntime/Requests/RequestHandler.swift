@@ -7,6 +7,7 @@ struct RequestHandler {
 
     private let operationTimeout: Interval
     let notifier: Notifier
+    let bft: BFTHost?
     private let enabled: (raft: Bool, gossip: Bool, broadcast: Bool, swim: Bool, heartbeat: Bool)
     private var proposals = ProposalTracker()
     private var customCommands = CustomCommandTracker()
@@ -45,6 +46,7 @@ struct RequestHandler {
         self.id = configuration.node.id
         self.operationTimeout = configuration.operationTimeout
         self.notifier = notifier
+        self.bft = configuration.bftHost
         let node = configuration.node
         self.keepsStore = node.keepsStore
         self.enabled = (
@@ -68,6 +70,7 @@ struct RequestHandler {
     mutating func takeTrustChanges() -> [TrustChange] {
         defer { removals.trustChanges = [] }
         return removals.trustChanges + (isFinished && shutdown.hasLeftGroup ? [.shutOut(id)] : [])
+            + (bft?.takeTrustChanges() ?? [])
     }
 
     /// Records nodes whose keys are revoked, so that they are removed from the group.
@@ -121,6 +124,8 @@ struct RequestHandler {
             if request.isOperation { doneCount += 1 }
             return request.refuse(error)
         }
+        // The service limits its own operations.
+        if bft?.take(request) == true { return doneCount += 1 }
         switch request {
         case .propose(let operation, let reply):
             guard enabled.raft, keepsStore else { return refuse(reply, "the replicated store") }

@@ -17,6 +17,7 @@ final class Service<Machine: ServiceMachine>: AnyService {
     struct Inbox: Sendable {
         var frames: [(content: [UInt8], peer: NodeID)] = []
         var byteCount: Int = 0
+        var peerByteCounts: [NodeID: Int] = [:]
         var commands: [Machine.Command] = []
         var inspections: [Reply<Machine>] = []
         /// The other nodes, if they have changed.
@@ -112,13 +113,16 @@ final class Service<Machine: ServiceMachine>: AnyService {
 
     /// Returns something about the machine, once it has handled the input that arrived before this call.
     func inspect<Value: Sendable>(_ body: @escaping @Sendable (Machine) -> Value) async throws(MeshError) -> Value {
-        try await Mesh.awaitReply { (reply: @escaping Reply<Value>) in
-            let refusal = enqueue { state in
-                state.inbox.inspections.append { reply($0.map(body)) }
-                return nil
-            }
-            if let refusal { reply(.failure(refusal)) }
+        try await Mesh.awaitReply { inspect(body, reply: $0) }
+    }
+
+    /// Does the same without a task; `reply` must not block.
+    func inspect<Value: Sendable>(_ body: @escaping @Sendable (Machine) -> Value, reply: @escaping Reply<Value>) {
+        let refusal = enqueue { state in
+            state.inbox.inspections.append { reply($0.map(body)) }
+            return nil
         }
+        if let refusal { reply(.failure(refusal)) }
     }
 
     /// Sets the function that sees the messages of other nodes on the service's thread; it must not block.
@@ -167,7 +171,10 @@ final class Service<Machine: ServiceMachine>: AnyService {
 
     func receive(_ frame: [UInt8], from peer: NodeID) {
         _ = enqueue { state in
-            guard state.inbox.byteCount < Self.queueLimit else { return .busy }
+            let queued = definition.limitsEachPeer ? state.inbox.peerByteCounts[peer] ?? 0 : state.inbox.byteCount
+            guard queued < Self.queueLimit else { return .busy }
+            // A short frame takes more memory and time than its bytes.
+            if definition.limitsEachPeer { state.inbox.peerByteCounts[peer] = queued + frame.count + 4_096 }
             state.inbox.byteCount += frame.count
             state.inbox.frames.append((frame, peer))
             return nil

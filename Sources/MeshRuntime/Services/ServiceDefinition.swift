@@ -11,6 +11,10 @@ struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition {
     var spansClusters: Bool = false
     /// Creates the machine, on the service's thread; the host then restores it from its log.
     let makeMachine: @Sendable (ServiceContext) -> Machine
+    /// Sees the machine on the service's thread once it is restored, and whenever all its effects are released.
+    var observe: (@Sendable (Machine) -> Void)?
+    /// Whether each peer has its own limit of queued frames, so that none can crowd out the others.
+    var limitsEachPeer: Bool = false
 
     var keepsLog: Bool { !Machine.Stable.keepsNothing }
 

@@ -22,12 +22,18 @@ enum ServiceLoop {
         }
     }
 
+    /// Returns the settings of a service's log, which is smaller than the node's own.
+    static func logSettings(_ storage: Storage.Settings) -> Storage.Settings {
+        var settings = storage
+        settings.segmentBytes = min(settings.segmentBytes, 8 << 20)
+        settings.snapshotAfterBytes = min(settings.snapshotAfterBytes, 16 << 20)
+        return settings
+    }
+
     private static func openLog<Machine: ServiceMachine>(
         at path: String, of service: Service<Machine>
     ) throws(FileError) -> LogDriver<Machine.Stable> {
-        var settings = service.host.configuration.storage
-        settings.segmentBytes = min(settings.segmentBytes, 8 << 20)
-        settings.snapshotAfterBytes = min(settings.snapshotAfterBytes, 16 << 20)
+        let settings = logSettings(service.host.configuration.storage)
         let refusal: FileError
         do throws(FileError) { return try LogDriver(opening: path, settings: settings) } catch { refusal = error }
         // The log of a newer release is intact, and must stay so.
@@ -55,6 +61,7 @@ enum ServiceLoop {
         var driver = NodeDriver(consume machine, recordStore: log)
         let provider = OpenSSLCryptography(connection.identity)
         configuration.problems.clear(.serviceFailed, subject: service.definition.name)
+        service.definition.observe?(driver.machine)
         var hasStarted = false
         var nextExpiry = Instant.zero
         while let inbox = service.takeInput() {
@@ -77,6 +84,7 @@ enum ServiceLoop {
                 try driver.settle(at: SystemClock.now)
                 release(&driver, service, provider, connection)
             } while driver.isWaitingForDisk
+            if hasStarted { service.definition.observe?(driver.machine) }
             if nextExpiry <= now.elapsed {
                 service.expireRequests(at: now.elapsed)
                 nextExpiry = now.elapsed + .seconds(1)

@@ -55,7 +55,7 @@ enum ModuleGraph {
         "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers"],
         "MeshRuntime": [
             "MeshCore", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault", "MeshDriver", "MeshHTTP", "CLinux",
-            "COpenSSL", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshWebSocket", "MeshWebRTC",
+            "COpenSSL", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshWebSocket", "MeshWebRTC", "MeshBFT",
         ],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
@@ -63,7 +63,7 @@ enum ModuleGraph {
         "MeshCommand": [
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshRuntime", "MeshPages", "CPages",
             "CPresentRun", "ExternalPrograms", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault",
-            "OverlaySimulation", "DHTSimulation", "VaultSimulation",
+            "OverlaySimulation", "DHTSimulation", "VaultSimulation", "BFTSimulation",
         ],
         "mesh": ["MeshCommand"],
         // Tests that use this module already depend on Swift Testing.

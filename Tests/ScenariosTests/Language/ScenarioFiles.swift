@@ -1,4 +1,5 @@
 import Foundation
+import BFTSimulation
 import DHTSimulation
 import OverlaySimulation
 import VaultSimulation
@@ -28,6 +29,7 @@ enum ScenarioFiles {
         case "overlay": SimulatedOverlayNode.vocabulary
         case "dht": SimulatedDHT.vocabulary
         case "vault": SimulatedVaultNode.vocabulary
+        case "bft": BFTSubject.vocabulary
         case _: MeshSubject.vocabulary
         }
     }

@@ -23,12 +23,14 @@ enum InitSubcommand {
             Option(
                 name: "--voters", value: "N",
                 summary: "only the first N nodes vote; the others are learners (default: all, or 3 with --max-peers)"),
-        ] + KeyOptions.options,
+        ] + BFTOptions.options + KeyOptions.options,
         details: """
             Each folder gets its own key and a settings file that lists all the nodes. Use an odd number of nodes:
             three tolerate the loss of one, five the loss of two. Unused ports are chosen automatically.
             With --max-peers the nodes form an overlay. Voters keep links to each other and to two more nodes, even
             if that exceeds the maximum.
+            With --consensus bft, four nodes tolerate one that lies, and seven tolerate two; see
+            docs/guides/byzantine-clusters.md.
             """,
         exitStatuses: [
             .success: "the folders were created",
@@ -36,6 +38,7 @@ enum InitSubcommand {
         ],
         examples: [
             ("mesh init a b c", "three nodes for one machine; then run \"mesh node run a\" and so on"),
+            ("mesh init a b c d --consensus bft", "four nodes whose store tolerates one Byzantine node"),
             ("mesh init n{1..50} --max-peers 5", "fifty nodes with five links each, of which three vote"),
             ("mesh init a b c --host 0.0.0.0 --discover lan", "for a local network: copy one folder to each machine"),
         ],
@@ -73,6 +76,7 @@ enum InitSubcommand {
             }
             return index
         }
+        let bft = try BFTOptions(arguments, folderCount: folders.count)
         let overlay = try OverlayOptions(arguments)
         let voterCount = try voterCount(of: folders.count, arguments, overlay)
         // Check all folders before creating any.
@@ -94,9 +98,11 @@ enum InitSubcommand {
         let lists = [names.prefix(voterCount), names.dropFirst(voterCount), names[...]].map {
             $0.joined(separator: ",")
         }
-        let voter = [("voters", lists[0])] + (voterCount < folders.count ? [("peers", lists[1])] : [])
-        let learner = [("peers", lists[2]), ("role", "learner")]
+        let founder = [("voters", lists[0])] + (voterCount < folders.count ? [("peers", lists[1])] : [])
+        let voter: [(name: String, value: String)] = bft.flatMap { $0.members.isEmpty ? nil : $0.members } ?? founder
+        let learner: [(name: String, value: String)] = [("peers", lists[2]), ("role", "learner")]
         shared += overlay.lines
+        if bft != nil { shared.append(("consensus", "bft")) }
         for (index, folder) in folders.enumerated() {
             // A restored node has a log, whose loss must not look like a first start.
             if !WalSubcommand.hasLog(folder.logPath) { try folder.markAsNew() }
@@ -105,7 +111,7 @@ enum InitSubcommand {
                     ("listen", "\(Address(host: host, port: ports[index]))"),
                     ("http", "127.0.0.1:\(ports[folders.count + index])"),
                 ] + (index < voterCount ? voter : learner) + shared)
-            if voterCount == 1, index == 0 { try folder.markAsFounded() }
+            if voterCount == 1, index == 0, bft == nil { try folder.markAsFounded() }
         }
         created = []
         for (index, folder) in folders.enumerated() {
@@ -113,6 +119,7 @@ enum InitSubcommand {
             let address = Address(host: host, port: ports[index])
             Terminal.print("\(folder.path): \(contacts[index].key.id) at \(address)\(role)")
         }
+        if let bft { Terminal.print(bft.advice(for: contacts)) }
         if let maximum = overlay.maxPeers, min(voterCount + 1, folders.count - 1) > maximum {
             Terminal.print("a voter may have \(voterCount + 1) links: to the other voters, and to two ring neighbours")
         }

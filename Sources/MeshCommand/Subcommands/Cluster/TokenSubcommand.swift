@@ -31,6 +31,11 @@ enum TokenSubcommand {
             let folder = NodeFolder(arguments.operands[0])
             let identity = try folder.identity()
             let settings = try NodeSettings(folder, arguments)
+            guard !settings.consensus.isBFT else {
+                throw UsageError(
+                    "\(folder.path): in a cluster with Byzantine consensus, no single node can admit a member",
+                    hint: "see \"mesh voters --help\"")
+            }
             guard settings.isOpen else {
                 throw UsageError(
                     "\(folder.path): this node may not admit members: introductions are off",

@@ -27,6 +27,7 @@ struct NodeSettings: Sendable {
     var token: JoinToken?
     var region = ""
     var overlay: OverlayOptions = OverlayOptions()
+    var consensus: ConsensusOptions = ConsensusOptions()
     var room: RoomOptions = RoomOptions()
     var electionTimeout = Mesh.Configuration.raft.electionTimeoutMin
     var requestTimeout = Interval.seconds(10)
@@ -54,7 +55,10 @@ struct NodeSetting: Sendable {
     var option: Option { Option(name: "--\(name)", value: value, summary: summary) }
 
     static let all: [NodeSetting] =
-        general + OverlayOptions.definitions + FailureDetectionSettings.definitions + channels + RoomOptions.definitions
+        [
+            general, ConsensusOptions.definitions, OverlayOptions.definitions, FailureDetectionSettings.definitions,
+            channels, RoomOptions.definitions,
+        ].flatMap { $0 }
 
     private static let general: [NodeSetting] = [
         NodeSetting(
@@ -199,7 +203,7 @@ struct NodeSetting: Sendable {
         do { return try Address(text) } catch { throw UsageError("\(error)") }
     }
 
-    private static func contacts(_ text: String) throws -> [Contact] {
+    static func contacts(_ text: String) throws -> [Contact] {
         do { return try text.split(separator: ",").map { try Contact($0) } } catch { throw UsageError("\(error)") }
     }
 }
@@ -216,6 +220,7 @@ extension NodeSettings {
         try failureDetection.check()
         try overlay.check()
         try room.check()
+        try consensus.check()
     }
 
     private mutating func readFile(_ path: String) throws {
@@ -298,6 +303,7 @@ extension NodeSettings {
         if !levels.isEmpty { configuration.logging = Mesh.Logging(levels, write: NodeLog.writer(isJSON: isJSON)) }
         configuration.overlay = overlay.settings(region: region)
         configuration.room = room.settings
+        configuration.bft = consensus.settings(founders: self.voters)
         configuration.channels = channels
         configuration.checkpoints = checkpoints
         configuration.node.swim = failureDetection.swim

@@ -89,7 +89,8 @@ enum NodeSubcommand {
         let isLearner = settings.voters.isEmpty && settings.overlay.isLearner
         let admission = isLearner ? Task { await warnUntilAdmitted(mesh) } : nil
         defer { admission?.cancel() }
-        let marking = settings.voters.map(\.key.id) == [mesh.id] ? Task { await folder.markAsFounded(once: mesh) } : nil
+        let isOnlyFounder = settings.voters.map(\.key.id) == [mesh.id] && !settings.consensus.isBFT
+        let marking = isOnlyFounder ? Task { await folder.markAsFounded(once: mesh) } : nil
         defer { marking?.cancel() }
         let control: ControlServer
         do { control = try serve(mesh, folder, settings) } catch {

@@ -2,10 +2,10 @@ import MeshCore
 import MeshRuntime
 import MeshVault
 
-/// The logs of the vault and the DHT, which are folders in a node's log.
+/// The logs of the vault, the DHT and Byzantine consensus, which are folders in a node's log.
 extension WalSubcommand {
     /// The names of those folders.
-    static let serviceNames: [String] = FolderInventory.ServiceLog.allCases.map(\.rawValue)
+    static let serviceNames: [String] = FolderInventory.ServiceLog.allCases.map(\.rawValue) + [BFTFolder.name]
 
     /// Returns the folders of the services that have stored something below a node's log.
     static func serviceLogs(below path: String) -> [String] {
@@ -19,7 +19,8 @@ extension WalSubcommand {
 
     static func run(_ word: String, service path: String, _ options: Options) throws -> ExitStatus {
         var options = options
-        options.isService = true
+        // Lost votes cannot be supplied by other replicas.
+        options.isService = PathName(path).name != BFTFolder.name
         guard PathName(path).name == "vault" else { return try run(word, path, options, as: Storage.OpaqueState.self) }
         return try run(word, path, options, as: Vault.Stable.self)
     }

@@ -1,3 +1,4 @@
+import BFTSimulation
 import DHTSimulation
 import MeshCore
 import ExternalPrograms
@@ -31,7 +32,7 @@ struct ScenarioProfile: Sendable {
                     if profile == .all, let chosen = standaloneProfile(for: seed) { return try chosen.generate(seed) }
                     return try Scenario.fuzzed(seed: seed, profile: profile)
                 }
-            } + [channels] + overlayFamily
+            } + [channels] + overlayFamily + [bft]
     }
 
     private static let channels: ScenarioProfile = ScenarioProfile(name: "journal") {
@@ -43,6 +44,8 @@ struct ScenarioProfile: Sendable {
         ScenarioProfile(name: "dht") { try SimulatedDHT.generateScenario(seed: $0) },
         ScenarioProfile(name: "vault") { try SimulatedVaultNode.generateScenario(seed: $0) },
     ]
+
+    private static let bft: ScenarioProfile = ScenarioProfile(name: "bft") { try BFTSubject.generateScenario(seed: $0) }
 
     /// The protocol outside `MeshNode` to which the profile `all` assigns a seed, if any.
     private static func standaloneProfile(for seed: UInt64) -> ScenarioProfile? {
