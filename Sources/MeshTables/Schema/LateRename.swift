@@ -107,7 +107,11 @@ struct LateRename {
         if var own = former.state[id].first(where: isOwnValue) {
             // The first value has taken its slot. As a write, it could beat one that has overwritten it meanwhile.
             let isBase = own == winner && table.columns[id].rule == .counter
-            own.rank = isBase ? max(own.rank, .backfill) : min(own.rank, own == winner ? .backfill : .preexisting)
+            // But an edit of a peer's value must still beat the copy that the peer has made of that value.
+            let isEdit = isCopy && own == winner && former.state[id].contains { $0.kind == .value && !$0.isLive }
+            if !isEdit {
+                own.rank = isBase ? max(own.rank, .backfill) : min(own.rank, own == winner ? .backfill : .preexisting)
+            }
             own.version = version
             entries.append(own)
         } else if row.id == former.id {

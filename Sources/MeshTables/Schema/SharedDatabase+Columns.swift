@@ -180,12 +180,15 @@ extension SharedDatabase {
             for other in namesakes where other != id {
                 if table.columns[other].presence == .awaited {
                     try absorb(column: other, into: id, of: table)
-                } else if try isReplacement(id, named: oldNames, of: other, in: table) {
+                } else if oldNames.folded != names.folded,
+                    try isReplacement(id, in: table, isKnown: table.columns[other].names.follows(oldNames))
+                {
                     try replace(column: other, by: id, in: table)
                 }
                 table.columns[other].presence = .retired
             }
         }
+        try joinReplacedColumns(after: migration, in: table)
         return migration
     }
 

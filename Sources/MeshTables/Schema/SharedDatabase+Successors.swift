@@ -69,6 +69,8 @@ extension SharedDatabase {
         let query = "SELECT value FROM json_each((\(Self.tableNames))) EXCEPT SELECT value FROM json_each(?)"
         var found: [TableDefinition] = []
         for name in try connection.strings(query, [known]) where !taken.contains(name.folded) {
+            // A table that the operator has unshared also looks new after a rebuild in several transactions.
+            if tables.contains(where: { $0.isUnshared && $0.name.folded == name.folded }) { continue }
             let rows = try overlap(of: table, withTable: name)
             guard rows.kept > 0, rows.isNearlyComplete, let other = try TableDefinition(name, connection) else {
                 continue

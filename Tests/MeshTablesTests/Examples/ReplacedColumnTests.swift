@@ -38,6 +38,19 @@ import Testing
         try computers.expect(Self.all, "k|7 l|2 n|3")
     }
 
+    @Test(
+        arguments: [
+            ["RENAME v TO o", "ADD v INT; UPDATE t SET v = o", "DROP o"],
+            ["ADD w; UPDATE t SET w = v", "RENAME v TO o", "RENAME w TO v", "DROP o"],
+        ], [false, true])
+    func `The old column may be renamed before it is dropped`(steps: [String], isAtomic: Bool) throws {
+        let (computers, statements) = (try computers(), steps.map { "ALTER TABLE t \($0);" })
+        try computers.commit("b", Self.edit)
+        for statement in statements { try computers.commit("a", statement) }
+        for statement in isAtomic ? [statements.joined()] : statements { try computers.commit("b", statement) }
+        try computers.expect(Self.all, "k|7 l|2 n|3")
+    }
+
     @Test(arguments: Pace.allCases)
     func `Edits that arrive after the copy are kept`(second: Pace) throws {
         let computers = try computers()
