@@ -1,6 +1,9 @@
 // The pages of `mesh hub`, served by the hub and driven through their controls.
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { replay } from "../../web/hub/examples/four-in-a-row.js";
+import { Child, temporaryFolder } from "./support/process.js";
 
 const MARKUP = "<img src=x><b>bold";
 
@@ -48,6 +51,9 @@ export const tests = {
                 !!document.querySelector(".arrow"),
         );
 
+        await live.click("#raft");
+        await live.shows("#peers .leader", "leader");
+
         await live.click("#read-only");
         const link = await live.until(() => document.querySelector(".offer input")?.value);
         const reader = await open(t, link, "live.html", "Reader");
@@ -71,6 +77,23 @@ export const tests = {
         await first.shows("#count", "2");
         await reader.shows("#operations tr", "demo/counter");
         for (const tab of [first, second, live, reader]) await assertOnlyText(tab);
+    },
+
+    async "tabs link through TURN with the hub's credentials, and the live page shows which links are relayed"(t) {
+        const folder = temporaryFolder();
+        writeFileSync(join(folder, "secret"), "0123456789abcdef0123456789abcdef");
+        const options = `-n --listening-ip 10.46.0.2 --relay-ip 10.46.0.2 --no-tls --no-dtls --no-cli --relay-threads 1
+            --use-auth-secret --static-auth-secret 0123456789abcdef0123456789abcdef --realm test --log-file stdout
+            --pidfile ${folder}/pid --db ${folder}/db`;
+        const server = new Child("turnserver", options.split(/\s+/));
+        t.defer(() => server.kill());
+        const { link } = await t.hub(0, "--ice", "turn:10.46.0.2:3478", "--turn-secret-file", join(folder, "secret"));
+        const tab = await t.tab("firefox", link, { iceTransportPolicy: "relay" });
+        const live = await open(t, link, "live.html", "Live");
+        await tab.untilEqual(() => window.room.peers.map(({ link }) => link), ["relayed"]);
+        await live.shows("#summary", "0 direct · 1 relayed");
+        await tab.run(() => window.room.channel("demo").counter("counter").add());
+        await live.shows("#operations", "demo/counter");
     },
 
     async "two tabs chat, edit a text with cursors, and play"(t) {

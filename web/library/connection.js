@@ -133,6 +133,9 @@ export function soleFingerprint(description, algorithm = "") {
  * @param {RTCPeerConnection} rtc
  */
 async function isRelayed(rtc) {
+    // Collecting statistics takes several milliseconds.
+    if (![rtc.localDescription, rtc.remoteDescription].some((description) => description?.sdp.includes("typ relay")))
+        return false;
     /** @type {Map<string, any>} */
     const reports = new Map();
     (await rtc.getStats?.())?.forEach((report) => reports.set(report.id, report));

@@ -12,37 +12,35 @@ const HANDOVER_TIMEOUT = 10_000;
 export async function openIndexedDBStore(room, formerSlots) {
     const { slot, release } = await takeSlot(`mesh/${room}/`, formerSlots);
     try {
-        const opening = indexedDB.open(slot, 1);
-        opening.onupgradeneeded = () => {
-            opening.result.createObjectStore("identity");
-            opening.result.createObjectStore("records", { autoIncrement: true });
-        };
-        const database = await resultOf(opening);
-        const reading = database.transaction(["identity", "records"]);
-        const [stored, records] = await Promise.all([
-            resultOf(reading.objectStore("identity").get("own")),
-            resultOf(reading.objectStore("records").getAll()),
-        ]);
+        // A new node need not wait for its database: its key must only be durable before its first record is.
+        const isNew = !(await indexedDB.databases()).some(({ name }) => name === slot);
+        const opening = openDatabase(slot);
+        opening.catch(() => {});
+        const [stored, records] = isNew ? [undefined, []] : await load(await opening);
         if (!stored && records.length > 0)
             throw new Error(`the database ${slot} has records, but its key is unreadable`);
         const identity = stored ?? (await deriveIdentity(randomBytes(32)));
-        // A new key need not be durable before its first record is, so the node can start linking meanwhile.
-        const saving = stored ? Promise.resolve() : write(database, "identity", (store) => store.add(identity, "own"));
+        const saving = opening.then(async (database) => {
+            if (!stored) await write(database, "identity", (store) => store.add(identity, "own"));
+            return database;
+        });
         saving.catch(() => {});
         return {
             slot,
             identity,
             records,
             commit: async (record, replaces) => {
-                await saving;
-                await write(database, "records", (store) => {
+                await write(await saving, "records", (store) => {
                     if (replaces) store.clear();
                     store.add(record);
                 });
             },
             close: async () => {
                 await saving.catch(() => {});
-                database.close();
+                await opening.then(
+                    (database) => database.close(),
+                    () => {},
+                );
                 await release();
             },
         };
@@ -50,6 +48,32 @@ export async function openIndexedDBStore(room, formerSlots) {
         await release();
         throw error;
     }
+}
+
+/** @param {string} slot */
+function openDatabase(slot) {
+    const opening = indexedDB.open(slot, 1);
+    opening.onupgradeneeded = () => {
+        opening.result.createObjectStore("identity");
+        opening.result.createObjectStore("records", { autoIncrement: true });
+    };
+    return resultOf(opening);
+}
+
+/** @param {IDBDatabase} database */
+function load(database) {
+    const reading = database.transaction(["identity", "records"]);
+    return Promise.all([
+        resultOf(reading.objectStore("identity").get("own")),
+        resultOf(reading.objectStore("records").getAll()),
+    ]);
+}
+
+/** Connects to the browser's storage, which takes as long as loading the core. Opening a store reports any failure. */
+export async function prepareStorage() {
+    await Promise.allSettled(
+        [async () => indexedDB.databases(), async () => navigator.locks.query()].map((ask) => ask()),
+    );
 }
 
 /**
@@ -99,6 +123,7 @@ function write(database, name, change) {
             transaction.abort();
             throw error;
         }
+        transaction.commit();
     });
 }
 

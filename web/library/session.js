@@ -93,12 +93,9 @@ export async function startSession(link, options, { port, module, formerSlots, h
     const start = async () => {
         const flags = { media: hasMedia, record: Boolean(record), persist: Boolean(persist) };
         host.post(["start", { module: await module, link: String(link), about, formerSlots, ...flags }]);
-        // The item leaves in a microtask, and the worker can then start while the page checks.
-        await Promise.resolve();
-        connections.check();
     };
     try {
-        await Promise.all([ready, start()]);
+        await Promise.all([ready, start(), Promise.resolve().then(() => connections.check())]);
     } catch (error) {
         await host.stop();
         throw toError(toFailure(error));

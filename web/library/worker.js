@@ -1,6 +1,7 @@
 // The core runs in a worker, because a hidden page's timers fire only once a second.
 import { Host } from "./host.js";
-import { openIndexedDBStore } from "./indexeddb-store.js";
+import { openIndexedDBStore, prepareStorage } from "./indexeddb-store.js";
 
 const host = new Host({ post: (items) => postMessage(items), openStore: openIndexedDBStore, WebSocket });
 addEventListener("message", ({ data }) => host.receive(data));
+prepareStorage();

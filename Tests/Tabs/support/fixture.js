@@ -13,8 +13,8 @@ export function program(name) {
     return resolve(join(process.env.MESH_BUILD ?? ".build/release", name));
 }
 
-export async function startHub(port = 0) {
-    const hub = new Child(program("mesh-hub"), ["--listen", `127.0.0.1:${port}`]);
+export async function startHub(port = 0, ...options) {
+    const hub = new Child(program("mesh-hub"), ["--listen", `127.0.0.1:${port}`, ...options]);
     hub.link = await hub.prints(/(http:\S+#\S+)\n/);
     hub.port = new URL(hub.link).port;
     return hub;
@@ -29,8 +29,8 @@ export class Fixture {
         this.#cleanups.unshift(cleanup);
     }
 
-    async hub(port) {
-        const hub = await startHub(port);
+    async hub(port, ...options) {
+        const hub = await startHub(port, ...options);
         this.defer(() => hub.kill());
         return hub;
     }
