@@ -41,6 +41,8 @@ extension Room {
 
         package var kind: Kind
         package var body: Bytes
+        /// Whether other peers must not see the frame, so that it is dropped unless there is a link; it is not sent.
+        package var needsLink: Bool = false
 
         package init(_ kind: Kind, _ body: Bytes) {
             self.kind = kind

@@ -61,7 +61,9 @@ extension Room.Network {
         case .greet(let number): sendHello(on: number, signature: result)
         case .admit(let number, let profile): finishHandshake(on: number, with: profile, isAuthentic: result != nil)
         case .publish(let announcement): publish(announcement, signature: result)
-        case .accept(let announcement, from: let peer): if result != nil { accept(announcement, from: peer) }
+        case .accept(let announcement, from: let peer):
+            if !verifying.isEmpty { verifying.removeFirst() }
+            if result != nil { accept(announcement, from: peer) }
         case .forward(var routed):
             guard let result else { return droppedFrames += 1 }
             routed.signature = result

@@ -36,6 +36,15 @@ extension Room {
         var own: OwnAnnouncement = OwnAnnouncement()
         var lastRouted: UInt64 = 0
         var hasChanged: Bool = false
+        /// Whether peers have announced other links without changing a route, which is reported with the next tick.
+        var hasMinorChange: Bool = false
+        /// The last tick at which a link or an announcement has changed.
+        var changeTick: Int64 = 0
+        /// The announcements that are being verified.
+        var verifying: [Announcement] = []
+        /// When a hub last welcomed this node, and how many peers it had then.
+        var welcome: (tick: Int64, peerCount: Int)?
+        var hasLostHub: Bool = false
         var hasNewRoutes: Bool = false
         /// The number of frames that had no route, or no room in a queue.
         package internal(set) var droppedFrames: Int = 0
@@ -67,6 +76,16 @@ extension Room {
 
         /// Returns the connection of a linked peer.
         package func connection(to peer: NodeID) -> UInt32? { links[peer] }
+
+        /// Whether the node knows who is in the room: as many as the hub has counted, or those found within 2 s.
+        package var hasFoundPeers: Bool {
+            guard let welcome else { return !hasHubs }
+            let count = reachable.count { members[$0]?.current != nil }
+            return count >= welcome.peerCount || tick - welcome.tick >= 8 && (count > 0 || targets.isEmpty)
+        }
+
+        /// Whether the last attempt to reach a hub has failed, and there is no link.
+        package var isOffline: Bool { hasLostHub && links.isEmpty }
 
         /// Takes an input, and returns what must be done, in order.
         package mutating func handle(_ input: Input, at wall: Instant) -> [Output] {
@@ -103,6 +122,7 @@ extension Room {
             if let deadline = hub.deadline, deadline <= elapsed { stepHub(.timer) }
             for number in connections.keys { advanceConnection(number) }
             advanceMembership()
+            (hasChanged, hasMinorChange) = (hasChanged || hasMinorChange, false)
             dialDueTargets()
         }
 
@@ -130,7 +150,13 @@ extension Room {
         mutating func stepHub(_ input: SignallingClient.Input) {
             for output in hub.handle(input, at: elapsed) {
                 switch output {
-                case .open, .write, .close, .online, .offline, .moved: outputs.append(.hub(output))
+                case .open, .write, .close, .moved: outputs.append(.hub(output))
+                case .online(_, _, let count):
+                    (welcome, hasLostHub, hasChanged) = ((tick: tick, peerCount: count), false, true)
+                    outputs.append(.hub(output))
+                case .offline:
+                    hasLostHub = true
+                    outputs.append(.hub(output))
                 case .sign(let request): enqueue(.proof(request.id), [request.operation])
                 case .discovered(let key): handleIntroduction(to: key)
                 case .signal(let signal, from: let key): handle(signal, from: key, viaPeers: false)

@@ -10,10 +10,12 @@ extension Tab.Node {
             watches[try arguments["watch"].integer()] = nil
             return items.append(.done(call.id))
         }
-        let name = try open(try arguments["channel"].string())
+        let name = try Self.qualifiedName(of: arguments["channel"])
+        if !channels.isOpen(name) { stepChannels(.command(.open(name))) }
         switch call.method {
         case "channel.open": break
         case "channel.edit": return try edit(name, call)
+        case "channel.assign": return try assignRole(in: name, call)
         case "channel.watch":
             watches[call.id] = try Tab.Watch(arguments, in: name)
             reportWatches()
@@ -29,15 +31,6 @@ extension Tab.Node {
         items.append(.done(call.id))
     }
 
-    private mutating func open(_ name: Bytes) throws(Tab.Failure) -> Bytes {
-        guard channels[name] == nil else { return name }
-        guard !name.isEmpty, name.count <= Channel.Address.nameLimit else {
-            throw Tab.Failure("bad-argument", "the name of a channel must have 1 to 64 bytes")
-        }
-        stepChannels(.command(.open(name)))
-        return name
-    }
-
     private mutating func edit(_ name: Bytes, _ call: Tab.Call) throws(Tab.Failure) {
         guard plan.pass.role >= .writer else { throw .readOnly }
         var requests: [Channel.EditRequest] = []
@@ -51,7 +44,9 @@ extension Tab.Node {
         for effect in Tab.effects(of: &channels, input, at: now) {
             switch effect {
             case .send(let packet, to: let peer):
-                effects.append(.send(Tab.HeldFrame(Room.Frame(.custom, Bytes(packet.content))), to: peer))
+                var frame = Room.Frame(.custom, Bytes(packet.content))
+                frame.needsLink = packet.channel.count > Channel.Address.nameLimit
+                effects.append(.send(Tab.HeldFrame(frame), to: peer))
             case .setTimer(let timer, at: let time): effects.append(.setTimer(.channels(timer), at: time))
             case .cancelTimer(let timer): effects.append(.cancelTimer(.channels(timer)))
             case .persist(let record, _): effects.append(.persist(.channel(record), ticket))
@@ -60,6 +55,7 @@ extension Tab.Node {
             case .output(.verify(let id, let key, let signature, let message)):
                 ask(.channels(id), .item("verify", [.bytes(key), .bytes(signature), .bytes(message)]))
             case .output(.channel(let name, let output)): handle(output, of: name)
+            case .output(.roster(let name, let hasWithdrawn)): reportRoster(of: name, hasWithdrawnEdits: hasWithdrawn)
             case .output(.signingFailed): items.append(.failed(.cryptography))
             // Names are checked before they are used.
             case .output(.invalidName): break
@@ -75,8 +71,7 @@ extension Tab.Node {
         case .recalled: invalidateWatches(of: name, streams: nil)
         case .held(let id, _, _): effects.append(.output(.done(Int64(bitPattern: id))))
         case .refused(let id, let reason):
-            let code: StaticString = reason == .tooLarge ? "too-large" : reason == .crowded ? "crowded" : "bad-argument"
-            items.append(.error(Int64(bitPattern: id), Tab.Failure(code, explained: Bytes(reason.description))))
+            items.append(.error(Int64(bitPattern: id), Tab.Failure(reason.code, explained: Bytes(reason.description))))
         case .appeared(let presence):
             if peers.contains(presence.node) { reportPresence(presence.status, of: presence.node, in: name) }
         case .disappeared(let peer): reportPresence(nil, of: peer, in: name)
@@ -100,10 +95,8 @@ extension Tab.Node {
     }
 
     private mutating func reportPresence(_ status: Bytes?, of peer: NodeID, in name: Bytes) {
-        let members: [CBOR.Field] = [
-            .field("channel", .bytes(name)), .field("peer", CBOR(peer)), .field("status", CBOR(optional: status)),
-        ]
-        items.append(.event("presence", .object(members)))
+        let members: [CBOR.Field] = [.field("peer", CBOR(peer)), .field("status", CBOR(optional: status))]
+        items.append(.event("presence", .object(Self.fields(naming: name) + members)))
     }
 
     private mutating func reportOperation(_ batch: Channel.Batch, in name: Bytes) {
@@ -113,12 +106,23 @@ extension Tab.Node {
         let clock = last.flatMap { channels[name]?.vectorClock(of: $0) } ?? []
         let edits = batch.operations.map { CBOR.list([.bytes($0.stream), .word($0.change.kind)]) }
         let members: [CBOR.Field] = [
-            .field("channel", .bytes(name)), .field("author", CBOR(batch.author)),
-            .field("sequence", .number(batch.last)),
+            .field("author", CBOR(batch.author)), .field("sequence", .number(batch.last)),
             .field("time", .time(batch.time.milliseconds)), .field("edits", .list(edits)),
             .field("clock", .list(clock.map { .list([CBOR($0.author), .number($0.number)]) })),
         ]
-        items.append(.event("operation", .object(members)))
+        items.append(.event("operation", .object(Self.fields(naming: name) + members)))
+    }
+}
+
+extension Channel.RefusalReason {
+    fileprivate var code: StaticString {
+        switch self {
+        case .tooLarge: "too-large"
+        case .crowded: "crowded"
+        case .notMember, .notWriter, .notCreator: "forbidden"
+        case .revoked: "outcome-unknown"
+        case .noSuchPlace, .tooDeep, .notCheckpointAuthor, .olderMember, .idTaken, .fixedRole: "bad-argument"
+        }
     }
 }
 

@@ -43,7 +43,8 @@ extension Tab.Node {
         guard frame.kind == .custom else { return stepServices(.frame(frame, from: peer)) }
         guard let packet = ChannelPacket(content: frame.body.storage) else { return }
         guard case .message(let name, let message) = packet else { return stepChannels(.receive(packet, from: peer)) }
-        guard let allowed = network.screened(message, from: peer) else { return }
+        // A tab stores only what its application has opened, so it follows no invitation to a closed channel.
+        guard channels.isOpen(name), let allowed = network.screened(message, from: peer) else { return }
         stepChannels(.receive(.message(channel: name, allowed), from: peer))
     }
 
@@ -165,7 +166,7 @@ extension CBOR {
         let roundTrip: CBOR? = peer.roundTrip.map { .integer($0.nanoseconds / 1_000) }
         let neighbours: [CBOR] = peer.neighbours.map { .list([CBOR($0.id), .flag($0.isRelayed)]) }
         self = .object([
-            .field("id", CBOR(peer.id)), .field("key", .bytes(Bytes(peer.key.bytes))), .field("role", CBOR(peer.role)),
+            .field("id", CBOR(peer.id)), .field("key", CBOR(peer.key)), .field("role", CBOR(peer.role)),
             .field("expiry", .time(peer.expiry)), .field("about", .bytes(peer.about)),
             .field("link", .word(link)),
             .field("via", CBOR(isLinked ? nil : peer.nextHop)),

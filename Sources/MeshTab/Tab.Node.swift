@@ -94,6 +94,9 @@ extension Tab {
             var settings = Channel.Settings()
             // Where all pairs are linked, the author pushes to everybody and nobody forwards.
             settings.fanout = max(plan.settings.fullMeshLimit - 1, settings.fanout)
+            // A message costs a browser about a millisecond, and acknowledgements and presence go from all to all.
+            (settings.interval, settings.acknowledgementDelay) = (.seconds(2), .seconds(10))
+            settings.presenceInterval = .seconds(7)
             channels = ChannelHostMachine(key: plan.pass.holder, settings: settings, random: plan.random)
             services = Services(plan)
         }
@@ -138,7 +141,7 @@ extension Tab {
             let pass = plan.pass
             let summary = CBOR.object([
                 .field("id", CBOR(network.id)), .field("room", .text(plan.link.room)), .field("role", CBOR(pass.role)),
-                .field("expiry", .time(pass.expiry)),
+                .field("expiry", .time(pass.expiry)), .field("key", CBOR(pass.holder)),
             ])
             items.append(.item("ready", [summary]))
             stepNetwork(.start)
@@ -189,8 +192,16 @@ extension Tab {
             switch question {
             case .network(let id): stepNetwork(.answer(Cryptography.Answer(id: id, answer.result)))
             case .channels(let id): stepChannels(.command(.answer(id: id, answer.content)))
-            case .service(let part, let id): stepServices(.answer(part, Cryptography.Answer(id: id, answer.result)))
+            case .service(let part, let id, let cipher):
+                if Services.hasCiphers { perform(cipher.resume(with: answer.result), for: part, id) }
             case .invitation(let invitation): items.append(invitation.reply(signature: answer.content, plan))
+            }
+        }
+
+        private mutating func perform(_ step: Cipher.Step, for part: ServicePart, _ id: UInt64) {
+            switch step {
+            case .ask(let request, then: let cipher): ask(.service(part, id, cipher), request)
+            case .finish(let result): stepServices(.answer(part, Cryptography.Answer(id: id, result)))
             }
         }
 
@@ -207,7 +218,8 @@ extension Tab {
                 case .confirmSending(let call):
                     let full = Failure("crowded", "a peer's queue is full, so the message did not go to all; send less")
                     items.append(network.droppedFrames == dropped ? .done(call) : .error(call, full))
-                case .ask(let part, let request): ask(.service(part, request.id), .request(request.operation))
+                case .ask(let part, let request):
+                    if Services.hasCiphers { perform(Cipher.begin(request.operation), for: part, request.id) }
                 case .setTimer(let part, let code, let time): effects.append(.setTimer(.service(part, code), at: time))
                 case .cancelTimer(let part, let code): effects.append(.cancelTimer(.service(part, code)))
                 case .persist(let record, let next):

@@ -2,9 +2,9 @@ import MeshCore
 import MeshPortable
 
 extension Tab {
-    /// A CRDT whose value the host is sent after every change.
+    /// A CRDT, or the members of a closed channel, whose value the host is sent after every change.
     struct Watch: Sendable {
-        private enum Kind: Sendable { case register, counter, set, list, text, map, log }
+        private enum Kind: Sendable { case register, counter, set, list, text, map, log, members }
 
         let channel: Bytes
         let stream: Bytes
@@ -27,6 +27,7 @@ extension Tab {
             case "text": kind = .text
             case "map": kind = .map
             case "log": kind = .log
+            case "members": kind = .members
             case _: throw Failure("bad-argument", "there is no such type of CRDT")
             }
         }
@@ -47,6 +48,7 @@ extension Tab {
             case .map:
                 value = .list(found.keys.map { .list([.bytes($0), CBOR(optional: found.map[$0]?.register.value)]) })
             case .log: return updateLog(from: node)
+            case .members: value = CBOR(membersOf: node.roster)
             }
             defer { last = value }
             return value == last ? nil : value

@@ -1,5 +1,6 @@
 package import MeshCore
 package import MeshCryptography
+import MeshPortable
 package import MeshRoom
 package import MeshTab
 
@@ -61,11 +62,18 @@ package struct SimulatedKeys: Sendable {
         case "sign": result = Self.signature(of: first, by: item[at: 3].isTrue ? secretKey : key)
         case "verify":
             result = PeerKey(bytes: first.storage).map { Self.signature(of: third, by: $0) } == second ? Bytes() : nil
-        case "encrypt": result = perform(.encrypt(first, context: second, key: third))
-        case "decrypt": result = perform(.decrypt(first, context: second, key: third))
-        case "seal":
-            result = PeerKey(bytes: third.storage).flatMap { perform(.seal(first, context: second, recipient: $0)) }
-        case "unseal": result = perform(.open(first, context: second))
+        case "gcm":
+            // The result must have the size of AES-GCM's, because the vault decodes no sealed key of another size.
+            let (context, data) = (item[at: 5].content ?? Bytes(), item[at: 6].content ?? Bytes())
+            let plain = Array(data.slice.dropLast(item[at: 2].isTrue ? 0 : 16))
+            let tag = SHA256.hash([second.storage, third.storage, context.storage, plain].flatMap { $0 }).prefix(16)
+            let tagged = Bytes(plain + tag)
+            result = item[at: 2].isTrue ? tagged : tagged == data ? Bytes(plain) : nil
+        case "agree":
+            let own =
+                item[at: 3].isTrue
+                ? perform(.random(count: 32))?.storage : Curve25519.agreementKey(fromEd25519: key.bytes)
+            result = own.map { Bytes($0 + zip($0, first.slice).map { $0 ^ $1 }) }
         case "random": result = perform(.random(count: Int(item[at: 2].number)))
         case _: return nil
         }

@@ -85,6 +85,8 @@ extension SimulatedTab {
     struct Application: Sendable {
         /// What to do when a call is done.
         enum Continuation: Sendable {
+            /// Repeats the creation of the Raft group if the tab had not joined in time.
+            case create
             case watch(Bytes)
             case report(Token)
             case grant(Token, to: NodeID)
@@ -187,10 +189,13 @@ extension SimulatedTab {
                 ]
                 call("channel.watch", place + [.field("type", .text(type))], then: .watch(type))
             }
-            if id == NodeID(2) || settings.defect == .everyTabCreatesRaft { call("raft.create", []) }
+            if id == NodeID(2) || settings.defect == .everyTabCreatesRaft { call("raft.create", [], then: .create) }
         case "value": if case .watch(let type)? = application.calls[number] { show(value, of: type) }
         case "done": if let next = application.calls[number] { finish(number, next, value) }
         case "error":
+            if case .create? = application.calls[number], value.isWord("unavailable") {
+                call("raft.create", [], then: .create)
+            }
             guard case .reply(let request)? = application.calls.removeValue(forKey: number),
                 !value.isWord("outcome-unknown")
             else { return }
@@ -214,9 +219,10 @@ extension SimulatedTab {
     private mutating func finish(_ number: Int64, _ next: Application.Continuation, _ value: CBOR) {
         switch next {
         case .watch: return
+        case .create: break
         case .report(let token): outputs.append(.stored(token.number))
         case .grant(let token, to: let reader):
-            let key = CBOR.bytes(Bytes(settings.key(of: reader).bytes))
+            let key = CBOR(settings.key(of: reader))
             let arguments: [CBOR.Field] = [
                 .field("name", .bytes(token.bytes)), .field("key", key), .field("role", .word("reader")),
             ]
@@ -264,7 +270,7 @@ extension SimulatedTab {
             call("dht.get", [.field("key", name)], then: .compare(token))
         } else if token.kind == .vault {
             call(
-                "vault.get", [.field("name", name), .field("owner", .bytes(Bytes(settings.key(of: sender).bytes)))],
+                "vault.get", [.field("name", name), .field("owner", CBOR(settings.key(of: sender)))],
                 then: .compare(token))
         } else {
             outputs.append(.arrived(token.number, from: sender))

@@ -43,6 +43,16 @@ struct NetworkTests {
         #expect(room.nodes.allSatisfy { $0.peers.count { $0.nextHop == $0.id } == 2 })
     }
 
+    @Test("A frame that needs a link is not routed through other peers")
+    func frameThatNeedsLink() {
+        var (room, frame) = (line(), Room.Frame(.custom, "closed"))
+        frame.needsLink = true
+        for receiver in [1, 2] { room.post(.send(frame, to: room.nodes[receiver].id), to: 0) }
+        room.send("open", from: 0, to: 2)
+        room.advance()
+        #expect(room.received.map(\.frame.body) == ["closed", "open"] && room.received.map(\.at) == [1, 2])
+    }
+
     @Test("A large room makes few links, and every peer reaches every other")
     func largeRoom() {
         var room = TestRoom(count: 24)
@@ -50,6 +60,22 @@ struct NetworkTests {
         room.advance(ticks: 12)
         #expect(room.nodes.allSatisfy { $0.peers.count == 23 })
         #expect(room.openedCount < 24 * 23 / 2 * 3 / 4)
+    }
+
+    @Test("A newcomer links with everybody, a few at a time, and each peer announces that about once")
+    func joining() {
+        var room = TestRoom(count: 10)
+        for node in 1..<9 { room.link(node, 0) }
+        room.advance(ticks: 16)
+        var count = 0
+        room.filter = { message, _, _ in
+            if message.count > 1, message[0] == 1, message[1] == Room.Frame.Kind.announcement.rawValue { count += 1 }
+            return [message]
+        }
+        room.link(9, 0)
+        room.advance(ticks: 16)
+        #expect(room.nodes.allSatisfy { $0.peers.count { $0.nextHop == $0.id && $0.neighbours.count == 9 } == 9 })
+        #expect(room.mostOffers <= 3 && count < 2 * 10 * 9)
     }
 
     @Test("Whoever relays the signals cannot sit between two peers")

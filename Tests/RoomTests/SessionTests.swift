@@ -77,18 +77,86 @@ struct SessionTests {
 
     @Test("The DHT, the vault and Raft work in a single tab, and survive a reload")
     func services() {
-        var tab = Whole()
+        var tab = Whole().welcome()
         let (key, name, value): (CBOR.Field, CBOR.Field, CBOR.Field) = (
             .field("key", .word("k")), .field("name", .word("n")), .field("value", .word("v"))
         )
         #expect(tab.call("dht.put", key, value) == .null && tab.call("vault.put", name, value) == .null)
         #expect(tab.call("raft.create") == .null && tab.call("raft.swap", key, value) == .flag(true))
         #expect(tab.call("raft.swap", key, value) == .flag(false))
-        tab = Whole(stored: tab.stored)
+        tab = Whole(stored: tab.stored).welcome()
         tab.microseconds += 3_000_000
         #expect(tab.call("dht.get", key) == .bytes("v") && tab.call("vault.get", name) == .bytes("v"))
         #expect(tab.call("raft.get", key) == .bytes("v"))
         #expect(tab.call("send", .field("data", .word("")), .field("to", .word("n7"))) == .word("no-route"))
+    }
+
+    @Test("Calls that need the room's peers wait for the hub, and fail if the peers that it counts are not reached")
+    func callsBeforeJoining() {
+        for method in ["dht.get", "dht.put", "vault.get", "vault.put", "raft.create"] as [StaticString] {
+            let (alone, late) = (Whole(), Whole().welcome(peers: 1))
+            let peer = Bytes(TestRoom.key(1).bytes).hexadecimalText
+            let discovery = Bytes(#"{"type":"peer-discovered","data":{"key":"\#(peer)"}}"#)
+            late.step([.item("hub.received", [.integer(1), .text(discovery)])])
+            for tab in [alone, late] {
+                let reply = tab.call(
+                    method, .field("key", .word("k")), .field("name", .word("n")), .field("value", .word("v")))
+                #expect(reply == nil)
+            }
+            late.advance(ticks: 41)
+            #expect(alone.welcome().lastReply == .null && late.lastReply == .word("unavailable"))
+        }
+    }
+
+    @Test("A tab that starts offline reads its own replica, and does not report other values as absent")
+    func offlineReads() {
+        let first = Whole().welcome()
+        first.call("dht.put", .field("key", .word("k")), .field("value", .word("v")))
+        let tab = Whole(stored: first.stored)
+        tab.step([.item("hub.closed", [.integer(1), .integer(1_006)])])
+        #expect(tab.call("dht.get", .field("key", .word("k"))) == .bytes("v"))
+        #expect(tab.call("dht.get", .field("key", .word("other"))) == .word("unavailable"))
+        #expect(tab.call("vault.get", .field("name", .word("n"))) == .word("unavailable"))
+    }
+
+    @Test("A key is read as it is printed, in either case and with an address, and refused with a typing error")
+    func keyText() throws {
+        let (tab, name) = (Whole().welcome(), CBOR.Field.field("name", .word("n")))
+        let own = try #require(tab.items.first { $0[at: 0].isWord("ready") }?[at: 1]["key"].content)
+        #expect(own.count == 56 && tab.call("vault.put", name, .field("value", .word("v"))) == .null)
+        let typed = Bytes(String(decoding: own.slice, as: UTF8.self).uppercased() + "@127.0.0.1:7000")
+        #expect(tab.call("vault.get", name, .field("owner", .text(typed))) == .bytes("v"))
+        var mistyped = own
+        mistyped.storage[9] = own[9] == UInt8(ascii: "a") ? UInt8(ascii: "b") : UInt8(ascii: "a")
+        for text in [mistyped, own.part(0..<55), "n7", ""] {
+            #expect(tab.call("vault.get", name, .field("owner", .text(text))) == .word("bad-argument"))
+        }
+    }
+
+    @Test("The members of a closed channel survive a reload, and an outsider can neither edit it nor add any")
+    func closedChannel() {
+        let (own, other) = (CBOR(TestRoom.key(0)), CBOR(TestRoom.key(1)))
+        func plans(of creator: CBOR) -> CBOR.Field { .field("channel", .list([.word("plans"), creator])) }
+        func assign(_ role: CBOR, on tab: Small, creator: CBOR) -> CBOR? {
+            tab.call("channel.assign", plans(of: creator), .field("key", other), .field("role", role))
+        }
+        var tab = Small()
+        #expect(assign(.word("reader"), on: tab, creator: own) == .null)
+        tab = Small(stored: tab.stored)
+        tab.call("channel.watch", plans(of: own), .field("stream", .word("")), .field("type", .word("members")))
+        #expect(
+            tab.lastValue?.elements.flatMap { [$0["key"], $0["role"]] } == [
+                own, .word("writer"), other, .word("reader"),
+            ])
+        #expect(assign(.null, on: tab, creator: own) == .null && tab.lastValue?.elements.count == 1)
+        #expect(assign(.word("admin"), on: tab, creator: own) == .word("bad-argument"))
+        #expect(assign(.word("writer"), on: tab, creator: other) == .word("forbidden"))
+        let edits = CBOR.list([.item("stream", [.list([]), .word("add"), .integer(1)])])
+        #expect(tab.call("channel.edit", plans(of: other), .field("edits", edits)) == .word("forbidden"))
+        let overlong = CBOR.text(Bytes(String(repeating: "ab", count: 32) + "/c"))
+        for channel in [plans(of: .word("n7")), .field("channel", overlong)] {
+            #expect(tab.call("channel.open", channel) == .word("bad-argument"))
+        }
     }
 
     @Test("A damaged or newer database is refused, and left as it is", arguments: [0, 8])
@@ -128,7 +196,7 @@ struct SessionTests {
     func recording() throws {
         let tab = Whole()
         tab.edit("append", .word("needle"))
-        tab.call("recording")
+        tab.welcome().call("recording")
         tab.call("vault.put", .field("name", .word("n")), .field("value", .word("v")))
         let bytes = try #require(tab.call("recording")?.content)
         var count = 0

@@ -32,6 +32,27 @@ final class TestHost<Services: TabServices> {
         step([.item("start", [.object(options)])])
     }
 
+    /// Lets the hub welcome the tab, and count its peers.
+    @discardableResult
+    func welcome(peers: Int = 0) -> TestHost {
+        let texts = [
+            #"{"type":"connected","data":{"challenge":"\#(String(repeating: "0", count: 32))"}}"#,
+            #"{"type":"welcome","data":{"peers":\#(peers)}}"#,
+        ]
+        for text in texts { step([.item("hub.received", [.integer(1), .text(Bytes(text))])]) }
+        return self
+    }
+
+    /// The result or the code of the error with which a call has last ended.
+    var lastReply: CBOR? { items.last { $0[at: 0].isWord("done") || $0[at: 0].isWord("error") }?[at: 2] }
+
+    func advance(ticks: Int) {
+        for _ in 0..<ticks {
+            microseconds += 250_000
+            step([])
+        }
+    }
+
     /// The code with which the session has failed.
     var failure: Bytes? { items.first { $0[at: 0].isWord("failed") }?[at: 1].content }
 

@@ -23,6 +23,8 @@ struct TestRoom {
     private(set) var failures: [(cause: Room.Failure.Cause, at: Int)] = []
     private(set) var largestMessage: Int = 0
     private(set) var openedCount: Int = 0
+    /// The most offers that a node has made in one step.
+    private(set) var mostOffers: Int = 0
     private var others: [End: End] = [:]
     private var queue: Ring<(node: Int, input: Room.Network.Input)> = Ring()
 
@@ -62,7 +64,9 @@ struct TestRoom {
 
     private mutating func settle() {
         while let (node, input) = queue.popFirst() {
-            for output in nodes[node].handle(input, at: now) {
+            let outputs = nodes[node].handle(input, at: now)
+            mostOffers = max(mostOffers, outputs.count { if case .connection(_, .offer) = $0 { true } else { false } })
+            for output in outputs {
                 switch output {
                 case .cryptography(let request):
                     let result = SimulatedKeys.perform(request.operation, as: Self.key(node))

@@ -10,7 +10,6 @@ import { Cryptography } from "../../web/library/cryptography.js";
 import { diff, differingRange } from "../../web/library/diff.js";
 import { Emitter } from "../../web/library/emitter.js";
 import { openFileStore } from "../../web/library/file-store.js";
-import { formatKey, parseKey } from "../../web/library/key-text.js";
 import { deriveIdentity } from "../../web/library/keys.js";
 import { applySplices, fromSplice, OperationQueue, toSplices } from "../../web/library/operations.js";
 import { SequenceBridge } from "../../web/library/sequence-bridge.js";
@@ -159,14 +158,6 @@ export const tests = {
         ]);
     },
 
-    "a key that `mesh keys` has printed is read, and a mistyped one is refused"() {
-        const text = "dv4wterrcarzhqxfdup333xrftxfnuefkcwd44aqrz37ftmzrwj2kegq";
-        assert.equal(formatKey(parseKey(`${text.toUpperCase()}@127.0.0.1:7000`)), text);
-        for (const wrong of [text.slice(1), `${text}a`, text[1] + text[0] + text.slice(2), "n1", undefined]) {
-            assert.throws(() => parseKey(wrong), { code: "bad-argument" });
-        }
-    },
-
     "the manual explains every error code"() {
         const sources = execFileSync("grep", ["-rh", "", "web/library", "Sources/MeshTab", "Sources/MeshRoom"], {
             encoding: "utf8",
@@ -208,20 +199,24 @@ export const tests = {
         }
     },
 
-    async "only the recipient opens what is sealed, and damaged input is rejected"() {
-        const identities = await Promise.all([1, 2].map((byte) => deriveIdentity(new Uint8Array(32).fill(byte))));
-        const [sender, recipient] = identities.map((identity) => new Cryptography(identity));
-        const [text, context, key] = [toUTF8("secret"), toUTF8("context"), identities[1].signing.publicKey];
-        const sealed = await sender.seal(text, context, key);
-        assert.deepEqual(await recipient.unseal(sealed, context), text);
+    async "both sides agree on a secret, and damaged input is rejected"() {
+        const identity = await deriveIdentity(new Uint8Array(32).fill(1));
+        const own = new Cryptography(identity);
+        const sent = await own.agree(identity.agreement.publicKey, true);
+        const received = await own.agree(sent.subarray(0, 32), false);
+        assert.notDeepEqual(sent.subarray(0, 32), identity.agreement.publicKey);
+        assert.equal(toHex(received), toHex(identity.agreement.publicKey) + toHex(sent.subarray(32)));
+        const [text, context, key, nonce] = [toUTF8("secret"), toUTF8("context"), sent.slice(32), new Uint8Array(12)];
+        const encrypted = await own.gcm(true, key, nonce, context, text);
+        assert.deepEqual(await own.gcm(false, key, nonce, context, encrypted), text);
+        const signature = await own.sign(text, false);
         const rejected = await Promise.all([
-            sender.unseal(sealed, context),
-            recipient.unseal(sealed, text),
-            recipient.unseal(sealed.subarray(0, 9), context),
-            sender.seal(text, context, fromHex("01".padEnd(64, "0"))),
-            sender.decrypt(await sender.encrypt(text, context, key), text, key),
-            sender.verify(key, await sender.sign(text, false), text),
-            sender.verify(key.subarray(1), sealed, text),
+            own.agree(new Uint8Array(32), false),
+            own.agree(new Uint8Array(9), false),
+            own.gcm(false, key, nonce, text, encrypted),
+            own.gcm(false, key, nonce, context, encrypted.subarray(0, 9)),
+            own.verify(identity.signing.publicKey, signature, context),
+            own.verify(identity.signing.publicKey.subarray(1), signature, text),
         ]);
         assert.deepEqual(
             rejected,

@@ -86,6 +86,22 @@ export const tests = {
         await eventually(writer, (key) => window.room.vault.grant("diary", key), node);
         await mesh.prints("sealed by WebCrypto", "vault", "get", "b", "diary", "--owner", guest);
 
+        const creator = await mesh("keys", "a");
+        await mesh("channel", "create", "a", "plans");
+        await mesh("channel", "append", "a", "plans", "notes", "node", "--creator", "self");
+        await mesh("channel", "add", "a", "plans", "writer", guest);
+        for (const tab of tabs)
+            await tab.run((key) => void (window.plans = window.room.closedChannel("plans", key)), creator);
+        const readPlans = () => window.plans.log("notes").value.map(({ value }) => value);
+        await writer.untilEqual(readPlans, ["node"]);
+        await writer.run(() => window.plans.log("notes").append("tab"));
+        await mesh.prints("node\ntab", "channel", "read", "a", "plans", "notes", "--creator", "self");
+        assert.deepEqual(await reader.run(readPlans), []);
+        await assert.rejects(
+            writer.run((key) => window.room.closedChannel("own", window.room.key).add(key, "reader"), creator),
+            { code: "unsupported" },
+        );
+
         const entries = [];
         const append = async (phase) => {
             await mesh("channel", "append", "b", "doc", "log", `${phase} node`);

@@ -70,6 +70,8 @@ export const tests = {
         await assert.rejects(eventually(second, read, owner), { code: "forbidden" });
         await eventually(first, (key) => window.room.vault.grant("diary", key), reader);
         assert.equal(await eventually(second, read, owner), "secret");
+        for (const wrong of [reader.slice(1), second.id])
+            await assert.rejects(first.run(read, wrong), { code: "bad-argument" });
         await eventually(first, (key) => window.room.vault.revoke("diary", key), reader);
         await eventually(first, () => window.room.vault.put("diary", "another secret"));
         await assert.rejects(eventually(second, read, owner), { code: "forbidden" });
@@ -90,6 +92,20 @@ export const tests = {
         assert.deepEqual(await second.run(() => window.room.state.keys()), ["__proto__"]);
         await eventually(first, (key) => window.room.vault.grant("diary", key), reader);
         assert.equal(await eventually(second, read, owner), "another secret");
+    },
+
+    async "a tab that has just joined finds the values, and the Raft group, of the others"(t) {
+        const { link } = await t.hub();
+        const [first, late] = [await t.tab("chromium", link), await t.page("chromium")];
+        await first.run(() => Promise.all([window.room.dht.put("key", "old"), window.room.raft.create()]));
+        const found = await late.run(async (link) => {
+            await window.enter(link, {});
+            const { dht, raft } = window.room;
+            return (await Promise.all([dht.get("key"), dht.put("new", "kept"), raft.create()]))[0];
+        }, link);
+        assert.equal(found, "old");
+        assert.equal(await eventually(first, () => window.room.dht.get("new")), "kept");
+        await late.untilEqual(() => window.room.raft.leader, first.id);
     },
 
     "five tabs deliver every broadcast exactly once": (t) => deliverToAll(t, 5),

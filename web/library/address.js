@@ -3,20 +3,23 @@ import { checkName, toUTF8 } from "./values.js";
 
 const NAME_LIMIT = 64;
 
+/** @typedef {string | [name: string, creator: string]} ChannelName That of an open or of a closed channel. */
+
 /** Where a CRDT is: in a channel, in one of its streams, and under a path of map keys. */
 export class Address {
     #crdts;
 
     /**
      * @param {import("./host-client.js").HostClient} host
-     * @param {string} channel
+     * @param {ChannelName} channel
      * @param {string[]} names The stream and the keys; empty for the channel itself.
      * @param {Map<string, any>} crdts The channel's CRDTs, so that each is mirrored only once.
      */
     constructor(host, channel, names = [], crdts = new Map()) {
-        checkName(channel, "the name of a channel");
+        const name = Array.isArray(channel) ? channel[0] : channel;
+        checkName(name, "the name of a channel");
         checkArgument(
-            channel && toUTF8(channel).length <= NAME_LIMIT,
+            name && toUTF8(name).length <= NAME_LIMIT,
             `the name of a channel must have 1 to ${NAME_LIMIT} bytes`,
         );
         this.host = host;

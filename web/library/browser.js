@@ -95,7 +95,7 @@ function followPage({ host, connections }) {
         const room = slot?.replace(/\d+$/, "");
         if (room) editSlots((slots) => slots.filter((other) => !other.startsWith(room)));
     };
-    host.handle("identity", (_key, taken) => {
+    host.handle("slot", (taken) => {
         slot = taken;
         resume();
     });

@@ -1,10 +1,10 @@
 import { Channel } from "./channel.js";
+import { ClosedChannel } from "./closed-channel.js";
 import { Emitter } from "./emitter.js";
 import { checkArgument, MeshError, toError } from "./errors.js";
-import { formatKey } from "./key-text.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { toMilliseconds, toPeer } from "./peer.js";
-import { fromUTF8 } from "./values.js";
+import { checkName, fromUTF8 } from "./values.js";
 
 /** @typedef {import("./peer.js").Peer} Peer */
 
@@ -41,6 +41,8 @@ export class ChannelRoom extends Emitter {
     #host;
     /** @type {Map<string, Channel>} */
     #channels = new Map();
+    /** @type {Map<string, ClosedChannel>} */
+    #closedChannels = new Map();
     /** @type {readonly Peer[]} */
     #peers = [];
     /**
@@ -74,9 +76,8 @@ export class ChannelRoom extends Emitter {
         this.link = link;
         /** The name that peers see. */
         this.name = name;
-        host.handle("identity", (key) => (this.key = formatKey(key)));
-        host.handle("ready", ({ id, role, expiry }) => {
-            Object.assign(this, { id, role, expiry: toMilliseconds(expiry), name: name || id });
+        host.handle("ready", ({ id, key, role, expiry }) => {
+            Object.assign(this, { id, key, role, expiry: toMilliseconds(expiry), name: name || id });
         });
         host.handle("peers", (/** @type {unknown[]} */ peers) => {
             this.#setPeers(peers.map(toPeer));
@@ -132,8 +133,24 @@ export class ChannelRoom extends Emitter {
      * @param {string} name
      */
     channel(name) {
+        checkName(name, "the name of a channel");
         const channel = this.#channels.get(name) ?? new Channel(this.#host, name, this.id);
         this.#channels.set(name, channel);
+        return channel;
+    }
+
+    /**
+     * Opens a channel that goes only to the nodes that its creator adds. It is separate from the open one of that name.
+     * @param {string} name
+     * @param {string} creator The creator's key; `room.key` for a channel of this node.
+     */
+    closedChannel(name, creator) {
+        checkArgument(typeof creator === "string", "a closed channel is named together with its creator's key");
+        // `mesh keys` prints an address after the key, whereas events name the creator without one.
+        creator = creator.split("@")[0].toLowerCase();
+        const key = JSON.stringify([name, creator]);
+        const channel = this.#closedChannels.get(key) ?? new ClosedChannel(this.#host, name, this, creator);
+        this.#closedChannels.set(key, channel);
         return channel;
     }
 

@@ -6,6 +6,7 @@ import { SharedMap } from "./shared-map.js";
 import { decodeValue, encodeValue, fromUTF8 } from "./values.js";
 import { Watchable } from "./watchable.js";
 
+/** @typedef {import("./address.js").ChannelName} ChannelName */
 /** @typedef {import("./host-client.js").HostClient} HostClient */
 /** @typedef {import("./values.js").Value} Value */
 
@@ -33,17 +34,21 @@ export class Channel extends Emitter {
      * @param {HostClient} host
      * @param {string} name
      * @param {string} ownId
+     * @param {string} [creator] Only for a closed channel.
      */
-    constructor(host, name, ownId) {
+    constructor(host, name, ownId, creator) {
         super(["operation"]);
-        this.#address = new Address(host, name);
+        /** @type {ChannelName} */
+        const channel = creator === undefined ? name : [name, creator];
+        this.#address = new Address(host, channel);
         /** @readonly */
         this.name = name;
         /** @readonly */
-        this.presence = new Presence(host, name, ownId);
-        host.call("channel.open", { channel: name }).catch((error) => host.report(error));
-        host.handle("operation", ({ channel, author, sequence, time, edits, clock }) => {
-            if (asText(channel) !== name) return;
+        this.presence = new Presence(host, channel, ownId);
+        host.call("channel.open", { channel }).catch((error) => host.report(error));
+        host.handle("operation", (event) => {
+            if (!isAbout(channel, event)) return;
+            const { author, sequence, time, edits, clock } = event;
             for (const [stream, kind] of edits) {
                 const local = author === ownId;
                 this.emit("operation", {
@@ -113,7 +118,7 @@ export class Presence extends Watchable {
 
     /**
      * @param {HostClient} host
-     * @param {string} channel
+     * @param {ChannelName} channel
      * @param {string} ownId
      */
     constructor(host, channel, ownId) {
@@ -126,7 +131,7 @@ export class Presence extends Watchable {
             const others = Object.entries(this.value).filter(([id]) => id !== peer);
             this.publish(Object.fromEntries(status?.length ? [...others, [peer, decodeValue(status)]] : others));
         };
-        host.handle("presence", (event) => asText(event.channel) === channel && update(event.peer, event.status));
+        host.handle("presence", (event) => isAbout(channel, event) && update(event.peer, event.status));
         host.handle("leave", ({ peer }) => update(peer));
         this.markLoaded();
     }
@@ -136,6 +141,15 @@ export class Presence extends Watchable {
         const status = value === null ? new Uint8Array() : encodeValue(value);
         await this.#host.call("channel.appear", { channel: this.#channel, status });
     }
+}
+
+/**
+ * @param {ChannelName} channel
+ * @param {{ channel: string | Uint8Array, creator: string | null }} event
+ */
+function isAbout(channel, event) {
+    const [name, creator] = Array.isArray(channel) ? channel : [channel, null];
+    return asText(event.channel) === name && event.creator === creator;
 }
 
 /** @param {string | Uint8Array} name */

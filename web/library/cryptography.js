@@ -1,7 +1,6 @@
-import { randomBytes } from "./keys.js";
+import { importKeyPair, randomBytes } from "./keys.js";
 import { concatenate, toHex } from "./values.js";
 
-const NONCE_LENGTH = 12;
 const CACHED_KEY_LIMIT = 1024;
 
 /** Answers the core's requests for cryptography with WebCrypto. The answer `null` rejects the input. */
@@ -45,45 +44,40 @@ export class Cryptography {
     }
 
     /**
-     * @param {Uint8Array} data
-     * @param {Uint8Array} additionalData
+     * Returns the own X25519 public key, followed by the shared secret.
+     * @param {Uint8Array} peer An X25519 public key.
+     * @param {boolean} isEphemeral Whether to use a new key instead of this node's.
+     */
+    async agree(peer, isEphemeral) {
+        const own = isEphemeral ? await importKeyPair("X25519", randomBytes(32)) : this.#identity.agreement;
+        try {
+            const algorithm = {
+                name: "X25519",
+                public: await crypto.subtle.importKey("raw", peer, "X25519", false, []),
+            };
+            const secret = await crypto.subtle.deriveBits(algorithm, own.privateKey, 256);
+            return concatenate([own.publicKey, new Uint8Array(secret)]);
+        } catch (error) {
+            return rejection(error);
+        }
+    }
+
+    /**
+     * @param {boolean} isEncrypting
      * @param {Uint8Array} key
-     */
-    async encrypt(data, additionalData, key) {
-        const iv = randomBytes(NONCE_LENGTH);
-        return concatenate([iv, await aesGCM("encrypt", key, iv, additionalData, data)]);
-    }
-
-    /**
-     * @param {Uint8Array} data
+     * @param {Uint8Array} iv
      * @param {Uint8Array} additionalData
-     * @param {Uint8Array} key
-     */
-    decrypt(data, additionalData, key) {
-        return aesGCM(
-            "decrypt",
-            key,
-            data.subarray(0, NONCE_LENGTH),
-            additionalData,
-            data.subarray(NONCE_LENGTH),
-        ).catch(rejection);
-    }
-
-    /**
      * @param {Uint8Array} data
-     * @param {Uint8Array} additionalData
-     * @param {Uint8Array} recipient An Ed25519 key.
      */
-    async seal(data, additionalData, recipient) {
-        return (await import("./hpke.js")).seal(data, additionalData, recipient).catch(rejection);
-    }
-
-    /**
-     * @param {Uint8Array} data
-     * @param {Uint8Array} additionalData
-     */
-    async unseal(data, additionalData) {
-        return (await import("./hpke.js")).open(data, additionalData, this.#identity.agreement).catch(rejection);
+    async gcm(isEncrypting, key, iv, additionalData, data) {
+        const direction = isEncrypting ? "encrypt" : "decrypt";
+        const algorithm = { name: "AES-GCM", iv, additionalData };
+        try {
+            const imported = await crypto.subtle.importKey("raw", key, "AES-GCM", false, [direction]);
+            return new Uint8Array(await crypto.subtle[direction](algorithm, imported, data));
+        } catch (error) {
+            return rejection(error);
+        }
     }
 
     /** @param {number} count */
@@ -100,18 +94,6 @@ export class Cryptography {
         this.#publicKeys.set(name, imported);
         return imported;
     }
-}
-
-/**
- * @param {"encrypt" | "decrypt"} direction
- * @param {Uint8Array} key
- * @param {Uint8Array} iv
- * @param {Uint8Array} additionalData
- * @param {Uint8Array} data
- */
-export async function aesGCM(direction, key, iv, additionalData, data) {
-    const imported = await crypto.subtle.importKey("raw", key, "AES-GCM", false, [direction]);
-    return new Uint8Array(await crypto.subtle[direction]({ name: "AES-GCM", iv, additionalData }, imported, data));
 }
 
 /**

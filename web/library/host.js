@@ -90,7 +90,7 @@ export class Host {
         if (this.#isStopped) return store.close();
         this.#node = { core, store, cryptography: new Cryptography(store.identity, secret.privateKey) };
         const [key, stored] = [store.identity.signing.publicKey, store.records.splice(0)];
-        this.#toPage.push(["identity", key, store.slot]);
+        this.#toPage.push(["slot", store.slot]);
         this.#enqueue([
             "start",
             { link, secretKey: secret.publicKey, key, seed: randomBytes(8), stored, about, media, record },
@@ -206,7 +206,7 @@ export class Host {
      * @param {Cryptography} cryptography
      */
     #perform(output, store, cryptography) {
-        const [name, first, second, third, fourth] = output;
+        const [name, first, second, third] = output;
         switch (name) {
             case "commit":
                 this.#commit = store.commit(first, second).then(
@@ -216,14 +216,12 @@ export class Host {
                 return;
             case "sign":
             case "verify":
-            case "encrypt":
-            case "decrypt":
-            case "seal":
-            case "unseal":
+            case "agree":
+            case "gcm":
             case "random":
-                cryptography[name](second, /** @type {never} */ (third), fourth).then(
-                    (answer) => this.#enqueue(["answer", first, answer]),
-                    (error) => {
+                Reflect.apply(cryptography[name], cryptography, output.slice(2)).then(
+                    (/** @type {Uint8Array | null} */ answer) => this.#enqueue(["answer", first, answer]),
+                    (/** @type {unknown} */ error) => {
                         const problem = {
                             peer: null,
                             code: "cryptography",

@@ -9,6 +9,7 @@ export { observe } from "./observe.js";
 export { Room };
 
 /** @typedef {import("./channel.js").Channel} Channel */
+/** @typedef {import("./closed-channel.js").ClosedChannel} ClosedChannel */
 /** @typedef {import("./session.js").JoinOptions} JoinOptions */
 /** @typedef {import("./crdts.js").LogEntry} LogEntry */
 /** @typedef {import("./peer.js").Peer} Peer */

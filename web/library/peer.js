@@ -1,5 +1,4 @@
 import { toError } from "./errors.js";
-import { formatKey } from "./key-text.js";
 import { decodeValue } from "./values.js";
 
 /**
@@ -28,7 +27,7 @@ export function toPeer({ id, key, role, expiry, about, link, via, roundTrip, pro
     const { name, browser, media } = decodeValue(about) ?? {};
     return {
         id,
-        key: formatKey(key),
+        key,
         name: typeof name === "string" && name ? name : id,
         kind: role === "member" ? "node" : "tab",
         browser: typeof browser === "string" ? browser : undefined,

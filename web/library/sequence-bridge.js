@@ -17,7 +17,7 @@ export class SequenceBridge {
      */
     #mirrored;
 
-    /** @param {{ channel: string, stream: string, path: string[], type: string }} address */
+    /** @param {{ channel: import("./address.js").ChannelName, stream: string, path: string[], type: string }} address */
     constructor(address) {
         this.#address = address;
         this.#mirrored = address.type === "text" ? "" : [];

@@ -1,6 +1,5 @@
 // Shared state, the DHT, the vault and Raft.
 import { checkArgument } from "./errors.js";
-import { parseKey } from "./key-text.js";
 import { KeyValue } from "./key-value.js";
 import { checkName, decodeValue, encodeValue, fromUTF8 } from "./values.js";
 
@@ -108,7 +107,7 @@ export class Vault {
      */
     async grant(name, key, role = "reader") {
         checkArgument(role === "reader" || role === "writer", 'a role is "reader" or "writer"');
-        await this.#host.call("vault.grant", { ...object(name), key: parseKey(key), role });
+        await this.#host.call("vault.grant", { ...object(name), key: checked(key), role });
     }
 
     /**
@@ -116,7 +115,7 @@ export class Vault {
      * @param {string} key A peer's `key`.
      */
     async revoke(name, key) {
-        await this.#host.call("vault.revoke", { ...object(name), key: parseKey(key) });
+        await this.#host.call("vault.revoke", { ...object(name), key: checked(key) });
     }
 }
 
@@ -194,7 +193,7 @@ function checked(key) {
  */
 function object(name, owner) {
     checkName(name, "the name of an object");
-    return { name, owner: owner === undefined ? null : parseKey(owner) };
+    return { name, owner: owner === undefined ? null : checked(owner) };
 }
 
 /** @param {Uint8Array | null} bytes */

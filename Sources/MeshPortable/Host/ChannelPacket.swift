@@ -16,6 +16,13 @@ package enum ChannelPacket: NetworkMessage, FieldListable, WireCodable {
         }
     }
 
+    package var channel: Bytes {
+        switch self {
+        case .message(let channel, _): channel
+        case .probe(let probe): probe.channel
+        }
+    }
+
     /// The body of a link's frame.
     package var content: [UInt8] {
         switch self {

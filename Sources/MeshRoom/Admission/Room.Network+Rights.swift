@@ -51,7 +51,10 @@ extension Room.Network {
         case .entries(let items): return .entries(allowed(items))
         case .sequel(let items): return .sequel(allowed(items))
         case .here(let presence): return presence.node == peer ? message : nil
-        case .state, .checkpoint, .part, .excluded, .closed, .roster: return nil
+        case .closed(let roster, let content): return screened(content, from: peer).map { .closed(roster, $0) }
+        case .state, .checkpoint, .part, .excluded: return nil
+        // Only the creator's signature makes a change of roles count.
+        case .roster: return message
         case .digest, .summary, .symbols, .more, .want, .recall, .behind, .confirm, .confirmed, .since, .fetch:
             return message
         }

@@ -72,11 +72,21 @@ extension Room.Network {
             let (hasRoute, isAtHub) = (members[peer]?.nextHop != nil, target.isAtHub && hub.isOnline)
             if links.contains(peer) || (hasRoute ? !chosen.contains(peer) : !isAtHub) {
                 targets[peer] = nil
-            } else if target.due <= tick, links.count < settings.linkLimit {
+            } else if target.due <= tick, links.count < settings.linkLimit, mayOffer(to: peer) {
                 // Alternate between the two ways, since either may be the one that fails.
                 dial(target.key, viaPeers: hasRoute && (!isAtHub || target.failures & 1 == 1))
             }
         }
+    }
+
+    /// Whether few enough attempts have begun in the last 3 s; a browser that makes all at once finishes none in time.
+    ///
+    /// The smaller id waits for all of its attempts, since the peer may only be waiting for its own turn.
+    private func mayOffer(to peer: NodeID) -> Bool {
+        let recentCount = connections.keys.count {
+            connections[$0]?.phase != .linked && connections[$0]?.idleTicks ?? 0 < 12
+        }
+        return recentCount < (id > peer ? 3 : 1)
     }
 
     /// Schedules the next attempt after a failure, with a back-off from half a second to a minute.

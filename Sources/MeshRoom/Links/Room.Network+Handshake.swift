@@ -63,13 +63,15 @@ extension Room.Network {
         guard links.contains(peer) || links.count < settings.linkLimit, register(other) else {
             return fail(number, Room.Failure(.crowded))
         }
+        let isRedundant = members[peer]?.nextHop != nil
         if let earlier = links[peer] { close(earlier, telling: nil) }
         links[peer] = number
         connections[number]?.phase = .linked
         connections[number]?.idleTicks = 0
         members[peer]?.failure = nil
-        handleChangeOfLinks()
-        sendSummary(to: peer)
+        handleChangeOfLinks(isUrgent: !isRedundant)
+        // A peer that was reachable has the announcements, and gets the missing ones after a later summary.
+        if !isRedundant { sendSummary(to: peer) }
         releaseHeldMessages(of: number)
     }
 }

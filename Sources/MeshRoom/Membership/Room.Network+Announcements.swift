@@ -36,7 +36,8 @@ extension Room.Network {
         var sequence: UInt64 = 0
         var leader: NodeID?
         var group: UInt64 = 0
-        var isStale: Bool = false
+        /// The tick from which a new announcement is due; `nil` if the latest is up to date.
+        var dueTick: Int64?
         /// The tick of the last announcement; there is at most one in each.
         var tick: Int64 = -1
     }
@@ -72,26 +73,28 @@ extension Room.Network {
         if !expired.isEmpty { updateRoutes() }
         forget { $0.nextHop == nil && ($0.seenTick < oldest || $0.profile.pass.isExpired(at: now)) }
         announceIfDue()
-        if tick % 4 == 0, !links.isEmpty { sendSummary(to: links.keys[Int(tick / 4 % Int64(links.count))]) }
+        let period: Int64 = tick - changeTick < 16 ? 4 : 16
+        if tick % period == 0, !links.isEmpty { sendSummary(to: links.keys[Int(tick / period % Int64(links.count))]) }
     }
 
     // MARK: - This node's announcement
 
-    mutating func handleChangeOfLinks() {
-        own.isStale = true
+    /// - Parameter isUrgent: `false` for a link that makes no peer reachable, which waits a second for further ones.
+    mutating func handleChangeOfLinks(isUrgent: Bool = true) {
+        (own.dueTick, hasChanged) = (isUrgent ? tick : own.dueTick ?? tick + 4, true)
         announceIfDue()
         updateRoutes()
     }
 
     mutating func announce(leader: NodeID?, group: UInt64) {
         guard leader != own.leader || group != own.group else { return }
-        (own.leader, own.group, own.isStale) = (leader, group, true)
+        (own.leader, own.group, own.dueTick) = (leader, group, tick)
         announceIfDue()
     }
 
     private mutating func announceIfDue() {
-        guard own.isStale, own.tick < tick else { return }
-        (own.isStale, own.tick) = (false, tick)
+        guard let due = own.dueTick, due <= tick, own.tick < tick else { return }
+        (own.dueTick, own.tick) = (nil, tick)
         // Start from the clock, so that a restarted node usually supersedes its earlier announcements at once.
         own.sequence = max(own.sequence &+ 1, UInt64(clamping: now.nanoseconds / 1_000_000))
         let neighbours = links.map { Room.Neighbour(id: $0.key, isRelayed: connections[$0.value]?.isRelayed == true) }
@@ -101,7 +104,7 @@ extension Room.Network {
     }
 
     mutating func publish(_ unsigned: Room.Announcement, signature: Bytes?) {
-        guard let signature else { return own.isStale = true }
+        guard let signature else { return own.dueTick = tick }
         var announcement = unsigned
         announcement.signature = signature
         own.latest = announcement
@@ -117,12 +120,13 @@ extension Room.Network {
 
     mutating func handleAnnouncement(_ body: Bytes, from peer: NodeID) {
         guard let announcement = Room.decode(Room.Announcement.self, from: body), !jobs.isFull,
-            announcement.sequence > sequence(of: announcement.origin),
+            announcement.sequence > sequence(of: announcement.origin), !verifying.contains(announcement),
             let checks = try? verifications(of: announcement.profile.pass)
         else { return }
         let proof = Cryptography.Operation.verify(
             announcement.signedText, context: Room.Announcement.context, signature: announcement.signature,
             signer: announcement.profile.pass.holder)
+        verifying.append(announcement)
         enqueue(.accept(announcement, from: peer), checks + [proof])
     }
 
@@ -131,21 +135,36 @@ extension Room.Network {
         guard announcement.sequence > sequence(of: origin) else { return }
         if announcement.profile.pass.holder == pass.holder {
             // An earlier incarnation had a clock that was ahead.
-            (own.sequence, own.isStale) = (announcement.sequence, true)
+            (own.sequence, own.dueTick) = (announcement.sequence, tick)
             return
         }
         // While there is a link, its handshake says which incarnation is running.
         guard links.contains(origin) || register(announcement.profile),
             members[origin]?.profile.pass.holder == announcement.profile.pass.holder
         else { return }
+        let before = members[origin]?.current
+        if before?.leader != announcement.leader || before?.group != announcement.group { hasChanged = true }
         members[origin]?.announcement = announcement
-        // The neighbours of the origin and of the sender already have it, so a full mesh forwards nothing.
-        let (frame, before) = (Room.Frame(.announcement, Room.encode(announcement)), members[sender]?.current)
-        for (peer, number) in links
-        where peer != sender && peer != origin && !announcement.lists(peer) && before?.lists(peer) != true {
+        let frame = Room.Frame(.announcement, Room.encode(announcement))
+        for (peer, number) in links where peer != sender && mustPass(announcement, from: sender, to: peer) {
             transmit(frame, on: number)
         }
         updateRoutes()
+    }
+
+    /// Whether nobody else is known to send an announcement to a linked peer; summaries repair a wrong guess.
+    ///
+    /// The origin sends it to its neighbours, so a full mesh forwards nothing. Of those that are linked to the peer,
+    /// the one with the smallest id passes it on.
+    private func mustPass(_ announcement: Room.Announcement, from sender: NodeID, to peer: NodeID) -> Bool {
+        guard peer != announcement.origin, !announcement.lists(peer) else { return false }
+        func reaches(_ node: NodeID) -> Bool {
+            members[node]?.current?.lists(peer) == true && members[peer]?.current?.lists(node) == true
+        }
+        guard announcement.lists(id) else {
+            return !reaches(sender) && !announcement.neighbours.contains { reaches($0.id) }
+        }
+        return !announcement.neighbours.contains { $0.id < id && reaches($0.id) }
     }
 
     /// Sends the ids and sequence numbers of the announcements that this node has.

@@ -61,13 +61,15 @@ extension Room.Network {
             if hops[peer] == nil { outputs.append(.left(peer, members[peer]?.failure ?? Room.Failure(.noRoute))) }
             members[peer]?.nextHop = hops[peer]
             members[peer]?.seenTick = tick
+            hasChanged = true
         }
-        (hasChanged, hasNewRoutes) = (true, true)
+        (hasMinorChange, hasNewRoutes, changeTick) = (true, true, tick)
     }
 
     mutating func send(_ frame: Room.Frame, to peer: NodeID) {
         guard frame.body.count <= Room.Frame.byteLimit else { return droppedFrames += 1 }
         if let number = links[peer] { return transmit(frame, on: number) }
+        guard !frame.needsLink else { return }
         guard let member = members[peer], member.nextHop != nil, !jobs.isFull else { return droppedFrames += 1 }
         lastRouted += 1
         let routed = Room.RoutedFrame(origin: id, target: peer, number: lastRouted, frame: frame)

@@ -26,13 +26,13 @@ final class ChannelDriver {
     var rejectedSnapshots: [NodeID: Instant] = [:]
     /// Only on the creator of a closed channel; up to date after ``settle(at:into:)``.
     var unsharedSeal: UnsharedSeal?
-    /// A cache of verified signatures, because a node that is catching up may receive the same batch several times.
-    private var verified: Set<Channel.SignatureClaim> = []
+    private var signing: ChannelSigning
 
     /// Starts a machine that was restored from the storage.
     init(_ name: Bytes, _ machine: Channel.Node, _ log: ChannelStorage, _ signer: ChannelSigner, at now: ClockReading) {
         self.name = name
         self.signer = signer
+        signing = ChannelSigning(channel: name, key: signer.identity?.publicKey.bytes)
         storage = log
         driver = NodeDriver(machine, recordStore: log)
         driver.take(.restarted, at: now)
@@ -151,7 +151,7 @@ final class ChannelDriver {
         for (id, appendRequest) in pendingAppends where appendRequest.deadline <= now.elapsed {
             finish(id, .failure(.outcomeUnknown))
         }
-        if driver.machine.waitingCount == 0 || verified.count > 65_536 { verified = [] }
+        signing.trimCache(waitingCount: driver.machine.waitingCount)
         defer { changed = [] }
         return changed
     }
@@ -182,13 +182,8 @@ final class ChannelDriver {
 
     private func handle(_ output: Channel.Output, at now: ClockReading) {
         switch output {
-        case .sign(let hash):
-            driver.take(.command(.signed(hash, signer.signature(of: hash, in: name))), at: now)
-        case .judge(let ticket, let claims):
-            let results = claims.map { claim in
-                verified.contains(claim) || signer.verify(claim, in: name) && verified.insert(claim).inserted
-            }
-            driver.take(.command(.judged(ticket: ticket, results)), at: now)
+        case .sign(let hash): perform(signing.sign(hash), at: now)
+        case .judge(let ticket, let claims): perform(signing.verify(claims, ticket: ticket), at: now)
         case .applied(let batch): for operation in batch.operations { changed.insert(operation.stream) }
         case .recalled: (isReplaced, rejectedSnapshots) = (true, [:])
         case .held(let id, _, let count): finish(id, .success(count))
@@ -211,6 +206,12 @@ final class ChannelDriver {
                 "\(author) has signed two histories of channel \(name), and both are kept; "
                     + "was its folder copied or restored?")
         }
+    }
+
+    private func perform(_ work: ChannelSigning.Work, at now: ClockReading) {
+        var answer = work.answer
+        for operation in work.operations { answer = signing.finish(operation, with: signer.perform(operation)) }
+        if let answer { driver.take(.command(answer), at: now) }
     }
 
     private func finish(_ id: UInt64, _ result: Result<Int, MeshError>) {

@@ -5,7 +5,7 @@ extension Mesh.Problem.Kind {
     static let presenceRefused: Self = Self("presence-refused")
 }
 
-/// Admitting requests and envelopes to closed channels, and catching requests that omit the creator of one.
+/// Admitting requests to closed channels, and catching requests that omit the creator of one.
 extension ChannelLoop {
     /// Returns whether a request may be served now; otherwise its channel has taken it over.
     mutating func admit(_ request: ChannelHost.Request, at now: ClockReading) throws(MeshError) -> Bool {
@@ -53,16 +53,6 @@ extension ChannelLoop {
         let own = host.signer.identity?.publicKey
         let options = meant.map { $0.option(on: own) }.sorted(by: >)
         return .omittedCreator(of: name, options: options.prefix(5).joined(separator: " or "))
-    }
-
-    /// Opens a closed channel of which a peer takes this node for a member.
-    ///
-    /// The node joins it by storing the first role that the creator has signed; without one, it forgets the channel.
-    mutating func acceptInvitation(_ message: Channel.Message, to name: Bytes, at now: ClockReading) {
-        guard left[name] == nil, !peers.isPaused, listingFailure == nil, message.invites(host.configuration.node.id)
-        else { return }
-        let channel = try? channel(name, rejoins: false, at: now)
-        channel?.lastUseTime = now.elapsed - HostedChannel.checkInterval * 3
     }
 }
 

@@ -9,9 +9,7 @@ extension ChannelLoop {
             case .append(let name, _): try channel(name, rejoins: true, at: now).serve(request, at: now)
             case .inspect(let name, _): try channel(name, rejoins: false, at: now).serve(request, at: now)
             case .command(let name, let command):
-                let channel = try channel(name, rejoins: false, at: now)
-                if case .appear = command { channel.presence = command }
-                if channel.failure == nil { channel.driver?.take(.command(command), at: now) }
+                try channel(name, rejoins: false, at: now).hosting.perform(command, at: now)
             case .perform(let name, let action, let reply): try perform(action, on: name, at: now, reply)
             case .health(let name, let reply):
                 reply(.success(SharedChannel.Health(try channel(name, rejoins: false, at: now))))

@@ -8,8 +8,6 @@ struct ChannelLoop: ~Copyable {
     private static let coalescing: (channelCount: Int, resolution: Interval) = (16, .milliseconds(50))
     /// The maximum size of ``dormant``.
     private static let dormantLimit: Int = 1_024
-    /// The number of channels from which a node joins no more for its guests.
-    private static let guestChannelLimit: Int = 256
 
     /// The maximum number of channels with open files, each of which takes four descriptors.
     private static let openLimit: Int = 64
@@ -121,7 +119,7 @@ struct ChannelLoop: ~Copyable {
         peers.revoked = input.revoked ?? peers.revoked
         peers.isPaused = input.isPaused ?? peers.isPaused
         for channel in channels.values {
-            channel.updatePeers(at: now)
+            channel.hosting.updatePeers(at: now)
             markDue(channel)
         }
     }
@@ -215,39 +213,20 @@ struct ChannelLoop: ~Copyable {
 
     private mutating func receive(_ envelope: ChannelEnvelope, at now: ClockReading) {
         if MembershipRelay.isMessage(envelope.content) { return relay.receive(envelope, keys: keys) }
-        let peer = envelope.peer
-        if let probe = ChannelProbe.decoded(envelope.content) {
-            peers.answersProbes[peer] = true
-            if let channel = channels[probe.channel] ?? (probe.heads.isEmpty ? nil : revive(probe.channel, at: now)) {
-                channel.receive(probe, from: peer, at: now)
-                markDue(channel)
-            } else if probe.kind == .question {
-                let kind: ChannelProbe.Kind = listingFailure == nil ? .absent : .unavailable
-                let answer = probe.answer(kind)
-                if probe.needsProgress(before: kind) { peers.needsProgressPublished = true }
-                peers.outgoing.append(answer.envelope(to: peer))
-            }
+        guard let packet = ChannelPacket(content: envelope.content) else { return }
+        if case .probe = packet { peers.answersProbes[envelope.peer] = true }
+        if isInvitationOfGuest(packet, from: envelope.peer) { return }
+        route(packet, from: envelope.peer, at: now)
+        guard !peers.guests.isEmpty, case .message(let name, .push) = packet, let channel = channels[name] else {
             return
         }
-        guard let (name, message) = envelope.decoded() else { return }
-        if name.count > Channel.Address.nameLimit, channels[name] == nil {
-            acceptInvitation(message, to: name, at: now)
-        }
-        if channels[name] == nil, hostsForGuest(name, peer) { _ = try? channel(name, rejoins: false, at: now) }
-        if channels[name] == nil, !peers.isPaused, joinsOnContact(name) {
-            switch message {
-            case .here:
-                // Only a peer with data answers the digest of an empty replica.
-                peers.outgoing.append(ChannelEnvelope(.digest(hash: 0, ask: 0), of: name, to: peer))
-            case .digest(hash: 0, ask: _), .recall, .state: break
-            case _: _ = revive(name, at: now)
-            }
-        }
-        // Ignore envelopes for channels that this node has not joined.
-        guard let channel = channels[name] else { return }
-        channel.receive(message, from: peer, at: now)
-        markDue(channel)
-        if !peers.guests.isEmpty, case .push = message, channel.closed == nil, channel.isSyncing { bridge(envelope) }
+        if channel.closed == nil, channel.isSyncing { bridge(envelope) }
+    }
+
+    /// A node could not leave a guest's closed channel, because it takes no guest's word that the data is kept.
+    private func isInvitationOfGuest(_ packet: ChannelPacket, from peer: NodeID) -> Bool {
+        guard case .message(let name, _) = packet, name.count > Channel.Address.nameLimit else { return false }
+        return channels[name] == nil && peers.guests.contains { $0.id == peer }
     }
 
     /// Passes a push from a guest on to the members, or the reverse: its sender takes all its peers to be linked.
@@ -255,23 +234,5 @@ struct ChannelLoop: ~Copyable {
         let guests = peers.guests.map(\.id)
         let targets = guests.contains(envelope.peer) ? peers.linked : guests
         peers.outgoing += targets.shuffled().prefix(RoomHost.fanout).map { ChannelEnvelope(envelope.content, $0) }
-    }
-
-    /// Whether to join an open channel because a guest uses it, who reaches the other members only through this node.
-    private func hostsForGuest(_ name: Bytes, _ peer: NodeID) -> Bool {
-        peers.guests.contains { $0.id == peer } && !peers.isPaused && name.count <= Channel.Address.nameLimit
-            && channels.count < Self.guestChannelLimit
-    }
-
-    /// Whether to join a channel once a peer has data: the checkpoint author must be a member of its channels.
-    private func joinsOnContact(_ name: Bytes) -> Bool {
-        let configuration = host.configuration
-        return dormant.contains(name)
-            || name.count <= Channel.Address.nameLimit && left[name] == nil
-                && configuration.settings(ofChannel: name).checkpointAuthor == configuration.node.id
-    }
-
-    private mutating func revive(_ name: Bytes, at now: ClockReading) -> HostedChannel? {
-        joinsOnContact(name) ? try? channel(name, rejoins: false, at: now) : nil
     }
 }

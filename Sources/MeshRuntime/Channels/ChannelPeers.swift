@@ -29,6 +29,11 @@ final class ChannelPeers {
         (linked, linkTime) = (new, time)
     }
 
+    func send(_ answer: ChannelProbe, for question: ChannelProbe, to peer: NodeID) {
+        if question.needsProgress(before: answer.kind) { needsProgressPublished = true }
+        outgoing.append(answer.envelope(to: peer))
+    }
+
     /// Whether the node has started or gained a link so recently that more links may follow.
     func isConnecting(at now: Instant) -> Bool { now - linkTime < Self.gracePeriod }
 }

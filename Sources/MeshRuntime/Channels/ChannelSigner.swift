@@ -5,15 +5,12 @@ struct ChannelSigner: Sendable {
     /// The signing identity; `nil` for in-process nodes, which trust each other.
     let identity: Identity?
 
-    /// Signs the hash of a batch or acknowledgement for one channel.
-    func signature(of hash: Channel.BatchHash, in channel: Bytes) -> Bytes {
-        guard let identity else { return Bytes() }
-        let signature = identity.sign(ChannelSignature.message(of: hash, in: channel))
-        return ChannelSignature.encoded(signature, key: identity.publicKey.bytes)
-    }
-
-    func verify(_ claim: Channel.SignatureClaim, in channel: Bytes) -> Bool {
-        identity == nil || ChannelSignature.check(of: claim, in: channel)?.passes == true
+    /// Returns the signature, or no bytes if a verification succeeds; otherwise `nil`.
+    func perform(_ operation: ChannelSigning.Operation) -> [UInt8]? {
+        switch operation {
+        case .sign(_, let message): identity?.sign(message)
+        case .verify(_, _, _, let check): check.passes ? [] : nil
+        }
     }
 
     /// Whether this node has signed a change of a role.

@@ -9,12 +9,6 @@ extension HostedChannel {
             of: machine, hasJoined: phase != nil, hasEdits: phase == .stored && !machine.editedStreams.isEmpty)
     }
 
-    /// `nil` if the channel is open.
-    private var access: ChannelAccess? {
-        guard let roster = closed == nil ? nil : machine.roster else { return nil }
-        return ChannelAccess(roster, standing: standing, identities: peers.identities)
-    }
-
     var isCreator: Bool { closed != nil && closed?.creator == host.signer.identity?.publicKey }
 
     // MARK: - The application
@@ -25,7 +19,7 @@ extension HostedChannel {
         if awaitsRole {
             if unadmittedRequests.isEmpty, !isCreator {
                 for peer in (readers ?? []).union([closed.creator.id]) where peers.linked.contains(peer) {
-                    requestRoster(from: peer)
+                    hosting.requestRoster(from: peer)
                 }
             }
             unadmittedRequests.append((request, now.elapsed + ChannelPeers.gracePeriod))
@@ -89,9 +83,6 @@ extension HostedChannel {
         return Set(peers.identities.lazy.filter { roster.role(of: $0) != .outsider }.map(\.id))
     }
 
-    /// Whether a peer may learn that this node has the channel, and which batches.
-    func mayInform(_ peer: NodeID) -> Bool { access?.mayInform(peer) ?? true }
-
     /// The peers to which probes may be sent; `nil` means all.
     ///
     /// A returning node also asks the former members. It has no batches to reveal until it has their roster.
@@ -111,40 +102,6 @@ extension HostedChannel {
         case .restored: return own
         case .unknown, .removed: return condition == .healthy ? [] : own
         }
-    }
-
-    /// Returns the message inside that of a closed channel, or `nil` if the machine will not accept it.
-    func content(of message: Channel.Message, from peer: NodeID) -> Channel.Message? {
-        guard let access else { return message }
-        let (content, needsRoster) = access.unwrap(
-            message, from: peer, rosterHash: rosterHash, isEmpty: phase == .empty)
-        if needsRoster { requestRoster(from: peer) }
-        return content
-    }
-
-    private func requestRoster(from peer: NodeID) {
-        guard isSyncing, let request = machine.rosterRequest else { return }
-        peers.outgoing.append(ChannelEnvelope(request, of: name, to: peer))
-    }
-
-    /// Starts an exchange of rosters if a probe shows that they differ.
-    func compareRoster(of probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
-        guard isSyncing, let greeting = probe.greeting(differingFrom: rosterHash) else { return }
-        driver?.take(.receive(greeting, from: peer), at: now)
-    }
-
-    /// Reacts to a stored change of the roster, which may have withdrawn batches or this node's right to read.
-    ///
-    /// - Returns: Whether there was a change, after which the machine has messages to send.
-    func noteRoster(at now: ClockReading) -> Bool {
-        guard closed != nil, let hash = machine.roster?.hash, exchange(&rosterHash, with: hash) != hash else {
-            return false
-        }
-        for comparison in comparisons { comparison.restart(heads: machine.heads) }
-        host.watchers.notify(name, nil)
-        // A new member would otherwise seem offline until the next heartbeat.
-        driver?.take(.command(presence ?? .defaultPresence), at: now)
-        return true
     }
 }
 

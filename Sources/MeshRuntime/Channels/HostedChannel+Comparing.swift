@@ -31,7 +31,7 @@ extension HostedChannel {
     }
 
     func receive(_ probe: ChannelProbe, from peer: NodeID, at now: ClockReading) {
-        compareRoster(of: probe, from: peer, at: now)
+        hosting.compareRoster(of: probe, from: peer, at: now)
         guard probe.kind != .conflict else { return noteRejection(by: peer, at: now) }
         guard probe.kind != .question else { return questions.append((probe, peer)) }
         comparisons.first { $0.ticket == probe.ticket }?.take(probe, from: peer, under: rosterHash, at: now.elapsed)
@@ -51,19 +51,7 @@ extension HostedChannel {
     }
 
     func answerQuestions() {
-        for (question, peer) in questions {
-            // An outsider gets the same answer as from a node that does not have the channel.
-            let isInformed = mayInform(peer)
-            // A node that cannot read its roster must not deny the channel to a member.
-            let refusal: ChannelProbe.Kind = isInformed || driver == nil ? .unavailable : .absent
-            var answer = question.answer(refusal)
-            // Two members that leave at the same time must not rely on each other.
-            if isInformed, isSyncing, !isLeaving, peers.departureCount == 0 {
-                answer = question.answer(from: machine, roster: rosterHash)
-            }
-            if question.needsProgress(before: answer.kind) { peers.needsProgressPublished = true }
-            peers.outgoing.append(answer.envelope(to: peer))
-        }
+        for (question, peer) in questions { peers.send(answer(question, from: peer), for: question, to: peer) }
         questions = []
     }
 

@@ -98,7 +98,7 @@ extension HostedChannel {
                 try load(at: now)
             } else {
                 note(try storage.reopen())
-                updatePeers(at: now)
+                hosting.updatePeers(at: now)
                 if let presence { driver?.take(.command(presence), at: now) }
             }
             try commit(at: now)

@@ -82,7 +82,7 @@ extension HostedChannel {
             case .pause, .resume:
                 isPaused = action == .pause
                 peers.needsProgressPublished = true
-                updatePeers(at: now)
+                hosting.updatePeers(at: now)
             case .catchUp where isNew && needsToCatchUp:
                 return catchUp(awaitsLinks: true, at: now) { reply($0.map { .failure($0) } ?? .success(wasMember)) }
             case .catchUp: break

@@ -48,7 +48,7 @@ extension HostedChannel {
     /// It answers each with a removal, so that the role is harmless when it arrives the next time.
     func screen(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) -> Channel.Message {
         guard let closed, let kept = storage.roster else { return message }
-        if kept.isUnconfirmed, peer == closed.creator.id, content(of: message, from: peer) != nil {
+        if kept.isUnconfirmed, peer == closed.creator.id, hosting.content(of: message, from: peer) != nil {
             // The creator's next message repeats this if it fails.
             try? storage.updateRoster { $0.isUnconfirmed = false }
         }

@@ -8,8 +8,7 @@ final class HostedChannel {
     static let checkInterval: Interval = .seconds(5)
 
     let name: Bytes
-    /// `nil` if the channel is open.
-    let closed: ClosedChannelName?
+    var hostState: ChannelHostState
     let host: ChannelHost
     let peers: ChannelPeers
     let storage: ChannelStorage
@@ -18,8 +17,6 @@ final class HostedChannel {
     /// Whether the node had nothing stored when it opened the channel.
     private(set) var isNew: Bool = true
     var isPaused: Bool = false
-    /// The application's latest announcement of its presence.
-    var presence: Channel.Command?
     var lastUseTime: Instant
 
     /// The current failure of the files; the machine takes no input while it lasts.
@@ -44,14 +41,11 @@ final class HostedChannel {
     var lastSyncTimes: [NodeID: Instant] = [:]
     /// The last time a reconciliation or a download was seen to be in progress.
     var transferTime: Instant?
-    private var gate: ReconciliationGate = ReconciliationGate()
 
     /// The requests that wait until the channel has caught up, oldest first.
     var heldRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
     /// The requests that wait until this node knows its role in a closed channel.
     var unadmittedRequests: [(request: ChannelHost.Request, deadline: Instant)] = []
-    /// The hash of a closed channel's roster at the last commit.
-    var rosterHash: Channel.BatchHash?
     /// The roster under which this node's withdrawn edits were last offered to the machine.
     var restorationRoster: Channel.BatchHash?
     /// Whether a removed node has edits that may be withdrawn, as of a state of its replica.
@@ -72,7 +66,7 @@ final class HostedChannel {
 
     init(_ name: Bytes, _ host: ChannelHost, _ peers: ChannelPeers, at now: ClockReading) {
         self.name = name
-        self.closed = ClosedChannelName(qualified: name)
+        self.hostState = ChannelHostState(name)
         self.host = host
         self.peers = peers
         self.storage = ChannelStorage(name, host.configuration)
@@ -152,7 +146,6 @@ final class HostedChannel {
     }
 
     private func start(_ machine: Channel.Node, at now: ClockReading) {
-        rosterHash = machine.roster?.hash
         driver = ChannelDriver(name, machine, storage, host.signer, at: now)
         driver?.problems = host.configuration.problems
         if isCreator, phase == .stored {
@@ -160,16 +153,14 @@ final class HostedChannel {
             driver?.unsharedSeal = .find(
                 in: machine, storage, heads: Array(heads), latestOwn: storage.membership?.latestOwn)
         }
-        updatePeers(at: now)
-        driver?.take(.command(presence ?? .defaultPresence), at: now)
+        hosting.start(rosterHash: machine.roster?.hash, at: now)
     }
 
     private func makeMachine(_ stable: Channel.Stable?) -> Channel.Node {
-        var machine = Channel.Node(
-            hosting: closed, on: host.configuration.node.id, key: host.signer.identity?.publicKey,
-            settings: host.configuration.settings(ofChannel: name))
-        if let stable = storage.addingRoster(to: stable) { machine.restore(stable) }
-        return machine
+        hostState.makeMachine(
+            restoring: storage.addingRoster(to: stable), on: host.configuration.node.id,
+            key: host.signer.identity?.publicKey.bytes, settings: host.configuration.settings(ofChannel: name),
+            random: Random(seed: .random(in: 0 ... .max)))
     }
 
     /// Fails everything that waits for the channel.
@@ -196,35 +187,6 @@ final class HostedChannel {
 
     // MARK: - Running
 
-    func updatePeers(at now: ClockReading) {
-        guard failure == nil else { return }
-        // In-process nodes have no keys, and their signatures do not start with one.
-        if !peers.identities.isEmpty {
-            let author = host.configuration.checkpointKey(of: name).map { [Channel.Identity($0)] } ?? []
-            driver?.take(.command(.identify(author + peers.guests + peers.identities)), at: now)
-        }
-        let reachable = peers.linked + peers.guests.map(\.id)
-        driver?.take(.command(.reach(isSyncing ? reachable : [])), at: now)
-        driver?.take(.command(.dismiss(peers.revoked)), at: now)
-        guard let driver, gate.update(hasPeers: isSyncing && !reachable.isEmpty) else { return }
-        if ReconciliationGate.needsRound(driver.machine, linked: reachable) { driver.take(.timer(.round), at: now) }
-    }
-
-    func receive(_ message: Channel.Message, from peer: NodeID, at now: ClockReading) {
-        guard isSyncing, let driver else { return }
-        let message = screen(message, from: peer, at: now)
-        let content = content(of: message, from: peer)
-        guard gate.admits(message, content: content, from: peer, at: now.elapsed) else { return }
-        reviewConflict(with: peer, after: content)
-        switch content {
-        case .checkpoint(let header)?: note(header, from: peer, at: now)
-        case let digest? where driver.machine.isEqualDigest(digest): noteEqualDigest(of: peer, at: now)
-        case .summary?, .entries?, .symbols?, .state?, .sequel?, .part?: transferTime = now.elapsed
-        case _: break
-        }
-        driver.take(.receive(message, from: peer), at: now)
-    }
-
     /// Fires timers, stores records, collects the messages to send, and answers the requests that are ready.
     func advance(at now: ClockReading) {
         if let failure, failure.retryTime <= now.elapsed { retry(at: now) }
@@ -234,7 +196,7 @@ final class HostedChannel {
             checkFiles(at: now)
             storage.releaseIfIdle()
         }
-        for (message, peer) in gate.takeDue(at: now.elapsed) { receive(message, from: peer, at: now) }
+        hosting.releaseDelayedMessages(dueAt: now.elapsed, at: now)
         driver?.submitAppends(at: now)
         settle(at: now)
         releaseUnadmittedRequests(at: now.elapsed)
@@ -257,14 +219,14 @@ final class HostedChannel {
         try reviewWithdrawals()
         for stream in changed { host.watchers.notify(name, stream) }
         if exchange(&driver.isReplaced, with: false) { host.watchers.notifyOfReplacement(name) }
-        if noteRoster(at: now) { try commit(at: now) }
+        if hosting.noteRoster(at: now) { try commit(at: now) }
         if !isPaused && !peers.isPaused { peers.outgoing += envelopes }
     }
 
     /// The next time at which ``advance(at:)`` must be called.
     func nextDeadline(after now: Instant) -> Instant {
         if let failure { return failure.retryTime }
-        var deadline = min(checkTime, driver?.nextDeadline ?? checkTime, gate.deadline ?? checkTime)
+        var deadline = min(checkTime, driver?.nextDeadline ?? checkTime, hostState.delayDeadline ?? checkTime)
         if !comparisons.isEmpty || !heldRequests.isEmpty || !unadmittedRequests.isEmpty {
             deadline = min(deadline, now + ChannelComparison.pollInterval)
         }

@@ -7,9 +7,6 @@ package import MeshCryptography
 /// An encrypted value is the nonce, the ciphertext and the tag of AES-256-GCM. A sealed one is the encapsulated key and
 /// the ciphertext of ``HPKE``. In both, the context is the associated data.
 package struct OpenSSLCryptography: Sendable {
-    /// The `info` of HPKE.
-    package static let sealInfo: [UInt8] = Array("mesh seal 1".utf8)
-
     private let identity: Identity
     /// The X25519 form of the identity; `nil` if OpenSSL lacks the algorithm.
     private let agreementKey: X25519Key?
@@ -49,10 +46,10 @@ package struct OpenSSLCryptography: Sendable {
             guard let ephemeral = X25519Key(secret: try Self.random(count: 32)) else { throw .unavailable }
             return try HPKE.seal(
                 bytes.storage, for: try X25519Key.publicKey(fromEd25519: recipient.bytes), ephemeral: ephemeral,
-                info: Self.sealInfo, associated: context.storage)
+                info: HPKE.sealInfo, associated: context.storage)
         case .open(let bytes, let context):
             guard let agreementKey else { throw .unavailable }
-            return try HPKE.open(bytes.storage, with: agreementKey, info: Self.sealInfo, associated: context.storage)
+            return try HPKE.open(bytes.storage, with: agreementKey, info: HPKE.sealInfo, associated: context.storage)
         case .random(let count):
             return try Self.random(count: count)
         }

@@ -78,7 +78,9 @@ struct GuestTable {
         if isOfService {
             send(service: envelope.content.dropFirst(), from: id, to: peer)
         } else {
-            host?.send(Room.Frame(.custom, Bytes(envelope.content)), to: peer)
+            var frame = Room.Frame(.custom, Bytes(envelope.content))
+            frame.needsLink = ChannelEnvelope.isOfClosedChannel(envelope.content)
+            host?.send(frame, to: peer)
         }
         return nil
     }

@@ -1,5 +1,6 @@
 package import MeshCore
-import MeshCryptography
+package import MeshCryptography
+import MeshPortable
 
 // These functions are never inlined, because a tab calls them in many places and its size counts.
 
@@ -54,6 +55,10 @@ extension CBOR {
 
     @inline(never)
     package init(_ node: NodeID?) { self = node.map { .text(Bytes($0.description)) } ?? .null }
+
+    /// A key as `mesh keys` prints it.
+    @inline(never)
+    package init(_ key: PeerKey) { self = PublicKey(key.bytes).map { .text(Bytes($0.description)) } ?? .null }
 
     @inline(never)
     init(optional value: Bytes?) { self = value.map { .bytes($0) } ?? .null }
@@ -126,6 +131,16 @@ extension CBOR {
     func key() throws(Tab.Failure) -> PeerKey {
         guard let key = PeerKey(bytes: try string().storage) else {
             throw Tab.Failure("bad-argument", "a key must have 32 bytes")
+        }
+        return key
+    }
+
+    /// A key as `mesh keys` prints it, which an address may follow after an `@`.
+    @inline(never)
+    func parsedKey() throws(Tab.Failure) -> PeerKey {
+        let text = String(decoding: try string().slice.prefix { $0 != UInt8(ascii: "@") }, as: UTF8.self)
+        guard let key = PublicKey(parsing: text).flatMap({ PeerKey(bytes: $0.bytes) }) else {
+            throw Tab.Failure("bad-argument", "this is not a public key; use a peer's key, not its id")
         }
         return key
     }

@@ -6,7 +6,7 @@ extension Tab {
     enum Question: Sendable {
         case network(UInt64)
         case channels(UInt64)
-        case service(ServicePart, UInt64)
+        case service(ServicePart, UInt64, Cipher)
         case invitation(Invitation)
     }
 }
@@ -19,7 +19,7 @@ extension CBOR {
         return .item("verify", [.bytes(key), .bytes(signature), .bytes(message)])
     }
 
-    /// Returns `nil` if the operation is certain to be rejected.
+    /// Returns `nil` if the operation is certain to be rejected, or needs a ``Tab/Cipher``.
     static func request(_ operation: Cryptography.Operation, withSecret: Bool = false) -> CBOR? {
         switch operation {
         case .sign(let bytes, let context):
@@ -28,11 +28,7 @@ extension CBOR {
             verification(
                 key: Bytes(signer.bytes), signature: signature,
                 message: Bytes(Cryptography.signedBytes(bytes, context: context)))
-        case .encrypt(let bytes, let context, let key): .item("encrypt", [.bytes(bytes), .bytes(context), .bytes(key)])
-        case .decrypt(let bytes, let context, let key): .item("decrypt", [.bytes(bytes), .bytes(context), .bytes(key)])
-        case .seal(let bytes, let context, let recipient):
-            .item("seal", [.bytes(bytes), .bytes(context), .bytes(Bytes(recipient.bytes))])
-        case .open(let bytes, let context): .item("unseal", [.bytes(bytes), .bytes(context)])
+        case .encrypt, .decrypt, .seal, .open: nil
         case .random(let count): .item("random", [.integer(Int64(count))])
         }
     }

@@ -71,10 +71,13 @@ extension Tab {
         }
 
         package static var features: Room.Features { [.messages, .services] }
+        package static var hasCiphers: Bool { true }
 
         private var messaging: Messaging
         private var storage: Storage
         private var consensus: Consensus
+        /// The calls that wait until the tab has joined, and the ticks that each has left.
+        private var waiting: [(call: Call, ticks: Int64)] = []
 
         package static func isReadable(_ stable: Stable) -> Bool { stable.isReadable }
 
@@ -99,16 +102,45 @@ extension Tab {
         package mutating func step(_ input: ServiceInput, in network: Room.Network, at now: Instant) -> [ServiceEffect]
         {
             var context = ServiceContext(network: network, now: now)
-            guard case .call(let call) = input else {
+            if case .call(let call) = input {
+                // A tab that takes itself to be alone would miss values, lose writes and create a second Raft group.
+                let needsPeers = call.usesStorage || call.method == "raft.create" && consensus.group == nil
+                if needsPeers, !storage.hasJoined {
+                    waiting.append((call: call, ticks: Consensus.timeoutTicks))
+                } else {
+                    perform(call, &context)
+                }
+            } else {
                 messaging.step(input, &context)
                 storage.step(input, &context)
                 consensus.step(input, &context)
-                return context.effects
             }
+            if case .tick = input { for index in waiting.indices { waiting[index].ticks -= 1 } }
+            if !storage.hasJoined { releaseWaitingCalls(&context) }
+            return context.effects
+        }
+
+        /// Performs the waiting calls once the tab has joined; while it is offline, reads see its own replica.
+        private mutating func releaseWaitingCalls(_ context: inout ServiceContext) {
+            storage.hasJoined = context.network.hasFoundPeers && storage.knowsReplicas(in: context.network)
+            let calls = waiting
+            waiting = []
+            for entry in calls {
+                if storage.hasJoined || context.network.isOffline && entry.call.readsStorage {
+                    perform(entry.call, &context)
+                } else if entry.ticks > 0 {
+                    waiting.append(entry)
+                } else {
+                    context.emit(.error(entry.call.id, .notJoined))
+                }
+            }
+        }
+
+        private mutating func perform(_ call: Call, _ context: inout ServiceContext) {
             do throws(Failure) {
                 if call.method.hasPrefix("raft.") {
                     try consensus.perform(call, &context)
-                } else if call.method.hasPrefix("dht.") || call.method.hasPrefix("vault.") {
+                } else if call.usesStorage {
                     try storage.perform(call, &context)
                 } else {
                     try messaging.perform(call, &context)
@@ -116,12 +148,20 @@ extension Tab {
             } catch {
                 context.emit(.error(call.id, error))
             }
-            return context.effects
         }
     }
 }
 
+extension Tab.Call {
+    var usesStorage: Bool { method.hasPrefix("dht.") || method.hasPrefix("vault.") }
+    var readsStorage: Bool { method == "dht.get" || method == "vault.get" }
+}
+
 extension Tab.Failure {
+    static var notJoined: Tab.Failure {
+        Tab.Failure("unavailable", "the tab has not reached its hub, or the other peers of the room, since it joined")
+    }
+
     static var unknownMethod: Tab.Failure { Tab.Failure("unsupported", "there is no such method") }
 }
 

@@ -17,7 +17,8 @@ extension Tab {
 
         init(_ plan: Plan) {
             let id = plan.node.node
-            gossip = Gossip.Node(id: id, peers: [], settings: Gossip.Settings(), random: plan.random)
+            gossip = Gossip.Node(
+                id: id, peers: [], settings: Gossip.Settings(interval: .seconds(2)), random: plan.random)
             let settings = Broadcast.Settings(receiptTimeout: .seconds(2), maxPayloadBytes: 1 << 20)
             broadcast = Broadcast.Node(id: id, peers: [], settings: settings, random: plan.random)
         }
@@ -107,6 +108,7 @@ extension Tab {
             for effect in Tab.effects(of: &gossip, input, at: context.now) {
                 switch effect {
                 case .send(let message, to: let peer):
+                    if case .push(let entries) = message, !isWorthPushing(entries, in: context.network) { continue }
                     let frame = Self.frame(.gossip, Room.encode(message))
                     guard call != nil, case .push = message else {
                         context.effects.append(.sendWhenDurable(frame, to: peer))
@@ -123,6 +125,11 @@ extension Tab {
                 case .output(let output): Self.report(output, for: call, &context)
                 }
             }
+        }
+
+        /// A tab pushes its writes to every peer, so only those of native nodes need to be passed on.
+        private func isWorthPushing(_ entries: [Gossip.Entry], in network: Room.Network) -> Bool {
+            entries.contains { $0.version.origin == network.id || network.role(of: $0.version.origin) != .writer }
         }
 
         private static func report(_ output: Gossip.Output, for call: Int64?, _ context: inout ServiceContext) {

@@ -20,10 +20,16 @@ extension Tab {
         private var members: [KeyedNode] = []
         /// The calls that read from the vault.
         private var reads: [Int64] = []
+        /// Whether the vault knows the members; it syncs with them, which a room that never uses it is spared.
+        private var isVaultActive: Bool = false
+        /// Whether the tab has found the other replicas, or that there are none, at some time since it started.
+        var hasJoined: Bool = false
 
         init(_ plan: Plan) {
             dht = DHT.Node(plan.node, random: plan.random)
-            vault = Vault.Node(identity: plan.node, nonce: plan.random.bits(.tabNumber, 0))
+            var settings = Vault.Settings()
+            settings.syncInterval = .seconds(10)
+            vault = Vault.Node(identity: plan.node, settings: settings, nonce: plan.random.bits(.tabNumber, 0))
             if plan.isOfCluster { becomeClient() }
         }
 
@@ -32,6 +38,7 @@ extension Tab {
         mutating func step(_ input: ServiceInput, _ context: inout ServiceContext) {
             switch input {
             case .restarted:
+                isVaultActive = vault.objectCount > 0
                 stepDHT(.restarted, &context)
                 stepVault(.restarted, &context)
                 stepDHT(.command(.members([])), &context)
@@ -54,6 +61,12 @@ extension Tab {
             guard sorted.values != members else { return }
             members = sorted.values
             stepDHT(.command(.members(members)), &context)
+            if isVaultActive { stepVault(.command(.members(members)), &context) }
+        }
+
+        private mutating func activateVault(_ context: inout ServiceContext) {
+            guard !isVaultActive else { return }
+            isVaultActive = true
             stepVault(.command(.members(members)), &context)
         }
 
@@ -79,6 +92,7 @@ extension Tab {
                 guard let message = Room.decode(DHT.Message.self, from: body) else { return }
                 stepDHT(.receive(message, from: peer), &context)
             } else if let message = Room.decode(Vault.Message.self, from: body) {
+                activateVault(&context)
                 stepVault(.receive(message, from: peer), &context)
             }
         }
@@ -98,14 +112,17 @@ extension Tab {
 
         // MARK: - Calls
 
+        /// Whether the tab knows if the replicas are tabs or native nodes; a native peer soon names its cluster.
+        func knowsReplicas(in network: Room.Network) -> Bool {
+            isClient ? !members.isEmpty : !network.reachable.contains { network.role(of: $0) == .member }
+        }
+
         mutating func perform(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
             let (arguments, id) = (call.arguments, UInt64(bitPattern: call.id))
-            guard context.mayWrite || isClient && (call.method == "dht.get" || call.method == "vault.get") else {
+            guard context.mayWrite || isClient && call.readsStorage else {
                 throw Failure("forbidden", "a link that may only read can use only the DHT and vault of native nodes")
             }
-            guard !isClient || !members.isEmpty else {
-                throw Failure("unavailable", "no native node of the room has been reached yet")
-            }
+            guard !isClient || !members.isEmpty else { throw .notJoined }
             switch call.method {
             case "dht.get":
                 stepDHT(.command(.get(id: id, .named(try arguments["key"].string()), timeout: Self.timeout)), &context)
@@ -118,6 +135,7 @@ extension Tab {
             case _:
                 let request = try Self.vaultRequest(call)
                 if request.kind == .get { reads.append(call.id) }
+                activateVault(&context)
                 stepVault(.command(.request(id, request)), &context)
             }
         }
@@ -125,7 +143,7 @@ extension Tab {
         private static func vaultRequest(_ call: Call) throws(Failure) -> Vault.Request {
             let arguments = call.arguments
             var request = Vault.Request(.get, try arguments["name"].string())
-            if arguments["owner"] != .null { request.owner = try arguments["owner"].key() }
+            if arguments["owner"] != .null { request.owner = try arguments["owner"].parsedKey() }
             switch call.method {
             case "vault.get": break
             case "vault.put": (request.kind, request.value) = (.put, try arguments["value"].string())
@@ -136,7 +154,7 @@ extension Tab {
                 guard request.kind == .revoke || role == .writer || arguments["role"].isWord("reader") else {
                     throw Failure("bad-argument", "the role must be reader or writer")
                 }
-                request.grant = Vault.Grant(key: try arguments["key"].key(), role: role)
+                request.grant = Vault.Grant(key: try arguments["key"].parsedKey(), role: role)
             case _: throw .unknownMethod
             }
             switch try arguments["space"].optionalString() ?? "private" {
@@ -161,17 +179,18 @@ extension Tab {
                 case .persist(let record, _): context.persist(Room.encode(record), of: .dht)
                 case .output(.cryptography(let request)): context.effects.append(.ask(.dht, request))
                 case .output(.done(let id, let outcome)):
-                    context.effects.append(.emitWhenDurable(Self.reply(to: Int64(bitPattern: id), outcome)))
+                    context.effects.append(.emitWhenDurable(reply(to: Int64(bitPattern: id), outcome)))
                 case .output(.changed), .output(.interrupted), .output(.asked): break
                 }
             }
             for message in own { stepDHT(.receive(message, from: context.network.id), &context) }
         }
 
-        private static func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
+        private func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
             switch outcome {
             case .found(let record): .done(call, CBOR(optional: record.value))
-            case .stored, .missing, .closest, .gathered: .done(call)
+            case .missing: hasJoined ? .done(call) : .error(call, .notJoined)
+            case .stored, .closest, .gathered: .done(call)
             case .failed(.invalid(let reason)): .error(call, Failure("bad-argument", explained: reason))
             case .failed(let failure):
                 .error(
@@ -203,7 +222,9 @@ extension Tab {
             switch outcome.result {
             case .success(let success): return .done(call, isRead ? .bytes(success.value) : .null)
             case .failure(let failure):
-                guard !isRead || failure.reason != .notFound else { return .done(call) }
+                guard !isRead || failure.reason != .notFound else {
+                    return hasJoined ? .done(call) : .error(call, .notJoined)
+                }
                 return .error(call, Failure(failure.code, explained: Bytes(failure.description)))
             }
         }

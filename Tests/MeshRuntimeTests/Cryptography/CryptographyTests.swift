@@ -95,6 +95,18 @@ struct CryptographyTests {
         #expect(try X25519Key.publicKey(fromEd25519: hex(vector[1])) == X25519Key(identity)?.publicKey)
     }
 
+    @Test("The portable map from Ed25519 to X25519 agrees with OpenSSL, and refuses weak keys")
+    func portableMap() throws {
+        for _ in 0..<20 {
+            let identity = Identity()
+            let expected = try #require(X25519Key(identity)).publicKey
+            #expect(Curve25519.agreementKey(fromEd25519: identity.publicKey.bytes) == expected)
+        }
+        for key in [[1] + [UInt8](repeating: 0, count: 31), [UInt8](repeating: 0xff, count: 32), [3]] {
+            #expect(Curve25519.agreementKey(fromEd25519: key) == nil)
+        }
+    }
+
     @Test("Both providers open only unaltered ciphertexts, with the right key and context", arguments: [true, false])
     func ciphertexts(isReal: Bool) throws {
         let (one, other) = (provider(isReal: isReal, 1), provider(isReal: isReal, 2))

@@ -39,10 +39,10 @@ struct PublishedVectorTests {
             #expect(ephemeral.publicKey == hex(vector.enc) && recipient.publicKey == hex(vector.pkRm))
             let agreed = try #require(recipient.sharedSecret(with: ephemeral.publicKey))
             #expect(
-                try HPKE.sharedSecret(agreed, kemContext: hex(vector.enc + vector.pkRm)) == hex(vector.sharedSecret))
+                HPKE.sharedSecret(agreed, kemContext: hex(vector.enc + vector.pkRm)) == hex(vector.sharedSecret))
         }
         let own = try #require(vectors.first { ($0.mode, $0.kdfId, $0.aeadId) == (0, 1, 1) })
-        let schedule = try HPKE.schedule(hex(own.sharedSecret), info: hex(own.info))
+        let schedule = HPKE.schedule(hex(own.sharedSecret), info: hex(own.info))
         #expect(schedule.key == hex(own.key) && schedule.nonce == hex(own.baseNonce))
         // AES-128-GCM of our suite, and AES-256-GCM, with which the vault encrypts.
         var count = 0

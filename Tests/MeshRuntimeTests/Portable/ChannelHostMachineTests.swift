@@ -25,6 +25,21 @@ struct ChannelHostMachineTests {
         }
     }
 
+    /// Returns what a machine asks to verify after a node's edit.
+    private func claim(ofAnEditBy node: PortableNode, at receiver: Channel.Node?) -> Channel.SignatureClaim? {
+        var machine = receiver
+        var outbox = Outbox<Effect<Channel.Node>>()
+        node.append("x", to: "a")
+        for _ in 0..<5 { node.advance() }
+        for case .message(_, let message)? in node.outgoing.map({ ChannelPacket(content: $0.content) }) {
+            machine?.step(.receive(message, from: node.key.id), at: node.now.wall, into: &outbox)
+        }
+        while !outbox.isEmpty {
+            if case .output(.judge(_, let claims)) = outbox.take() { return claims.first }
+        }
+        return nil
+    }
+
     @Test(
         "Hosts converge in two channels across a crash and an offline period, and lose no durable edit",
         arguments: 1...3 as ClosedRange<UInt64>)
@@ -59,6 +74,27 @@ struct ChannelHostMachineTests {
         run(nodes, milliseconds: 1_500)
         #expect(nodes[1].entries(in: "a").isEmpty)
         #expect(nodes[1].outputs.contains { if case .channel("a", .ignored(.forged, _)) = $0 { true } else { false } })
+    }
+
+    @Test("A verdict counts only for its own claim, even under the same ticket, and only valid claims are cached")
+    func verdicts() throws {
+        let nodes = linkedNodes(3)
+        for node in nodes { node.command(.open("a")) }
+        run(nodes, milliseconds: 100)
+        let claims = try nodes[..<2].map { try #require(claim(ofAnEditBy: $0, at: nodes[2].host["a"])) }
+        func results(_ command: Channel.Command?) -> [Bool]? {
+            if case .judged(_, let results)? = command { results } else { nil }
+        }
+        var signing = ChannelSigning(channel: "a", key: nodes[2].key.bytes)
+        var earlier = signing
+        let stale = try #require(earlier.verify([claims[0]], ticket: 1).operations.first)
+        let operations = signing.verify(claims.reversed(), ticket: 1).operations
+        let answers = [(stale, true), (operations[1], true), (operations[0], false)].map {
+            results(signing.finish($0, with: $1 ? [] : nil))
+        }
+        #expect(answers == [nil, nil, [false, true]])
+        let again = (signing.verify([claims[0]], ticket: 2), signing.verify([claims[1]], ticket: 3))
+        #expect(results(again.0.answer) == [true] && again.1.operations.count == 1)
     }
 
     @Test("A failed signature and an invalid name are reported")

@@ -13,6 +13,8 @@ export async function main(link: string, field: HTMLTextAreaElement) {
     (await observe<{ count: number }>(doc.map("app"))).count = count;
     await chain(room.state).get("users").put({ ada: 36 });
     await room.media.start({ video: true, to: room.peers.map((peer) => peer.id) });
+    const plans = room.closedChannel("plans", room.key);
+    await plans.add(plans.members.value[0].key, plans.role ?? "reader");
     const [score, setScore] = useSharedState(useRoom(link).room, "score", 0);
     await setScore(score + (useValue(doc.counter("count")) ?? 0));
 

@@ -13,6 +13,17 @@ extension ChannelHostMachine {
         case invalidName(Bytes)
         /// A request to sign has failed, so the channel stores no further edit until the node restarts.
         case signingFailed(Bytes)
+        /// The roles of a closed channel have changed, which may have withdrawn the edits of a former writer.
+        case roster(Bytes, hasWithdrawnEdits: Bool)
+
+        init(_ operation: ChannelSigning.Operation, id: UInt64) {
+            switch operation {
+            case .sign(_, let message): self = .sign(id: id, message: Bytes(message))
+            case .verify(_, _, _, let check):
+                self = .verify(
+                    id: id, key: Bytes(check.key), signature: Bytes(check.signature), message: Bytes(check.message))
+            }
+        }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -21,6 +32,7 @@ extension ChannelHostMachine {
             case .channel(let name, let output): sink.tag(2, name, output)
             case .invalidName(let name): sink.tag(3, name)
             case .signingFailed(let name): sink.tag(4, name)
+            case .roster(let name, let hasWithdrawnEdits): sink.tag(5, name, hasWithdrawnEdits)
             }
         }
 
@@ -31,6 +43,7 @@ extension ChannelHostMachine {
             case .channel(let name, let output): "\(name.description): \(output.description)"
             case .invalidName(let name): "\(name.description): invalid name"
             case .signingFailed(let name): "\(name.description): signing failed"
+            case .roster(let name, _): "\(name.description): roles changed"
             }
         }
     }
