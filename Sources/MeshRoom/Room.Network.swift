@@ -42,9 +42,12 @@ extension Room {
         var changeTick: Int64 = 0
         /// The announcements that are being verified.
         var verifying: [Announcement] = []
-        /// When a hub last welcomed this node, and how many peers it had then.
+        /// When this node last connected to a hub, and how many peers that had then.
         var welcome: (tick: Int64, peerCount: Int)?
-        var hasLostHub: Bool = false
+        /// Whether that hub has counted peers, and has named none of them yet.
+        var awaitsIntroduction: Bool = false
+        /// The tick since which no hub has been reached.
+        var offlineTick: Int64?
         var hasNewRoutes: Bool = false
         /// The number of frames that had no route, or no room in a queue.
         package internal(set) var droppedFrames: Int = 0
@@ -77,15 +80,21 @@ extension Room {
         /// Returns the connection of a linked peer.
         package func connection(to peer: NodeID) -> UInt32? { links[peer] }
 
-        /// Whether the node knows who is in the room: as many as the hub has counted, or those found within 2 s.
+        /// Whether the node is with a majority of the peers that it knows of, and has had 2 s to find all of them.
+        ///
+        /// A peer that it wants a link with counts until it says goodbye, is refused, or is unknown to the hub.
         package var hasFoundPeers: Bool {
             guard let welcome else { return !hasHubs }
             let count = reachable.count { members[$0]?.current != nil }
-            return count >= welcome.peerCount || tick - welcome.tick >= 8 && (count > 0 || targets.isEmpty)
+            let missingCount = reachable.count - count + targets.keys.count { members[$0]?.nextHop == nil }
+            guard missingCount <= count, count > 0 || !awaitsIntroduction else { return false }
+            return count >= welcome.peerCount || tick - welcome.tick >= 8
         }
 
-        /// Whether the last attempt to reach a hub has failed, and there is no link.
-        package var isOffline: Bool { hasLostHub && links.isEmpty }
+        /// Whether the node has failed for 2 s to reach a hub, and knows of no peer.
+        package var isOffline: Bool {
+            tick - (offlineTick ?? tick) >= 8 && links.isEmpty && targets.isEmpty && !awaitsIntroduction
+        }
 
         /// Takes an input, and returns what must be done, in order.
         package mutating func handle(_ input: Input, at wall: Instant) -> [Output] {
@@ -152,10 +161,14 @@ extension Room {
                 switch output {
                 case .open, .write, .close, .moved: outputs.append(.hub(output))
                 case .online(_, _, let count):
-                    (welcome, hasLostHub, hasChanged) = ((tick: tick, peerCount: count), false, true)
+                    // A hub repeats its welcome with new TURN credentials, but not its introductions.
+                    if welcome == nil || offlineTick != nil {
+                        (welcome, awaitsIntroduction) = ((tick: tick, peerCount: count), count > 0)
+                    }
+                    (offlineTick, hasChanged) = (nil, true)
                     outputs.append(.hub(output))
                 case .offline:
-                    hasLostHub = true
+                    offlineTick = offlineTick ?? tick
                     outputs.append(.hub(output))
                 case .sign(let request): enqueue(.proof(request.id), [request.operation])
                 case .discovered(let key): handleIntroduction(to: key)

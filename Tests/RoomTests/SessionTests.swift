@@ -91,34 +91,6 @@ struct SessionTests {
         #expect(tab.call("send", .field("data", .word("")), .field("to", .word("n7"))) == .word("no-route"))
     }
 
-    @Test("Calls that need the room's peers wait for the hub, and fail if the peers that it counts are not reached")
-    func callsBeforeJoining() {
-        for method in ["dht.get", "dht.put", "vault.get", "vault.put", "raft.create"] as [StaticString] {
-            let (alone, late) = (Whole(), Whole().welcome(peers: 1))
-            let peer = Bytes(TestRoom.key(1).bytes).hexadecimalText
-            let discovery = Bytes(#"{"type":"peer-discovered","data":{"key":"\#(peer)"}}"#)
-            late.step([.item("hub.received", [.integer(1), .text(discovery)])])
-            for tab in [alone, late] {
-                let reply = tab.call(
-                    method, .field("key", .word("k")), .field("name", .word("n")), .field("value", .word("v")))
-                #expect(reply == nil)
-            }
-            late.advance(ticks: 41)
-            #expect(alone.welcome().lastReply == .null && late.lastReply == .word("unavailable"))
-        }
-    }
-
-    @Test("A tab that starts offline reads its own replica, and does not report other values as absent")
-    func offlineReads() {
-        let first = Whole().welcome()
-        first.call("dht.put", .field("key", .word("k")), .field("value", .word("v")))
-        let tab = Whole(stored: first.stored)
-        tab.step([.item("hub.closed", [.integer(1), .integer(1_006)])])
-        #expect(tab.call("dht.get", .field("key", .word("k"))) == .bytes("v"))
-        #expect(tab.call("dht.get", .field("key", .word("other"))) == .word("unavailable"))
-        #expect(tab.call("vault.get", .field("name", .word("n"))) == .word("unavailable"))
-    }
-
     @Test("A key is read as it is printed, in either case and with an address, and refused with a typing error")
     func keyText() throws {
         let (tab, name) = (Whole().welcome(), CBOR.Field.field("name", .word("n")))

@@ -35,12 +35,22 @@ final class TestHost<Services: TabServices> {
     /// Lets the hub welcome the tab, and count its peers.
     @discardableResult
     func welcome(peers: Int = 0) -> TestHost {
-        let texts = [
-            #"{"type":"connected","data":{"challenge":"\#(String(repeating: "0", count: 32))"}}"#,
-            #"{"type":"welcome","data":{"peers":\#(peers)}}"#,
-        ]
-        for text in texts { step([.item("hub.received", [.integer(1), .text(Bytes(text))])]) }
+        receive("connected", "challenge", #""\#(String(repeating: "0", count: 32))""#)
+        receive("welcome", "peers", "\(peers)")
         return self
+    }
+
+    /// Lets the hub name a peer, which then answers no offer.
+    func introduce(_ key: PeerKey) { receive("peer-discovered", "key", #""\#(Bytes(key.bytes).hexadecimalText)""#) }
+
+    func reportAbsence(of key: PeerKey) { receive("unreachable", "peerId", #""\#(PeerAddress(key).text)""#) }
+
+    func closeHub() { step([.item("hub.closed", [socket, .integer(1_006)])]) }
+
+    private var socket: CBOR { items.last { $0[at: 0].isWord("hub.open") }?[at: 1] ?? .null }
+
+    private func receive(_ type: String, _ field: String, _ value: String) {
+        step([.item("hub.received", [socket, .text(Bytes(#"{"type":"\#(type)","data":{"\#(field)":\#(value)}}"#))])])
     }
 
     /// The result or the code of the error with which a call has last ended.

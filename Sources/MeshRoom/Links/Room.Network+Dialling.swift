@@ -25,6 +25,7 @@ extension Room.Network {
 
     mutating func handleIntroduction(to key: PeerKey) {
         guard key.id.word0 != 0 else { return }
+        awaitsIntroduction = false
         // The peer has just come online, so its earlier failures say little.
         targets[Room.id(of: key)] = nil
         want(key)
@@ -33,7 +34,7 @@ extension Room.Network {
 
     /// Handles a signal that the hub could not deliver.
     mutating func handleAbsence(of peer: NodeID) {
-        targets[peer]?.isAtHub = false
+        if hub.isOnline { targets[peer]?.isAtHub = false }
         guard let number = attempt(with: peer), connections[number]?.viaPeers == false else { return }
         close(number, telling: nil)
     }
@@ -70,9 +71,9 @@ extension Room.Network {
         }
         for (peer, target) in targets where attempt(with: peer) == nil {
             let (hasRoute, isAtHub) = (members[peer]?.nextHop != nil, target.isAtHub && hub.isOnline)
-            if links.contains(peer) || (hasRoute ? !chosen.contains(peer) : !isAtHub) {
+            if links.contains(peer) || (hasRoute ? !chosen.contains(peer) : !target.isAtHub || !hasHubs) {
                 targets[peer] = nil
-            } else if target.due <= tick, links.count < settings.linkLimit, mayOffer(to: peer) {
+            } else if hasRoute || isAtHub, target.due <= tick, links.count < settings.linkLimit, mayOffer(to: peer) {
                 // Alternate between the two ways, since either may be the one that fails.
                 dial(target.key, viaPeers: hasRoute && (!isAtHub || target.failures & 1 == 1))
             }

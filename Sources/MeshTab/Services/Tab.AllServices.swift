@@ -76,7 +76,7 @@ extension Tab {
         private var messaging: Messaging
         private var storage: Storage
         private var consensus: Consensus
-        /// The calls that wait until the tab has joined, and the ticks that each has left.
+        /// The calls that wait until the tab has reached its peers, and the ticks that each has left.
         private var waiting: [(call: Call, ticks: Int64)] = []
 
         package static func isReadable(_ stable: Stable) -> Bool { stable.isReadable }
@@ -105,7 +105,7 @@ extension Tab {
             if case .call(let call) = input {
                 // A tab that takes itself to be alone would miss values, lose writes and create a second Raft group.
                 let needsPeers = call.usesStorage || call.method == "raft.create" && consensus.group == nil
-                if needsPeers, !storage.hasJoined {
+                if needsPeers {
                     waiting.append((call: call, ticks: Consensus.timeoutTicks))
                 } else {
                     perform(call, &context)
@@ -116,17 +116,17 @@ extension Tab {
                 consensus.step(input, &context)
             }
             if case .tick = input { for index in waiting.indices { waiting[index].ticks -= 1 } }
-            if !storage.hasJoined { releaseWaitingCalls(&context) }
+            if !waiting.isEmpty { releaseWaitingCalls(&context) }
             return context.effects
         }
 
-        /// Performs the waiting calls once the tab has joined; while it is offline, reads see its own replica.
+        /// Performs the waiting calls once the tab has reached its peers; while it is offline, reads see its own replica.
         private mutating func releaseWaitingCalls(_ context: inout ServiceContext) {
-            storage.hasJoined = context.network.hasFoundPeers && storage.knowsReplicas(in: context.network)
+            storage.updateReplicas(&context)
             let calls = waiting
             waiting = []
             for entry in calls {
-                if storage.hasJoined || context.network.isOffline && entry.call.readsStorage {
+                if storage.hasReplicas || context.network.isOffline && entry.call.readsStorage {
                     perform(entry.call, &context)
                 } else if entry.ticks > 0 {
                     waiting.append(entry)
@@ -159,7 +159,7 @@ extension Tab.Call {
 
 extension Tab.Failure {
     static var notJoined: Tab.Failure {
-        Tab.Failure("unavailable", "the tab has not reached its hub, or the other peers of the room, since it joined")
+        Tab.Failure("unavailable", "the tab has not reached its hub, or most of the other peers of the room")
     }
 
     static var unknownMethod: Tab.Failure { Tab.Failure("unsupported", "there is no such method") }

@@ -22,8 +22,10 @@ extension Tab {
         private var reads: [Int64] = []
         /// Whether the vault knows the members; it syncs with them, which a room that never uses it is spared.
         private var isVaultActive: Bool = false
-        /// Whether the tab has found the other replicas, or that there are none, at some time since it started.
-        var hasJoined: Bool = false
+        /// The reads that began while the tab was offline; they can find a value, but prove nothing else.
+        private var offlineReads: [Int64] = []
+        /// Whether the tab has found the other replicas, or that there are none.
+        private(set) var hasReplicas: Bool = false
 
         init(_ plan: Plan) {
             dht = DHT.Node(plan.node, random: plan.random)
@@ -47,12 +49,22 @@ extension Tab {
             case .timer(.vault, let code): stepVault(.timer(Self.vaultTimers[Int(code)]), &context)
             case .answer(.dht, let answer): stepDHT(.command(.cryptography(answer)), &context)
             case .answer(.vault, let answer): stepVault(.command(.answer(answer)), &context)
-            case .peers:
-                guard !isClient, context.mayWrite else { return }
-                update(members: context.peers(with: .services).filter { $0.role >= .writer }.map { $0.key }, &context)
+            case .peers: updateReplicas(&context)
+            case .tick: if !hasReplicas { updateReplicas(&context) }
             case .frame(let frame, let peer): if peer != context.network.id { receive(frame, from: peer, &context) }
-            case .tick, .timer, .persisted, .call, .answer: break
+            case .timer, .persisted, .call, .answer: break
             }
+        }
+
+        /// Makes the present tabs the replicas; a tab that is cut off drops none, so that it is no majority by itself.
+        mutating func updateReplicas(_ context: inout ServiceContext) {
+            guard !isClient else { return hasReplicas = !members.isEmpty }
+            // A native peer soon names its cluster.
+            let network = context.network
+            hasReplicas = network.hasFoundPeers && !network.reachable.contains { network.role(of: $0) == .member }
+            guard context.mayWrite else { return }
+            let present = context.peers(with: .services).filter { $0.role >= .writer }.map { $0.key }
+            update(members: hasReplicas ? present : present + members.map { $0.key }, &context)
         }
 
         private mutating func update(members keys: [PeerKey], _ context: inout ServiceContext) {
@@ -112,17 +124,13 @@ extension Tab {
 
         // MARK: - Calls
 
-        /// Whether the tab knows if the replicas are tabs or native nodes; a native peer soon names its cluster.
-        func knowsReplicas(in network: Room.Network) -> Bool {
-            isClient ? !members.isEmpty : !network.reachable.contains { network.role(of: $0) == .member }
-        }
-
         mutating func perform(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
             let (arguments, id) = (call.arguments, UInt64(bitPattern: call.id))
             guard context.mayWrite || isClient && call.readsStorage else {
                 throw Failure("forbidden", "a link that may only read can use only the DHT and vault of native nodes")
             }
             guard !isClient || !members.isEmpty else { throw .notJoined }
+            if !hasReplicas { offlineReads.append(call.id) }
             switch call.method {
             case "dht.get":
                 stepDHT(.command(.get(id: id, .named(try arguments["key"].string()), timeout: Self.timeout)), &context)
@@ -186,10 +194,17 @@ extension Tab {
             for message in own { stepDHT(.receive(message, from: context.network.id), &context) }
         }
 
-        private func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
-            switch outcome {
-            case .found(let record): .done(call, CBOR(optional: record.value))
-            case .missing: hasJoined ? .done(call) : .error(call, .notJoined)
+        private mutating func endOfflineRead(_ call: Int64) -> Bool {
+            defer { offlineReads.removeAll { $0 == call } }
+            return offlineReads.contains(call)
+        }
+
+        private mutating func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
+            let isOffline = endOfflineRead(call)
+            return switch outcome {
+            case .found(let record):
+                isOffline && record.value == nil ? .error(call, .notJoined) : .done(call, CBOR(optional: record.value))
+            case .missing: isOffline ? .error(call, .notJoined) : .done(call)
             case .stored, .closest, .gathered: .done(call)
             case .failed(.invalid(let reason)): .error(call, Failure("bad-argument", explained: reason))
             case .failed(let failure):
@@ -217,14 +232,13 @@ extension Tab {
         }
 
         private mutating func reply(to call: Int64, _ outcome: Vault.Outcome) -> CBOR {
-            let isRead = reads.contains(call)
+            let (isRead, isOffline) = (reads.contains(call), endOfflineRead(call))
             reads.removeAll { $0 == call }
             switch outcome.result {
             case .success(let success): return .done(call, isRead ? .bytes(success.value) : .null)
             case .failure(let failure):
-                guard !isRead || failure.reason != .notFound else {
-                    return hasJoined ? .done(call) : .error(call, .notJoined)
-                }
+                guard !isOffline else { return .error(call, .notJoined) }
+                guard !isRead || failure.reason != .notFound else { return .done(call) }
                 return .error(call, Failure(failure.code, explained: Bytes(failure.description)))
             }
         }
