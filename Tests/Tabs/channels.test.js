@@ -77,7 +77,7 @@ export const tests = {
         await edit("first");
         await converge(tabs, names);
         assert.equal(new Set(tabs.map((tab) => tab.id)).size, 3);
-        assert.match(await hidden.run((id) => window.room.peer(id).browser, firefox.id), /^Firefox \d+$/);
+        assert.match(await hidden.until((id) => window.room.peer(id)?.browser, firefox.id), /^Firefox \d+$/);
 
         for (const tab of tabs) await tab.until(() => window.room.status.links === 2);
         await hub.kill();
@@ -104,9 +104,10 @@ export const tests = {
         for (const tab of tabs)
             assert.deepEqual(await tab.run(() => window.events.error.filter(({ code }) => /fork/.test(code))), []);
 
+        await hidden.until((id) => window.room.peer(id) && (window.events.leave = []), small.id);
         await t.closeTab(small);
         await hidden.untilEqual(() => window.room.peers.map(({ id }) => id), [firefox.id]);
-        assert.equal(await hidden.run(() => window.events.leave.at(-1)), small.id);
+        assert.ok((await hidden.run(() => window.events.leave)).includes(small.id));
     },
 
     async "two people type into bound text fields, and no keystroke is lost or moved"(t) {

@@ -10,7 +10,7 @@ function read() {
     return [window.plans.role ?? "none", ...window.notes.value.map(({ value }) => value)];
 }
 
-export const tests = {
+export const longTests = {
     async "only members get a closed channel, and a removal withdraws the edits that the creator has not seen"(t) {
         const { link } = await t.hub();
         const [creator, writer] = await t.linkedTabs(["chromium", "chromium"], link, { entry: "mesh-room/channels" });

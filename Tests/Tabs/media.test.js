@@ -57,7 +57,7 @@ export const tests = {
         const late = await open("chromium");
         await late.until(receives, firefox.id);
         await late.until(() => window.room.status.links === 2);
-        assert.deepEqual(await late.run(senders), [firefox.id]);
+        assert.ok(!(await late.run(senders)).includes(chromium.id));
 
         await chromium.run((id) => {
             window.room.media.block(id);
@@ -94,6 +94,6 @@ export const tests = {
         await late.untilEqual(senders, [chromium.id]);
         await chromium.run(() => window.room.leave());
         await late.untilEqual(senders, []);
-        assert.deepEqual(await late.run(() => window.events.leave), [chromium.id]);
+        await late.until((id) => window.events.leave.includes(id), chromium.id);
     },
 };

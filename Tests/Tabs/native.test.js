@@ -60,8 +60,8 @@ export const tests = {
         await until(() =>
             writer.run(() => window.room.send("from a guest")).then(() => /from a guest/.test(events.output)),
         );
-        await mesh("send", "b", "from a node");
-        for (const tab of tabs) await tab.until(() => window.events.message.some(([data]) => data === "from a node"));
+        const hasMessage = () => window.events.message.some(([data]) => data === "from a node");
+        for (const tab of tabs) await until(() => mesh("send", "b", "from a node").then(() => tab.run(hasMessage)));
 
         await mesh.retry("propose", "b", "put", "lock", "free");
         await eventually(writer, () => window.room.raft.compareAndSwap("lock", "free", "taken"));

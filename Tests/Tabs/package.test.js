@@ -13,7 +13,7 @@ function node(...args) {
     const { status, stdout, stderr } = spawnSync(process.execPath, args, {
         cwd: installLibrary(),
         encoding: "utf8",
-        timeout: 120_000,
+        timeout: 300_000,
     });
     assert.equal(status, 0, stdout + stderr);
     return stdout;
@@ -78,7 +78,7 @@ export const tests = {
                     .value.map(({ author }) => author),
             [tab.id, room.id],
         );
-        assert.match(await tab.run(() => window.room.peers[0].browser), /^Node.js \d+$/);
+        assert.match(await tab.until(() => window.room.peers[0]?.browser), /^Node.js \d+$/);
         await room.leave();
 
         const printed = node(

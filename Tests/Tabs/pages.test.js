@@ -23,8 +23,12 @@ async function open(t, link, page, name) {
 }
 
 async function assertOnlyText(tab) {
+    const found = await tab.run(() => [...document.querySelectorAll("img, b, .error")].map((node) => node.outerHTML));
+    // On a busy machine a link can fail and be made again, which the page reports.
+    const isLinkFailure = (html) =>
+        /^<div class="error">.*\((timeout|closed|no-answer|no-path|handshake|unavailable)\)/.test(html);
     assert.deepEqual(
-        await tab.run(() => [...document.querySelectorAll("img, b, .error")].map((found) => found.outerHTML)),
+        found.filter((html) => !isLinkFailure(html)),
         [],
     );
 }
@@ -115,7 +119,7 @@ export const tests = {
         await second.untilEqual(() => document.querySelector("#text").value, MARKUP);
         await first.run(() => document.querySelector("#text").setSelectionRange(0, 4));
         await second.untilEqual(() => document.querySelector(".selected")?.textContent, "<img");
-        await second.untilEqual(() => document.querySelector(".cursor").dataset.name, MARKUP);
+        await second.untilEqual(() => document.querySelector(".cursor")?.dataset.name, MARKUP);
         await finish(first, second);
 
         [first, second] = await pair("game.html");

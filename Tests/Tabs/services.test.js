@@ -52,7 +52,7 @@ export const tests = {
         );
         await first.run(() => window.room.state.assign({ score: 1, ["__proto__"]: { polluted: true } }));
         await third.untilEqual(() => window.scores, ["none", 1]);
-        await second.until(() => window.room.state.has("score"));
+        await second.until(() => window.room.state.keys().length === 2);
         await second.run(() => window.room.state.delete("score"));
         await third.untilEqual(
             () => [window.scores, window.room.state.keys(), !window.room.state.value.polluted],
@@ -71,12 +71,12 @@ export const tests = {
         await eventually(first, (key) => window.room.vault.grant("diary", key), reader);
         assert.equal(await eventually(second, read, owner), "secret");
         for (const wrong of [reader.slice(1), second.id])
-            await assert.rejects(first.run(read, wrong), { code: "bad-argument" });
+            await assert.rejects(eventually(first, read, wrong), { code: "bad-argument" });
         await eventually(first, (key) => window.room.vault.revoke("diary", key), reader);
         await eventually(first, () => window.room.vault.put("diary", "another secret"));
         await assert.rejects(eventually(second, read, owner), { code: "forbidden" });
 
-        await first.run(() => window.room.raft.create());
+        await eventually(first, () => window.room.raft.create());
         await eventually(second, () => window.room.raft.set("lock", "free"));
         const swaps = await Promise.all(
             tabs.map((tab) => eventually(tab, () => window.room.raft.compareAndSwap("lock", "free", window.room.id))),
@@ -90,6 +90,7 @@ export const tests = {
         await second.load();
         assert.equal(await second.enter(), id);
         assert.deepEqual(await second.run(() => window.room.state.keys()), ["__proto__"]);
+        for (const tab of tabs) await tab.until(() => window.room.status.links === 2);
         await eventually(first, (key) => window.room.vault.grant("diary", key), reader);
         assert.equal(await eventually(second, read, owner), "another secret");
     },
@@ -97,12 +98,16 @@ export const tests = {
     async "a tab that has just joined finds the values, and the Raft group, of the others"(t) {
         const { link } = await t.hub();
         const [first, late] = [await t.tab("chromium", link), await t.page("chromium")];
-        await first.run(() => Promise.all([window.room.dht.put("key", "old"), window.room.raft.create()]));
-        const found = await late.run(async (link) => {
-            await window.enter(link, {});
-            const { dht, raft } = window.room;
-            return (await Promise.all([dht.get("key"), dht.put("new", "kept"), raft.create()]))[0];
-        }, link);
+        await eventually(first, () => Promise.all([window.room.dht.put("key", "old"), window.room.raft.create()]));
+        const found = await eventually(
+            late,
+            async (link) => {
+                if (!window.room) await window.enter(link, {});
+                const { dht, raft } = window.room;
+                return (await Promise.all([dht.get("key"), dht.put("new", "kept"), raft.create()]))[0];
+            },
+            link,
+        );
         assert.equal(found, "old");
         assert.equal(await eventually(first, () => window.room.dht.get("new")), "kept");
         await late.untilEqual(() => window.room.raft.leader, first.id);

@@ -48,7 +48,7 @@ class LifecycleTests(NoTCPTest):
         self.mesh("pause", "b")
         self.eventually(lambda: self.transports("a") == [])
         self.mesh("resume", "b")
-        self.mesh("propose", "b", "put", "colour", "blue")
+        self.retry("propose", "b", "put", "colour", "blue")
 
     def test_nodes_return_to_tcp_when_it_works(self):
         _, link = self.hub()
@@ -58,4 +58,4 @@ class LifecycleTests(NoTCPTest):
         self.eventually(lambda: self.transports("a") == self.transports("b") == ["webrtc"])
         self.allow_tcp()
         self.eventually(lambda: self.transports("a") == self.transports("b") == ["tcp"])
-        self.mesh("propose", "b", "put", "colour", "blue")
+        self.retry("propose", "b", "put", "colour", "blue")

@@ -1,9 +1,11 @@
 """Real nodes and hubs in a temporary folder."""
 
+import contextlib
 import json
 import pathlib
 import subprocess
 import tempfile
+import time
 import unittest
 
 from processes import TIMEOUT, Process, program, until
@@ -28,6 +30,15 @@ class NodeTest(unittest.TestCase):
         if status is not None:
             self.assertEqual(result.returncode, status, f"mesh {' '.join(words)[:200]}: {result.stdout}{self.logs()}")
         return result.stdout.strip()
+
+    def retry(self, *words, **options):
+        """Repeats a command that fails while the nodes have no leader, and returns its output."""
+        deadline = time.monotonic() + TIMEOUT
+        while time.monotonic() < deadline:
+            with contextlib.suppress(AssertionError):
+                return self.mesh(*words, **options)
+            time.sleep(0.2)
+        return self.mesh(*words, **options)
 
     def logs(self):
         return "".join(f"\n{name}: {line}" for name, node in self.nodes.items() for line in node.lines[-25:])

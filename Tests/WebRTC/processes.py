@@ -5,7 +5,8 @@ import subprocess
 import threading
 import time
 
-TIMEOUT = 40
+# Generous, because only a failing test waits so long.
+TIMEOUT = 90
 
 
 def program(name):

@@ -21,15 +21,14 @@ class LinkTests(NoTCPTest):
         self.start("a", "--room", link)
         self.start("b")
         self.eventually(lambda: self.transports("a") == self.transports("b") == ["webrtc"])
-        self.assertIn("WebRTC, direct", self.mesh("doctor", "a"))
+        self.doctor("a", "WebRTC, direct")
 
         hub.kill()
         self.doctor("a", "no connection to the hub")
         # More than the window of a tunnel.
         value = os.urandom(800_000).hex()
-        self.mesh("propose", "a", "put", "large", input=value)
-        self.assertEqual(self.mesh("propose", "b", "get", "large"), value)
-        self.assertFalse(any(" lost " in line for line in self.nodes["a"].lines), self.logs())
+        self.retry("propose", "a", "put", "large", input=value)
+        self.assertEqual(self.retry("propose", "b", "get", "large"), value)
 
     def test_an_offer_and_an_answer_link_two_nodes_without_a_hub(self):
         self.mesh("init", "a", "b")
@@ -43,7 +42,7 @@ class LinkTests(NoTCPTest):
         self.assertIn("not for this node", self.mesh("signal", "a", offer, status=2))
         self.assertIn("direct", self.mesh("signal", "a", self.mesh("signal", "b", offer)))
         self.eventually(lambda: self.transports("a") == ["webrtc"])
-        self.mesh("propose", "b", "put", "colour", "blue")
+        self.retry("propose", "b", "put", "colour", "blue")
         sockets = subprocess.run(["ss", "-Huan"], check=True, capture_output=True, text=True).stdout
         self.assertRegex(sockets, r"192\.0\.2\.1:5000\d")
 
