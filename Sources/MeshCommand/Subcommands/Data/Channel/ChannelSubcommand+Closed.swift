@@ -58,7 +58,9 @@ extension ChannelSubcommand {
                             + "and gets nothing until it is upgraded")
                 }
                 if isChanged, !trusted.contains(key) {
-                    Terminal.error("mesh: warning: \(key.id) is not a trusted peer, and gets nothing until it is one")
+                    Terminal.error(
+                        "mesh: warning: \(key.id) is not a trusted peer; a node gets the channel once it is trusted, "
+                            + "and a tab while it is in this node's room")
                 }
             } else if !isChanged {
                 status = failure("\(key.id) is not a member, so nothing was removed")

@@ -38,7 +38,9 @@ extension VaultSubcommand {
         warnIfDropped(try request.send("POST", target, [], &client))
         if !request.isJSON { Terminal.print("\(key.id) is a \(role)") }
         if try !ChannelResolver.trustedKeys(&client).contains(key) {
-            Terminal.error("mesh: warning: \(key.id) is not a trusted peer, and reads nothing until it is one")
+            Terminal.error(
+                "mesh: warning: \(key.id) is not a trusted peer; a node reads the object once it is trusted, "
+                    + "and a tab while it is in this cluster's room")
         }
         return .success
     }
