@@ -91,6 +91,15 @@ export const tests = {
         assert.deepEqual(found, [["ada"], true, {}, { title: "first" }]);
     },
 
+    async "a tab that leaves and reloads keeps its id, although an earlier database is free"(t) {
+        const { link } = await t.hub();
+        const [first, second] = [await t.tab("chromium", link), await t.tab("chromium", link)];
+        const id = second.id;
+        for (const tab of [first, second]) await tab.run(() => window.room.leave());
+        await second.load();
+        assert.equal(await second.enter(), id);
+    },
+
     async "the hooks render a room in React's strict mode, and leave it on unmounting"(t) {
         const { link } = await t.hub();
         const [other, page] = [await t.tab("chromium", link, { name: "<b>Ada</b>" }), await t.page("chromium")];

@@ -1,5 +1,6 @@
 import { MeshError, messageOf } from "./errors.js";
 import { checkOptions, startSession } from "./session.js";
+import { RELEASED } from "./store.js";
 
 /** The key in `sessionStorage` under which a page leaves its slots to the next page of its tab. */
 const SLOTS_KEY = "mesh.slots";
@@ -90,7 +91,7 @@ function followPage({ host, connections }) {
     const { signal } = following;
     /** @type {string | undefined} */
     let slot;
-    // The slot is noted only while no page holds it, because a duplicated tab gets a copy of `sessionStorage`.
+    // The slot is noted only while this page does not hold it, because a duplicated tab gets a copy of `sessionStorage`.
     const resume = () => {
         const room = slot?.replace(/\d+$/, "");
         if (room) editSlots((slots) => slots.filter((other) => !other.startsWith(room)));
@@ -99,7 +100,10 @@ function followPage({ host, connections }) {
         slot = taken;
         resume();
     });
-    host.handle("stopped", () => following.abort());
+    host.handle("stopped", () => {
+        following.abort();
+        editSlots((slots) => (slot ? [...slots, `${slot}${RELEASED}`] : slots));
+    });
     addEventListener("online", () => host.post(["retry"]), { signal });
     addEventListener("pageshow", resume, { signal });
     addEventListener(

@@ -1,12 +1,13 @@
 // Each open tab holds one slot: a Web Lock and the database of the same name. Two tabs with one key would equivocate.
 import { deriveIdentity, randomBytes } from "./keys.js";
+import { RELEASED } from "./store.js";
 
 /** How many milliseconds a reloaded tab waits for its former page to release the slot. */
 const HANDOVER_TIMEOUT = 10_000;
 
 /**
  * @param {string} room
- * @param {string[]} formerSlots The slots that this tab held before it was reloaded.
+ * @param {string[]} formerSlots The slots that this tab held before it was reloaded or left the room.
  * @returns {Promise<import("./store.js").Store>}
  */
 export async function openIndexedDBStore(room, formerSlots) {
@@ -82,7 +83,10 @@ export async function prepareStorage() {
  */
 async function takeSlot(prefix, formerSlots) {
     const former = formerSlots.find((slot) => slot.startsWith(prefix));
-    let taken = former && (await lock(former, { signal: /** @type {any} */ (AbortSignal).timeout(HANDOVER_TIMEOUT) }));
+    const options = former?.endsWith(RELEASED)
+        ? { ifAvailable: true }
+        : { signal: /** @type {any} */ (AbortSignal).timeout(HANDOVER_TIMEOUT) };
+    let taken = former && (await lock(former.replace(RELEASED, ""), options));
     for (let number = 0; !taken; number++) taken = await lock(prefix + number, { ifAvailable: true });
     return taken;
 }

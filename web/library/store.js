@@ -1,6 +1,9 @@
 import { MeshError, messageOf } from "./errors.js";
 import { deriveIdentity, randomBytes } from "./keys.js";
 
+/** Follows the name of a former slot that the tab has released itself, so that there is no handover to wait for. */
+export const RELEASED = ":released";
+
 /**
  * A node's key and records. They are kept together, so that a node that loses one returns as a new node.
  * @typedef {object} Store
