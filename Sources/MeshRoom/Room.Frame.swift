@@ -27,7 +27,7 @@ extension Room {
             case dht, vault, raft
             /// Bytes of the TLS link between two native nodes.
             case tunnel
-            /// The keys of a cluster's members, which a native node sends to its guests.
+            /// The keys of a cluster's members, which a native node sends to its guests; from a tab, its replica set.
             case members
             /// A message of a cluster's DHT or vault: the member's id in 8 bytes, the service's tag, and the message.
             case service

@@ -46,8 +46,7 @@ extension Room {
         var welcome: (tick: Int64, peerCount: Int)?
         /// Whether that hub has counted peers, and has named none of them yet.
         var awaitsIntroduction: Bool = false
-        /// The tick since which no hub has been reached.
-        var offlineTick: Int64?
+        var hasLostHub: Bool = false
         var hasNewRoutes: Bool = false
         /// The number of frames that had no route, or no room in a queue.
         package internal(set) var droppedFrames: Int = 0
@@ -89,11 +88,6 @@ extension Room {
             let missingCount = reachable.count - count + targets.keys.count { members[$0]?.nextHop == nil }
             guard missingCount <= count, count > 0 || !awaitsIntroduction else { return false }
             return count >= welcome.peerCount || tick - welcome.tick >= 8
-        }
-
-        /// Whether the node has failed for 2 s to reach a hub, and knows of no peer.
-        package var isOffline: Bool {
-            tick - (offlineTick ?? tick) >= 8 && links.isEmpty && targets.isEmpty && !awaitsIntroduction
         }
 
         /// Takes an input, and returns what must be done, in order.
@@ -162,13 +156,13 @@ extension Room {
                 case .open, .write, .close, .moved: outputs.append(.hub(output))
                 case .online(_, _, let count):
                     // A hub repeats its welcome with new TURN credentials, but not its introductions.
-                    if welcome == nil || offlineTick != nil {
+                    if welcome == nil || hasLostHub {
                         (welcome, awaitsIntroduction) = ((tick: tick, peerCount: count), count > 0)
                     }
-                    (offlineTick, hasChanged) = (nil, true)
+                    (hasLostHub, hasChanged) = (false, true)
                     outputs.append(.hub(output))
                 case .offline:
-                    offlineTick = offlineTick ?? tick
+                    hasLostHub = true
                     outputs.append(.hub(output))
                 case .sign(let request): enqueue(.proof(request.id), [request.operation])
                 case .discovered(let key): handleIntroduction(to: key)

@@ -85,8 +85,8 @@ extension SimulatedTab {
     struct Application: Sendable {
         /// What to do when a call is done.
         enum Continuation: Sendable {
-            /// Repeats the creation of the Raft group if the tab had not joined in time.
-            case create
+            /// Repeats the creation of the Raft group or of the replica set if the tab had not joined in time.
+            case create(StaticString)
             case watch(Bytes)
             case report(Token)
             case grant(Token, to: NodeID)
@@ -115,6 +115,12 @@ extension SimulatedTab {
         application.calls[application.lastCall] = next
         inputs.append(
             .command(.item(.item("call", [.integer(application.lastCall), .word(method), .object(arguments)]))))
+    }
+
+    /// The replicas are the first three writers, so that larger rooms have clients too.
+    private mutating func create(_ method: StaticString) {
+        let writers = nodes.filter { settings.standing(of: $0, among: nodes) == .writer }.prefix(3)
+        call(method, [.field("keys", .list(writers.map { CBOR(settings.key(of: $0)) }))], then: .create(method))
     }
 
     mutating func perform(_ command: Command, at now: Instant) {
@@ -189,13 +195,12 @@ extension SimulatedTab {
                 ]
                 call("channel.watch", place + [.field("type", .text(type))], then: .watch(type))
             }
-            if id == NodeID(2) || settings.defect == .everyTabCreatesRaft { call("raft.create", [], then: .create) }
+            if id == NodeID(2) || settings.defect == .everyTabCreatesRaft { create("raft.create") }
+            if id == NodeID(2) { create("storage.create") }
         case "value": if case .watch(let type)? = application.calls[number] { show(value, of: type) }
         case "done": if let next = application.calls[number] { finish(number, next, value) }
         case "error":
-            if case .create? = application.calls[number], value.isWord("unavailable") {
-                call("raft.create", [], then: .create)
-            }
+            if case .create(let method)? = application.calls[number], value.isWord("unavailable") { create(method) }
             guard case .reply(let request)? = application.calls.removeValue(forKey: number),
                 !value.isWord("outcome-unknown")
             else { return }

@@ -81,6 +81,7 @@ struct SessionTests {
         let (key, name, value): (CBOR.Field, CBOR.Field, CBOR.Field) = (
             .field("key", .word("k")), .field("name", .word("n")), .field("value", .word("v"))
         )
+        #expect(tab.call("storage.create") == .list([CBOR(TestRoom.key(0))]))
         #expect(tab.call("dht.put", key, value) == .null && tab.call("vault.put", name, value) == .null)
         #expect(tab.call("raft.create") == .null && tab.call("raft.swap", key, value) == .flag(true))
         #expect(tab.call("raft.swap", key, value) == .flag(false))
@@ -95,6 +96,7 @@ struct SessionTests {
     func keyText() throws {
         let (tab, name) = (Whole().welcome(), CBOR.Field.field("name", .word("n")))
         let own = try #require(tab.items.first { $0[at: 0].isWord("ready") }?[at: 1]["key"].content)
+        tab.call("storage.create")
         #expect(own.count == 56 && tab.call("vault.put", name, .field("value", .word("v"))) == .null)
         let typed = Bytes(String(decoding: own.slice, as: UTF8.self).uppercased() + "@127.0.0.1:7000")
         #expect(tab.call("vault.get", name, .field("owner", .text(typed))) == .bytes("v"))
@@ -169,6 +171,7 @@ struct SessionTests {
         let tab = Whole()
         tab.edit("append", .word("needle"))
         tab.welcome().call("recording")
+        tab.call("storage.create")
         tab.call("vault.put", .field("name", .word("n")), .field("value", .word("v")))
         let bytes = try #require(tab.call("recording")?.content)
         var count = 0

@@ -53,8 +53,8 @@ final class TestHost<Services: TabServices> {
         step([.item("hub.received", [socket, .text(Bytes(#"{"type":"\#(type)","data":{"\#(field)":\#(value)}}"#))])])
     }
 
-    /// The result or the code of the error with which a call has last ended.
-    var lastReply: CBOR? { items.last { $0[at: 0].isWord("done") || $0[at: 0].isWord("error") }?[at: 2] }
+    /// The result or the code of the error of each call that has ended.
+    var replies: [CBOR] { items.filter { $0[at: 0].isWord("done") || $0[at: 0].isWord("error") }.map { $0[at: 2] } }
 
     func advance(ticks: Int) {
         for _ in 0..<ticks {

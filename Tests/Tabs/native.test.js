@@ -29,6 +29,7 @@ async function startCluster(t, link) {
         mesh.start("node", "run", ...args, "--segment", "65536"),
     );
     for (const node of nodes) await node.prints(/ runs in /);
+    mesh.kill = () => Promise.all(nodes.map((node) => node.kill()));
     return mesh;
 }
 
@@ -129,5 +130,29 @@ export const tests = {
         reconnect();
         await t.hub(hub.port);
         await converge();
+    },
+};
+
+export const longTests = {
+    async "the stores of tabs and of a cluster stay separate, say so, and no tab changes between them"(t) {
+        const { link } = await t.hub();
+        const create = () => Promise.all([window.room.storage.create(), window.room.raft.create()]);
+        const conflicts = () =>
+            [...new Set(window.events.error.map(({ code }) => code))].filter((code) => /conflict/.test(code)).sort();
+        const write = () =>
+            Promise.all([() => window.room.dht.put("key", 1), () => window.room.raft.set("key", 1)].map(window.codeOf));
+        const [early, late] = [await t.tab("chromium", link), await t.page("firefox")];
+        await eventually(early, create);
+        const mesh = await startCluster(t, link);
+        await early.untilEqual(conflicts, ["raft-conflict", "storage-conflict"]);
+        await early.run(() => window.room.leave());
+
+        await late.run((link) => window.enter(link, {}), link);
+        await late.untilEqual(write, ["no error", "no error"]);
+        await mesh.kill();
+        await late.run((link) => window.room.leave().then(() => window.enter(link, {})), link);
+        await early.enter();
+        await late.untilEqual(conflicts, ["raft-conflict", "storage-conflict"]);
+        assert.deepEqual(await late.run(write), ["unavailable", "unavailable"]);
     },
 };

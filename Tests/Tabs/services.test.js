@@ -59,12 +59,14 @@ export const tests = {
             [["none", 1, "none"], ["__proto__"], true],
         );
 
+        // The third tab is a client of the other two.
+        const [owner, reader] = await Promise.all([first, second].map((tab) => tab.run(() => window.room.key)));
+        assert.deepEqual(await eventually(first, (key) => window.room.storage.create([key]), reader), [owner, reader]);
         await eventually(first, () => window.room.dht.put("key", [1], { ttl: 3_600_000 }));
         assert.deepEqual(await eventually(second, () => window.room.dht.get("key")), [1]);
         await eventually(second, () => window.room.dht.delete("key"));
         assert.equal(await eventually(third, () => window.room.dht.get("key")), undefined);
 
-        const [owner, reader] = await Promise.all([first, second].map((tab) => tab.run(() => window.room.key)));
         const read = (owner) => window.room.vault.get("diary", { owner });
         await eventually(first, () => window.room.vault.put("diary", "secret"));
         await assert.rejects(eventually(second, read, owner), { code: "forbidden" });
@@ -98,13 +100,16 @@ export const tests = {
     async "a tab that has just joined finds the values, and the Raft group, of the others"(t) {
         const { link } = await t.hub();
         const [first, late] = [await t.tab("chromium", link), await t.page("chromium")];
-        await eventually(first, () => Promise.all([window.room.dht.put("key", "old"), window.room.raft.create()]));
+        await eventually(first, () => Promise.all([window.room.storage.create(), window.room.raft.create()]));
+        await eventually(first, () => window.room.dht.put("key", "old"));
         const found = await eventually(
             late,
             async (link) => {
                 if (!window.room) await window.enter(link, {});
-                const { dht, raft } = window.room;
-                return (await Promise.all([dht.get("key"), dht.put("new", "kept"), raft.create()]))[0];
+                const { dht, raft, storage } = window.room;
+                return (
+                    await Promise.all([dht.get("key"), dht.put("new", "kept"), storage.create(), raft.create()])
+                )[0];
             },
             link,
         );
@@ -117,5 +122,33 @@ export const tests = {
 };
 
 export const longTests = {
+    async "a minority of the replicas refuses a revocation, a write and a read, and a majority keeps them"(t) {
+        const tabs = await t.linkedTabs(Array(4).fill("chromium"), (await t.hub()).link);
+        const [owner, second, third, client] = tabs;
+        const keys = await Promise.all(tabs.map((tab) => tab.run(() => window.room.key)));
+        const read = (owner) => window.room.vault.get("diary", { owner });
+        await eventually(owner, (keys) => window.room.storage.create(keys), keys.slice(1, 3));
+        await eventually(owner, () => window.room.vault.put("diary", "secret"));
+        await eventually(owner, (key) => window.room.vault.grant("diary", key), keys[3]);
+        assert.equal(await eventually(client, read, keys[0]), "secret");
+
+        for (const tab of [second, third]) await tab.run(() => window.room.leave());
+        const codes = await owner.run((key) => {
+            const { dht, vault } = window.room;
+            const calls = [() => vault.revoke("diary", key), () => vault.get("none"), () => dht.get("none")];
+            return Promise.all([...calls, () => dht.put("key", "lone")].map(window.codeOf));
+        }, keys[3]);
+        for (const code of codes) assert.match(code, /^(unavailable|outcome-unknown)$/);
+
+        await second.enter();
+        await eventually(owner, () => window.room.dht.put("key", "last"));
+        await third.enter();
+        await eventually(owner, (key) => window.room.vault.revoke("diary", key), keys[3]);
+        await eventually(owner, () => window.room.vault.put("diary", "later"));
+        await owner.run(() => window.room.leave());
+        assert.equal(await eventually(client, () => window.room.dht.get("key")), "last");
+        await assert.rejects(eventually(client, read, keys[0]), { code: "forbidden" });
+    },
+
     "fifteen tabs deliver every broadcast exactly once": (t) => deliverToAll(t, 15),
 };

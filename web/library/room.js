@@ -2,7 +2,7 @@ import { ChannelRoom } from "./channel-room.js";
 import { IncomingStreams } from "./incoming-streams.js";
 import { Media } from "./media.js";
 import { Topic } from "./messages.js";
-import { DHT, Raft, SharedState, Vault } from "./services.js";
+import { DHT, Raft, SharedState, Storage, Vault } from "./services.js";
 
 /** A room with peers, channels, messages, shared state, the DHT, the vault, Raft and media. */
 export class Room extends ChannelRoom {
@@ -18,6 +18,8 @@ export class Room extends ChannelRoom {
         this.#host = host;
         /** @readonly */
         this.state = new SharedState(host);
+        /** @readonly */
+        this.storage = new Storage(host);
         /** @readonly */
         this.dht = new DHT(host);
         /** @readonly */

@@ -28,7 +28,27 @@ export class SharedState extends KeyValue {
     }
 }
 
-/** Stores each value on the nodes whose ids are closest to its key. Every call needs a majority of them. */
+/** Where a room without native nodes keeps its DHT and its vault. */
+export class Storage {
+    #host;
+
+    /** @param {HostClient} host */
+    constructor(host) {
+        this.#host = host;
+    }
+
+    /**
+     * Makes this tab and up to four others the replicas for good, unless the room has some. Exactly one tab must call it.
+     * @param {readonly string[]} keys The `key` of each other replica.
+     * @returns {Promise<string[]>} The keys of the room's replicas.
+     */
+    async create(keys = []) {
+        checkArgument(Array.isArray(keys), "create() takes an array of keys, such as [peer.key]");
+        return this.#host.call("storage.create", { keys: keys.map(checked) });
+    }
+}
+
+/** Stores each value on several replicas. Every call needs a majority of them. */
 export class DHT {
     #host;
 

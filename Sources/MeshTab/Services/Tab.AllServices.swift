@@ -34,6 +34,7 @@ extension Tab {
             var vault: Vault.Stable = Vault.Stable()
             var raft: Raft.Stable = Raft.Stable()
             var group: Consensus.Group?
+            var replicas: ReplicaSet?
             var isReadable: Bool = true
 
             package init() {}
@@ -42,9 +43,10 @@ extension Tab {
                 func tagged<Record: WireCodable>(_ part: ServicePart, _ records: [Record]) -> [Bytes] {
                     records.map { Bytes([part.rawValue] + Room.encode($0).slice) }
                 }
-                let replicas = tagged(.dht, dht.records) + tagged(.vault, vault.records)
+                let set = replicas.map { tagged(.replicas, [$0]) } ?? []
+                let storage = set + tagged(.dht, dht.records) + tagged(.vault, vault.records)
                 let consensus = group.map { tagged(.group, [$0]) + tagged(.raft, raft.records) } ?? []
-                return tagged(.gossip, gossip.records) + replicas + consensus
+                return tagged(.gossip, gossip.records) + storage + consensus
             }
 
             package mutating func apply(_ record: consuming Bytes) {
@@ -64,6 +66,9 @@ extension Tab {
                 case .group:
                     group = Room.decode(Consensus.Group.self, from: body)
                     isKnown = group != nil
+                case .replicas:
+                    replicas = Room.decode(ReplicaSet.self, from: body)
+                    isKnown = replicas != nil
                 case .broadcast, nil: isKnown = false
                 }
                 if !isKnown { isReadable = false }
@@ -76,8 +81,8 @@ extension Tab {
         private var messaging: Messaging
         private var storage: Storage
         private var consensus: Consensus
-        /// The calls that wait until the tab has reached its peers, and the ticks that each has left.
-        private var waiting: [(call: Call, ticks: Int64)] = []
+        /// The calls that wait until the tab has reached its peers, and the tick at which each fails.
+        private var waiting: [(call: Call, deadline: Int64)] = []
 
         package static func isReadable(_ stable: Stable) -> Bool { stable.isReadable }
 
@@ -96,6 +101,7 @@ extension Tab {
             messaging.gossip.restore(stable.gossip)
             storage.dht.restore(stable.dht)
             storage.vault.restore(stable.vault)
+            if let replicas = stable.replicas { storage.replicas.restore(replicas) }
             if let group = stable.group { consensus.adopt(group, restoring: stable.raft) }
         }
 
@@ -103,37 +109,39 @@ extension Tab {
         {
             var context = ServiceContext(network: network, now: now)
             if case .call(let call) = input {
-                // A tab that takes itself to be alone would miss values, lose writes and create a second Raft group.
-                let needsPeers = call.usesStorage || call.method == "raft.create" && consensus.group == nil
-                if needsPeers {
-                    waiting.append((call: call, ticks: Consensus.timeoutTicks))
-                } else {
-                    perform(call, &context)
-                }
+                waiting.append((call: call, deadline: consensus.tick + Consensus.timeoutTicks))
             } else {
                 messaging.step(input, &context)
                 storage.step(input, &context)
                 consensus.step(input, &context)
             }
-            if case .tick = input { for index in waiting.indices { waiting[index].ticks -= 1 } }
             if !waiting.isEmpty { releaseWaitingCalls(&context) }
             return context.effects
         }
 
-        /// Performs the waiting calls once the tab has reached its peers; while it is offline, reads see its own replica.
         private mutating func releaseWaitingCalls(_ context: inout ServiceContext) {
-            storage.updateReplicas(&context)
             let calls = waiting
             waiting = []
             for entry in calls {
-                if storage.hasReplicas || context.network.isOffline && entry.call.readsStorage {
+                if isReady(for: entry.call, context) {
                     perform(entry.call, &context)
-                } else if entry.ticks > 0 {
+                } else if consensus.tick < entry.deadline {
                     waiting.append(entry)
                 } else {
-                    context.emit(.error(entry.call.id, .notJoined))
+                    let isUncreated =
+                        entry.call.usesStorage && storage.replicas.set == nil && storage.replicas.isSettled(context)
+                    context.emit(.error(entry.call.id, isUncreated ? .noReplicas : .notJoined))
                 }
             }
+            storage.replicas.ask(isWaiting: waiting.contains { $0.call.usesStorage }, at: consensus.tick, &context)
+        }
+
+        /// A tab that wrongly took itself to be alone would create a second replica set or Raft group.
+        private func isReady(for call: Call, _ context: ServiceContext) -> Bool {
+            guard context.mayWrite || call.readsStorage else { return true }
+            if call.method == "raft.create" { return consensus.group != nil || context.network.hasFoundPeers }
+            if call.method == "storage.create" { return storage.replicas.isSettled(context) }
+            return !call.usesStorage || storage.knowsReplicas
         }
 
         private mutating func perform(_ call: Call, _ context: inout ServiceContext) {
@@ -153,13 +161,17 @@ extension Tab {
 }
 
 extension Tab.Call {
-    var usesStorage: Bool { method.hasPrefix("dht.") || method.hasPrefix("vault.") }
+    var usesStorage: Bool { method.hasPrefix("dht.") || method.hasPrefix("vault.") || method == "storage.create" }
     var readsStorage: Bool { method == "dht.get" || method == "vault.get" }
 }
 
 extension Tab.Failure {
     static var notJoined: Tab.Failure {
-        Tab.Failure("unavailable", "the tab has not reached its hub, or most of the other peers of the room")
+        Tab.Failure("unavailable", "the tab has not reached its hub, or the peers that the call needs")
+    }
+
+    static var noReplicas: Tab.Failure {
+        Tab.Failure("no-replicas", "no native node is present, and no present tab knows of a call of storage.create()")
     }
 
     static var unknownMethod: Tab.Failure { Tab.Failure("unsupported", "there is no such method") }

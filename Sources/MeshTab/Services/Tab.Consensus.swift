@@ -9,6 +9,7 @@ extension Tab {
     struct Consensus: Sendable {
         /// A Raft group among tabs.
         struct Group: FieldListable, WireCodable {
+            /// 0 in the record which says that the tab has met native nodes first.
             let id: UInt64
             /// Whether this tab created it, as its only voter.
             let isFounder: Bool
@@ -25,7 +26,8 @@ extension Tab {
 
         let id: NodeID
         let random: Random
-        let isOfCluster: Bool
+        /// Whether the tab's store is that of native nodes; it then joins no group of tabs, even while they are away.
+        private(set) var isOfCluster: Bool
         private(set) var group: Group?
         private(set) var raft: Raft.Node?
         private var store: KeyValueStore = KeyValueStore()
@@ -52,6 +54,7 @@ extension Tab {
         }
 
         mutating func adopt(_ group: Group, restoring stable: Raft.Stable?) {
+            guard group.id != 0 else { return isOfCluster = true }
             var settings = Raft.Settings()
             // Tabs are slowed down and paused far more often than servers.
             (settings.electionTimeoutMin, settings.electionTimeoutMax) = (.seconds(1), .seconds(2))
@@ -99,11 +102,14 @@ extension Tab {
         }
 
         private mutating func updateGroup(_ context: inout ServiceContext) {
-            for peer in candidates(context) where !isOfCluster {
-                if group == nil { join(Group(id: peer.group, isFounder: false), &context) }
-                guard peer.group != group?.id, !strangers.contains(peer.id) else { continue }
+            let natives = context.peers(with: .store).filter { $0.role == .member }
+            for peer in candidates(context) + natives {
+                let other = peer.role == .member ? 0 : peer.group
+                if group == nil, !isOfCluster { join(Group(id: other, isFounder: false), &context) }
+                guard other != group?.id ?? 0, !strangers.contains(peer.id) else { continue }
                 strangers.append(peer.id)
-                let failure = Failure("raft-conflict", "two tabs have each created a Raft group; they stay separate")
+                let failure = Failure(
+                    "raft-conflict", "the peer has another Raft group than this tab; they stay separate")
                 context.emit(failure.problem(with: peer.id))
             }
             reportLeader(&context)

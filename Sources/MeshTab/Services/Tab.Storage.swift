@@ -7,8 +7,8 @@ import MeshVault
 extension Tab {
     /// The DHT and the vault.
     ///
-    /// Their replicas are the tabs that are present and may write. In a room of native nodes they are the members of
-    /// that cluster instead, and the tab is a client that reaches them through any native peer.
+    /// Their replicas are a fixed set of tabs, or the members of a cluster. Any other tab is a client, which reaches
+    /// a cluster through any native peer.
     struct Storage: Sendable {
         private static var dhtTimers: [DHT.Timer] { [.tick, .refresh, .republish, .expiry, .renewal, .watchExpiry] }
         private static var vaultTimers: [Vault.Timer] { [.retry, .queue, .sync] }
@@ -16,26 +16,25 @@ extension Tab {
 
         var dht: DHT.Node
         var vault: Vault.Node
-        private var isClient: Bool = false
-        private var members: [KeyedNode] = []
+        var replicas: ReplicaAgreement
+        /// The id of a replica set that this tab would create.
+        private let newSetID: UInt64
+        /// The replicas other than this tab; `nil` while they are unknown.
+        private var members: [KeyedNode]?
         /// The calls that read from the vault.
         private var reads: [Int64] = []
         /// Whether the vault knows the members; it syncs with them, which a room that never uses it is spared.
         private var isVaultActive: Bool = false
-        /// The reads that began while the tab was offline; they can find a value, but prove nothing else.
-        private var offlineReads: [Int64] = []
-        /// Whether the tab has found the other replicas, or that there are none.
-        private(set) var hasReplicas: Bool = false
 
         init(_ plan: Plan) {
             dht = DHT.Node(plan.node, random: plan.random)
             var settings = Vault.Settings()
             settings.syncInterval = .seconds(10)
             vault = Vault.Node(identity: plan.node, settings: settings, nonce: plan.random.bits(.tabNumber, 0))
-            if plan.isOfCluster { becomeClient() }
+            (replicas, newSetID) = (ReplicaAgreement(plan), plan.random.bits(.tabNumber, 2) | 1)
         }
 
-        private mutating func becomeClient() { (isClient, dht.isClient, vault.isClient) = (true, true, true) }
+        var knowsReplicas: Bool { members != nil }
 
         mutating func step(_ input: ServiceInput, _ context: inout ServiceContext) {
             switch input {
@@ -43,56 +42,53 @@ extension Tab {
                 isVaultActive = vault.objectCount > 0
                 stepDHT(.restarted, &context)
                 stepVault(.restarted, &context)
-                stepDHT(.command(.members([])), &context)
-                stepVault(.command(.members([])), &context)
+                useReplicaSet(&context)
             case .timer(.dht, let code): stepDHT(.timer(Self.dhtTimers[Int(code)]), &context)
             case .timer(.vault, let code): stepVault(.timer(Self.vaultTimers[Int(code)]), &context)
             case .answer(.dht, let answer): stepDHT(.command(.cryptography(answer)), &context)
             case .answer(.vault, let answer): stepVault(.command(.answer(answer)), &context)
-            case .peers: updateReplicas(&context)
-            case .tick: if !hasReplicas { updateReplicas(&context) }
+            case .peers(let new): replicas.greet(new, &context)
             case .frame(let frame, let peer): if peer != context.network.id { receive(frame, from: peer, &context) }
-            case .timer, .persisted, .call, .answer: break
+            case .tick, .timer, .persisted, .call, .answer: break
             }
         }
 
-        /// Makes the present tabs the replicas; a tab that is cut off drops none, so that it is no majority by itself.
-        mutating func updateReplicas(_ context: inout ServiceContext) {
-            guard !isClient else { return hasReplicas = !members.isEmpty }
-            // A native peer soon names its cluster.
-            let network = context.network
-            hasReplicas = network.hasFoundPeers && !network.reachable.contains { network.role(of: $0) == .member }
-            guard context.mayWrite else { return }
-            let present = context.peers(with: .services).filter { $0.role >= .writer }.map { $0.key }
-            update(members: hasReplicas ? present : present + members.map { $0.key }, &context)
+        private mutating func useReplicaSet(_ context: inout ServiceContext) {
+            if members == nil, let keys = replicas.set?.keys, !keys.isEmpty { update(members: keys, &context) }
         }
 
         private mutating func update(members keys: [PeerKey], _ context: inout ServiceContext) {
             var sorted = SortedMap<NodeID, KeyedNode>()
             for key in keys where key.id.word0 != 0 { sorted[Room.id(of: key)] = KeyedNode(Room.id(of: key), key: key) }
-            guard sorted.values != members else { return }
-            members = sorted.values
-            stepDHT(.command(.members(members)), &context)
-            if isVaultActive { stepVault(.command(.members(members)), &context) }
+            let isClient = sorted.removeValue(forKey: context.network.id) == nil
+            guard sorted.values != members, !isClient || !sorted.isEmpty else { return }
+            (members, dht.isClient, vault.isClient) = (sorted.values, isClient, isClient)
+            stepDHT(.command(.members(sorted.values)), &context)
+            if isVaultActive { stepVault(.command(.members(sorted.values)), &context) }
         }
 
         private mutating func activateVault(_ context: inout ServiceContext) {
             guard !isVaultActive else { return }
             isVaultActive = true
-            stepVault(.command(.members(members)), &context)
+            stepVault(.command(.members(members ?? [])), &context)
         }
 
         private mutating func receive(_ frame: Room.Frame, from peer: NodeID, _ context: inout ServiceContext) {
             var reader = WireReader(frame.body)
             if frame.kind == .dht || frame.kind == .vault {
-                guard !isClient, context.mayWrite, context.network.mayWrite(peer) else { return }
-                deliver(frame.body, isForDHT: frame.kind == .dht, from: peer, &context)
+                guard let set = replicas.set, set != .cluster, (try? reader.fixed64()) == set.id,
+                    context.mayWrite, context.network.mayWrite(peer)
+                else { return }
+                deliver(reader.rest(), isForDHT: frame.kind == .dht, from: peer, &context)
             } else if frame.kind == .members, context.network.role(of: peer) == .member {
                 var keys: [PeerKey] = []
                 while let key = try? PeerKey(from: &reader) { keys.append(key) }
-                becomeClient()
-                update(members: keys, &context)
-            } else if frame.kind == .service, isClient, context.network.role(of: peer) == .member {
+                replicas.adopt(.cluster, from: peer, &context)
+                if replicas.set == .cluster { update(members: keys, &context) }
+            } else if frame.kind == .members {
+                replicas.receive(frame.body, from: peer, &context)
+                useReplicaSet(&context)
+            } else if frame.kind == .service, replicas.set == .cluster, context.network.role(of: peer) == .member {
                 guard let sender = try? reader.fixed64(), sender != 0, let tag = try? reader.byte() else { return }
                 deliver(reader.rest(), isForDHT: tag == UInt8(ascii: "D"), from: NodeID(sender), &context)
             }
@@ -110,12 +106,14 @@ extension Tab {
         }
 
         private func send(_ body: Bytes, isForDHT: Bool, to peer: NodeID, _ context: inout ServiceContext) {
-            guard isClient else {
-                return context.effects.append(.sendWhenDurable(Room.Frame(isForDHT ? .dht : .vault, body), to: peer))
+            var writer = WireWriter()
+            if let set = replicas.set, set != .cluster {
+                writer.fixed64(set.id)
+                let frame = Room.Frame(isForDHT ? .dht : .vault, Bytes(writer.take() + body.slice))
+                return context.effects.append(.sendWhenDurable(frame, to: peer))
             }
             let gateways = context.network.peers.filter { $0.role == .member }.map { $0.id }
             guard let gateway = gateways.contains(peer) ? peer : gateways.first else { return }
-            var writer = WireWriter()
             writer.fixed64(peer.rawValue)
             writer.byte(isForDHT ? UInt8(ascii: "D") : UInt8(ascii: "V"))
             context.effects.append(
@@ -126,12 +124,13 @@ extension Tab {
 
         mutating func perform(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
             let (arguments, id) = (call.arguments, UInt64(bitPattern: call.id))
-            guard context.mayWrite || isClient && call.readsStorage else {
+            guard context.mayWrite || replicas.set == .cluster && call.readsStorage else {
                 throw Failure("forbidden", "a link that may only read can use only the DHT and vault of native nodes")
             }
-            guard !isClient || !members.isEmpty else { throw .notJoined }
-            if !hasReplicas { offlineReads.append(call.id) }
             switch call.method {
+            case "storage.create":
+                try replicas.create(call, id: newSetID, &context)
+                useReplicaSet(&context)
             case "dht.get":
                 stepDHT(.command(.get(id: id, .named(try arguments["key"].string()), timeout: Self.timeout)), &context)
             case "dht.put":
@@ -194,18 +193,10 @@ extension Tab {
             for message in own { stepDHT(.receive(message, from: context.network.id), &context) }
         }
 
-        private mutating func endOfflineRead(_ call: Int64) -> Bool {
-            defer { offlineReads.removeAll { $0 == call } }
-            return offlineReads.contains(call)
-        }
-
-        private mutating func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
-            let isOffline = endOfflineRead(call)
-            return switch outcome {
-            case .found(let record):
-                isOffline && record.value == nil ? .error(call, .notJoined) : .done(call, CBOR(optional: record.value))
-            case .missing: isOffline ? .error(call, .notJoined) : .done(call)
-            case .stored, .closest, .gathered: .done(call)
+        private func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
+            switch outcome {
+            case .found(let record): .done(call, CBOR(optional: record.value))
+            case .missing, .stored, .closest, .gathered: .done(call)
             case .failed(.invalid(let reason)): .error(call, Failure("bad-argument", explained: reason))
             case .failed(let failure):
                 .error(
@@ -232,12 +223,11 @@ extension Tab {
         }
 
         private mutating func reply(to call: Int64, _ outcome: Vault.Outcome) -> CBOR {
-            let (isRead, isOffline) = (reads.contains(call), endOfflineRead(call))
+            let isRead = reads.contains(call)
             reads.removeAll { $0 == call }
             switch outcome.result {
             case .success(let success): return .done(call, isRead ? .bytes(success.value) : .null)
             case .failure(let failure):
-                guard !isOffline else { return .error(call, .notJoined) }
                 guard !isRead || failure.reason != .notFound else { return .done(call) }
                 return .error(call, Failure(failure.code, explained: Bytes(failure.description)))
             }

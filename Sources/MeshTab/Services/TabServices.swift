@@ -26,6 +26,8 @@ extension Tab {
         case broadcast, gossip, dht, vault, raft
         /// The record of the Raft group that the tab has joined.
         case group
+        /// The record of the replicas of the DHT and the vault.
+        case replicas
     }
 
     package enum ServiceInput: Sendable {

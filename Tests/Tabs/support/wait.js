@@ -35,7 +35,8 @@ export function eventually(tab, script, ...args) {
             tab.run(script, ...args).then(
                 (value) => ({ value }),
                 (error) => {
-                    if (!["unavailable", "outcome-unknown", "no-raft-group"].includes(error.code)) throw error;
+                    if (!["unavailable", "outcome-unknown", "no-raft-group", "no-replicas"].includes(error.code))
+                        throw error;
                 },
             ),
         script,
