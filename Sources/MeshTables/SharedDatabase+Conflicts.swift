@@ -17,6 +17,7 @@ extension SharedDatabase {
         guard !conflict.lost.isEmpty else { return try dismiss(conflict) }
         let found = try withCurrentState { sharedTable(named: conflict.table)?.layout }
         guard let layout = found else { throw TablesError.noTable(conflict.table) }
+        if try restoreUnderNewID(conflict) { return try dismiss(conflict) }
         try write { database in
             let (connection, table) = (database.connection, layout.quotedName)
             if let column = conflict.column {
@@ -47,6 +48,44 @@ extension SharedDatabase {
             if connection.changeCount == 0 { try connection.run("INSERT OR ABORT \(layout.insertion)", values) }
         }
         try dismiss(conflict)
+    }
+
+    /// Inserts a deleted row again whose automatic id another row has taken, or returns false for any other conflict.
+    ///
+    /// The row keeps its identity and is renumbered, so its conflict ends on all replicas and references to it follow.
+    @_optimize(none)
+    private func restoreUnderNewID(_ conflict: Conflict) throws(TablesError) -> Bool {
+        guard conflict.column == nil else { return false }
+        return try withTransaction { () throws(TablesError) in
+            guard let table = sharedTable(named: conflict.table), let layout = table.writableLayout,
+                layout.hasAutomaticIDs,
+                conflict.lost.count == layout.fields.count,
+                let stored = try connection.value("SELECT k FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)]),
+                case let row = try row(EncodedKey(stored), of: table), !row.state.isAlive, try row.id.hasOrigin,
+                try connection.row(conflict.key, layout) != nil
+            else { return false }
+            var values = conflict.lost
+            let id = SQLValue.integer(try highestID(of: table, layout) &+ 1)
+            values[layout.key[0]] = id
+            // A row that the table refuses is an error, and must not park another.
+            try connection.run("SAVEPOINT mesh_trial")
+            try runSilently(RowStatement("INSERT", layout.insertion), values)
+            try connection.run("ROLLBACK TO mesh_trial; RELEASE mesh_trial")
+            let collector = ChangeCollector(self)
+            collector.version = version()
+            let tag = randomNumber()
+            var entries = [
+                Entry(kind: .insertion, version: version(), tag: tag),
+                Entry(kind: .number, version: version(), value: id),
+            ]
+            for index in layout.cells {
+                try collector.addInsertion(
+                    of: values[index], layout.fields[index], row, over: row.state, tag: tag, to: &entries)
+            }
+            try write(entries, to: row)
+            transaction.markChanged(row)
+            return true
+        }
     }
 
     /// Discards a losing value, on this replica only.
@@ -101,11 +140,13 @@ extension SharedDatabase {
     /// What is added to the ID of a column to store the origin of its reference in a lost row.
     private static let originOffset: Int = 1 << 20
 
-    /// Returns a value of a lost row, or a placeholder if it would refer to a row that has taken its parent's id.
+    /// Returns a value of a lost row; a reference has its parent's current id, or a placeholder if another row has that.
     private func restorable(_ value: SQLValue, origin: SQLValue?, _ field: TableLayout.Field) throws(TablesError)
         -> SQLValue
     {
-        guard let origin, let id = value.referencedID?.integer, let parent = field.idSource.flatMap(table),
+        guard let origin else { return value }
+        let value = try number(of: origin.unsigned).map(value.referring) ?? value
+        guard let id = value.referencedID?.integer, let parent = field.idSource.flatMap(table),
             let column = parent.layout?.definition.keyNames.first,
             let holder = try shownRow(withID: .integer(id), of: parent),
             try holder.id.parts(count: 1).origins != [origin.unsigned]
@@ -159,6 +200,7 @@ extension SharedDatabase {
             // The row was deleted and inserted again, which ends the increments and elements of the old one.
             try recordLostRow(try values(of: before, row.table), row)
         }
+        try listMergedInsertions(of: row, before: before)
         let losers = state.losers
         guard !losers.isEmpty else { return }
         let known = before.isAlive ? before.losers : []
@@ -171,6 +213,16 @@ extension SharedDatabase {
             }
             try recordConflict(row, column: SQLValue(loser.column), lost: .null, loser.version)
         }
+    }
+
+    /// Lists a row with an automatic id that is one row only because two insertions without notes had equal values.
+    private func listMergedInsertions(of row: Row, before: RowState) throws(TablesError) {
+        let counts = [before, row.state].map { $0[Entry.wholeRow].count { $0.isUnnotedInsertion && $0.isLive } }
+        guard counts[1] > max(1, counts[0]), row.table.key.count == 1, row.table.layout?.hasAutomaticIDs != false,
+            try row.id.hasOrigin
+        else { return }
+        try recordConflict(
+            row, explanation: "two computers inserted equal rows that no trigger saw, which count as one")
     }
 
     /// Records a row that was deleted by an author that had not seen its last change.

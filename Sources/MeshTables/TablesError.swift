@@ -40,7 +40,11 @@ public enum TablesError: Error, Equatable, Sendable {
 
     /// Creates an error from a connection's last error message.
     init(_ code: Int32, _ database: OpaquePointer?, _ statement: String) {
-        let text = unsafe sqlite3_errmsg(database).map { unsafe String(cString: $0) } ?? "out of memory"
+        var text = unsafe sqlite3_errmsg(database).map { unsafe String(cString: $0) } ?? "out of memory"
+        if text.hasPrefix("malformed database schema") {
+            text +=
+                " (Mesh uses SQLite version \(unsafe String(cString: sqlite3_libversion())); the schema may need a newer one)"
+        }
         self = .sqlite(code: code, text, statement: statement)
     }
 

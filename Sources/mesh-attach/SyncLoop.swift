@@ -157,7 +157,7 @@ final class SyncLoop {
     /// Reads the channel again from the start, because a restored file has lost what it had received.
     private func restartExchange() {
         exchange = Exchange(database, path: path, channel: channel)
-        verifier.tablesChanged(isUnexplained: true)
+        verifier.fileChanged()
         log.tablesChanged()
         stepTime = 0
     }
@@ -173,8 +173,8 @@ final class SyncLoop {
                     client.send(try status().lines(format))
                     client.finish(true)
                 } catch {
-                    client.send([Console.escaped("\(path): \(error)")])
-                    client.finish(false)
+                    client.send(AttachmentStatus.lines(format, failure: "\(path): \(error)"))
+                    client.finish(format == .metrics)
                 }
             }
         }
@@ -199,13 +199,17 @@ final class SyncLoop {
         status.error = log.error
         status.missedChanges = verifier.missedChanges
         status.differingRows = verifier.differingRows
-        let progress = try database.progress
+        let (progress, tables) = (try database.progress, try database.sharedTables)
+        let isReadable = try database.unreadableTables.isEmpty
         status.peers = try exchange.peers.statuses.sorted { $0.key < $1.key }.map { id, peer in
             let backlog = try database.backlog(for: peer.progress(of: id, knownTo: progress))
             let age = backlog.oldest.map { Int(Clocks.unixTime) - Int($0.milliseconds / 1_000) } ?? 0
+            var record = verifier.records[id] ?? VerificationRecord()
+            // A table may have been shared, renamed or paused since.
+            record.isEqual = record.isEqual && isReadable && record.equalTables.isSuperset(of: tables)
             return AttachmentStatus.Peer(
                 id: id, location: "\(peer.location)", batches: backlog.batches, lag: max(0, age),
-                incompatibility: peer.incompatibility, verification: verifier.records[id] ?? VerificationRecord())
+                incompatibility: peer.incompatibility, verification: record)
         }
         return status
     }

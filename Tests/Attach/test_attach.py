@@ -106,7 +106,8 @@ class VerificationTests(NotesTest):
         self.attach("a", "--tables", "notes,tags", "--verify-interval", "0")
         self.attach("b", "--tables", "notes", "--verify-interval", "0")
         self.await_rows(NOTES, [("n1", "milk")])
-        self.assertIn("equal in", self.command("b", "--verify"))
+        self.await_log("b", "waiting for the table tags")
+        self.assertRegex(self.command("b", "--verify"), "(?s)waiting for the table tags.*equal in")
         self.assertIsNone(self.status("a")["peers"][0]["verified_at"])
         self.command("a", "--verify", status=1)
         peer = self.status("a")["peers"][0]
@@ -117,8 +118,30 @@ class VerificationTests(NotesTest):
         self.command("b", "--verify", status=1)
         self.assertIn("not verified, last found equal", self.command("b", "--status"))
 
+    def test_a_peer_is_verified_only_as_long_as_the_comparison_covers_the_tables(self):
+        self.attach_notes("--verify-interval", "0")
+
+        def verified():
+            return [self.status(name)["peers"][0]["verified"] for name in self.names]
+
+        self.command("a", "--verify")
+        self.assertEqual(verified(), [True, True])
+        self.execute("a", "CREATE TABLE x AS SELECT * FROM tags; DROP TABLE tags; ALTER TABLE x RENAME TO tags")
+        self.assertEqual(verified(), [False, True])
+        self.command("a", "--verify", status=1)
+        self.assertEqual(verified(), [False, False])
+
 
 class StatusTests(NotesTest):
+    def test_a_schema_that_needs_a_newer_sqlite_is_reported(self):
+        self.attach_notes()
+        self.execute("a", """
+            BEGIN IMMEDIATE; CREATE VIEW w AS SELECT 1; PRAGMA writable_schema = ON;
+            UPDATE sqlite_schema SET sql = sql || ' FUTURE SYNTAX' WHERE name = 'w'; COMMIT""")
+        self.assertIn("Mesh uses SQLite version 3.", self.command("a", "--status", status=1))
+        self.assertIn("malformed", self.status("a")["error"])
+        self.assertIn("mesh_attach_up 0", self.command("a", "--metrics").splitlines())
+
     def test_other_merge_rules_are_not_reported_as_waiting(self):
         self.attach("a", "--tables", "notes", "--counters", "notes.views")
         self.attach("b", "--tables", "notes")

@@ -76,16 +76,20 @@ enum Huffman {
             // A tree is its weight, followed by the eight bits of one of its symbols.
             var trees: [Int] = []
             for symbol in 0..<256 where counts[symbol] > 0 { trees.append(max(floor, counts[symbol]) << 8 | symbol) }
-            var (lengths, roots) = ([Int](repeating: 0, count: 256), Array(0..<256))
+            var lengths = [Int](repeating: 0, count: 256)
+            var merges: [(kept: Int, joined: Int)] = []
             if trees.count == 1 { lengths[trees[0] & 255] = 1 }
             trees.sort(by: >)
             while trees.count > 1 {
                 let (one, other) = (trees.removeLast(), trees.removeLast())
-                for symbol in 0..<256 where roots[symbol] == one & 255 || roots[symbol] == other & 255 {
-                    (lengths[symbol], roots[symbol]) = (lengths[symbol] + 1, one & 255)
-                }
+                merges.append((one & 255, other & 255))
                 let joined = one + other & ~255
                 trees.insert(joined, at: trees.firstIndex { $0 < joined } ?? trees.count)
+            }
+            // From the root downwards, both parts of a tree are one level deeper than the tree.
+            for (kept, joined) in merges.reversed() {
+                lengths[kept] += 1
+                lengths[joined] = lengths[kept]
             }
             if lengths.allSatisfy({ $0 <= lengthLimit }) { return lengths }
             // More weight for the rarest symbols shortens the longest codes.

@@ -156,6 +156,9 @@ extension ChangeCollector {
         {
             // The writes of other computers remain as conflicts.
             overwrite(field.id, in: RowState(stored: state[field.id].filter { $0.rank < .write }), &entries)
+        } else if field.rule == .lastWriterWins, !isFullyNoted, case let losers = state.losers, !losers.isEmpty {
+            // The write may be older than the conflicts of its cell, or they were hidden while the table was unshared.
+            overwrite(field.id, in: RowState(stored: state[field.id].filter { !losers.contains($0) }), &entries)
         } else {
             overwrite(field.id, in: state, &entries)
         }

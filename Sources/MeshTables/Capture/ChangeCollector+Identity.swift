@@ -119,8 +119,27 @@ extension ChangeCollector {
         guard let touch, touch.insertion == nil, let values = try database.connection.row([number], layout) else {
             return SharedID(id: number)
         }
-        // No note says who chose the id, so the row is the same as another computer's only if all values are.
-        return SharedID(id: id, origin: ([SQLValue(table.name.folded)] + values).digest | 1)
+        return SharedID(id: id, origin: try origin(ofUnnoted: values, table, layout))
+    }
+
+    /// Returns the origin of a new row for which no note says who chose its id.
+    ///
+    /// The row is the same as another computer's only if all its values are, and the rows to which they refer.
+    private func origin(ofUnnoted values: [SQLValue], _ table: Table, _ layout: TableLayout) throws(TablesError)
+        -> UInt64
+    {
+        let reference = Row.Reference(table: table.id, id: EncodedKey(layout.key(of: values)))
+        if let origin = origins[reference] { return origin }
+        referringTables.append(table.id)
+        defer { referringTables.removeLast() }
+        var parts = [SQLValue(table.name.folded)] + values
+        for index in layout.cells where layout.fields[index].idSource.map(referringTables.contains) == false {
+            let parent = try sharedID(values[index], in: layout.fields[index]).origin
+            if parent != 0 { parts.append(SQLValue(unsigned: parent)) }
+        }
+        // In a cycle of tables, another computation could give another result.
+        origins[reference] = parts.digest | 1
+        return parts.digest | 1
     }
 
     /// Returns a hash that copies of a row from before the sharing have in common, or zero if there is no such row.

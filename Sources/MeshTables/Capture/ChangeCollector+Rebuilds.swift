@@ -68,86 +68,32 @@ extension ChangeCollector {
         }
     }
 
-    /// Gives new origins to the rows that have probably taken the automatic ids of deleted ones.
+    /// Deletes the parked rows that differ from a deleted one only in their automatic id, and would otherwise return.
     ///
-    /// SQLite only reuses an id once all rows from that id upwards are gone, so the search starts at the highest. A
-    /// wrong guess deletes nothing in other databases, and lists their concurrent changes as conflicts.
-    @_optimize(none)
-    func identifyReusedIDs(of table: Table) throws(TablesError) {
-        guard let layout = table.layout, maySQLiteHaveChosenIDs(of: table), !layout.definition.isAutoincrement,
-            !table.isAppendOnly,
-            let migration = migrations[table.id], migration.hasLostTriggers, !migration.isFirstShare,
-            let rows = touched[table.id]
+    /// Two computers have then added the same fact, such as a membership, and the application means to remove it.
+    func deleteParkedTwins(of deleted: Row) throws(TablesError) {
+        let table = deleted.table
+        guard let layout = table.layout, layout.hasAutomaticIDs, !table.isAppendOnly, let parked = parkedKeys[table.id],
+            !parked.isEmpty,
+            !database.foreignKeys.contains(where: { $0.parent == table.name.folded })
         else { return }
-        var ids: [Int64] = []
-        try database.forEachRow(of: table) { if let id = $0.shownKey?[0].integer { ids.append(id) } }
-        ids.sort(by: >)
-        var (replaced, hasEarlierRow): ([(row: Row, values: [SQLValue])], Bool) = ([], false)
-        for (position, id) in ids.enumerated() {
-            guard let values = try database.connection.row([.integer(id)], layout),
-                let row = try database.shownRow([.integer(id)], of: table)
-            else { continue }
-            let touch = rows[[.integer(id)]]
-            if touch?.origin != nil { continue }
-            let neighbor =
-                position + 1 < ids.count ? try database.shownRow([.integer(ids[position + 1])], of: table) : nil
-            hasEarlierRow =
-                try touch == nil || touch?.isNoted == true && touch?.wasDeleted == false
-                ? true : !isReplaced(row, by: values, neighbor: neighbor, layout)
-            if hasEarlierRow { break }
-            replaced.append((row, values))
-        }
-        for (row, values) in replaced {
-            let key = layout.key(of: values)
-            // A rebuild that converts all rows also changes them all.
-            guard hasEarlierRow || migration.wasUnshared || rows[key]?.wasDeleted == true else {
-                return database.notify("all rows of \(table.name) differ after the rebuild; they count as updated")
+        let columns = layout.cells.map { layout.fields[$0].id }
+        if parkedByValues[table.id] == nil {
+            var ids: [[SQLValue?]: [EncodedKey]] = [:]
+            for (id, _) in parked where try id.hasOrigin {
+                let values = try database.values(of: try database.row(id, of: table).state, table)
+                ids[columns.map { values[$0] }, default: []].append(id)
             }
-            rows.presumeReplaced(key, origin: ([row.id.value] + values).digest | 1)
-            database.notify("\(table.name) \(key.listed) counts as a new row with a reused id, judging by its values")
-            try listRemoteChildren(of: row, id: key[0])
+            parkedByValues[table.id] = ids
         }
-    }
-
-    /// Lists a replaced row if children that other databases have given to it now refer to its replacement.
-    @_optimize(none)
-    private func listRemoteChildren(of row: Row, id: SQLValue) throws(TablesError) {
-        for link in database.links where link.parent === row.table && link.parentFields == row.table.layout?.key {
-            guard let layout = link.child.layout else { continue }
-            let field = layout.fields[link.childFields[0]]
-            let keyList = layout.definition.keyNames.quotedList
-            let query = "SELECT \(keyList) FROM \(layout.quotedName) WHERE \([field.name].condition)"
-            for key in try database.connection.all(query, [id]) where touched[link.child.id]?[key]?.isNoted != true {
-                guard let child = try database.shownRow(key, of: link.child),
-                    let write = child.state.winner(.value, field.id) ?? child.state.insertion,
-                    write.rank == .write, write.version.author != database.author
-                else { continue }
-                let explanation = "rows of \(link.child.name) that refer to it may mean a deleted row that had its id"
-                try database.recordConflict(row, explanation: explanation)
-                break
-            }
-        }
-    }
-
-    /// Whether a row has lost a value, and has kept none that is unlikely to be equal by chance.
-    private func isReplaced(_ row: Row, by values: [SQLValue], neighbor: Row?, _ layout: TableLayout)
-        throws(TablesError) -> Bool
-    {
-        var hasLostValue = false
-        for index in layout.cells {
-            let field = layout.fields[index]
-            guard let old = row[shown: field.id], old != .null, field.idSource == nil, field.rule != .counter else {
+        for id in parkedByValues[table.id]?[columns.map { deleted[shown: $0] }] ?? [] {
+            guard case let row = try database.row(id, of: table), row.state.isAlive, row.shownKey == nil else {
                 continue
             }
-            if try !database.connection.converts(old, to: values[index]) {
-                hasLostValue = true
-            } else if old != "", old.integer?.magnitude ?? .max >= 1_000, neighbor?[shown: field.id] != .some(old),
-                try !database.connection.evaluate(default: field.defaultValue).isEquivalent(to: old)
-            {
-                return false
-            }
+            try database.recordLostRow(try database.values(of: row.state, table), row)
+            try database.write(row.state.deletion(), to: row)
+            database.transaction.markChanged(row)
         }
-        return hasLostValue
     }
 }
 

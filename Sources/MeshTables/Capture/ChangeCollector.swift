@@ -39,19 +39,21 @@ final class ChangeCollector {
     /// Whether a trigger has noted that row, as it does for a backfill.
     private(set) var isNoted: Bool = false
     /// Whether triggers have noted all that happened to that row.
-    private var isFullyNoted: Bool = true
+    private(set) var isFullyNoted: Bool = true
     /// By table ID: whether all rows were touched; `nil` until it is needed.
     private var isWhollyTouched: [Int64: Bool] = [:]
     private var tablesWithDeletions: Set<Int64> = []
     /// The names of the new columns that already had other values than their default.
     var backfills: Set<String> = []
-    /// The origins of the rows from before the sharing, and the IDs of the tables for which one is being computed.
+    /// The origins that were computed from values, and the IDs of the tables for which one is being computed.
     var origins: [Row.Reference: UInt64] = [:]
     var referringTables: [Int64] = []
     /// By table ID: the origins of the new rows that only a comparison has found.
     var unnotedOrigins: [Int64: Set<UInt64>] = [:]
     /// By table ID: the identities and keys of the parked rows; `nil` until they are needed.
     var parkedKeys: [Int64: [(id: EncodedKey, key: [SQLValue])]] = [:]
+    /// By table ID: the identities of the parked rows by their other values; `nil` until they are needed.
+    var parkedByValues: [Int64: [[SQLValue?]: [EncodedKey]]] = [:]
 
     init(_ database: SharedDatabase) { self.database = database }
 
@@ -162,7 +164,8 @@ final class ChangeCollector {
             // The row may only have moved to the table that replaces a paused one.
             guard table.rival == nil else { return }
             try delete(shown)
-            return try deleteParkedCopies(of: shown)
+            try deleteParkedCopies(of: shown)
+            return try deleteParkedTwins(of: shown)
         }
         currentRow = (table, values)
         let (id, isNew) = try identity(of: touch, shown, table, layout)

@@ -11,6 +11,8 @@ final class TouchedRows {
         /// Whether that insertion was noted before this file was copied or restored.
         var isInsertionInherited: Bool = false
         var wasDeleted: Bool = false
+        /// Whether the last note says that the row has left its key, so that a row with that key is a later one.
+        var isVacated: Bool = false
         /// Whether only its values suggest that the row has replaced another with its id.
         var isPresumedReplaced: Bool = false
         /// How often a trigger has noted the row.
@@ -88,7 +90,9 @@ final class TouchedRows {
         if event == .update { lastUpdatedKey = key }
         if event != .deletion { mayHaveReplaced = true }
         guard let index = index(of: key) else { return }
+        let earlier = touches[index]
         touches[index].noteCount += 1
+        touches[index].isVacated = event == .deletion
         if !isInherited { touches[index].isInherited = false }
         if isInherited || event == .insertion || event == .keyChange {
             touches[index].inheritedCounters = isInherited ? [:] : nil
@@ -99,13 +103,19 @@ final class TouchedRows {
             let origin = origins.popLast().flatMap { $0.time == tag >> 12 ? $0.origin : nil }
             // An application that saves a new row again, as `REPLACE` does, has not chosen its id.
             touches[index].origin = origin ?? touches[index].origin
+            // Saving a row of a restored file again updates the one that the original may have sent.
+            if origin == nil, !isInherited, earlier.isInsertionInherited, !(earlier.isVacated && earlier.isInherited) {
+                return
+            }
             (touches[index].insertion, touches[index].formerKey) = (tag, nil)
             touches[index].isInsertionInherited = isInherited
         case .keyChange:
             let formerKey = self[lastUpdatedKey].flatMap { $0.formerKey ?? ($0.insertion == nil ? $0.key : nil) }
             (touches[index].origin, touches[index].insertion, touches[index].formerKey) = (nil, tag, formerKey)
             if !isInherited { touches[index].isInsertionInherited = false }
-            if let old = indices[EncodedKey(lastUpdatedKey)] { touches[old].wasDeleted = true }
+            if let old = indices[EncodedKey(lastUpdatedKey)] {
+                (touches[old].wasDeleted, touches[old].isVacated) = (true, old != index)
+            }
         case .deletion: touches[index].wasDeleted = true
         case .update, .automaticID, .counter: break
         }

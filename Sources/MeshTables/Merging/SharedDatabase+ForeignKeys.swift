@@ -83,8 +83,8 @@ extension SharedDatabase {
             else { continue }
             var actions: [Action] = []
             let olds = relevant.map { change in parentIndices.map { change.old[$0] } }
-            let condition = changes[0].table.condition(on: key.childColumns, comparedAs: parentIndices)
-            for (change, rows) in zip(relevant, try children(of: olds, where: condition, key, child))
+            for (change, rows) in zip(
+                relevant, try children(of: olds, at: parentIndices, in: changes[0].table, key, child))
             where !rows.isEmpty {
                 actions += try self.actions(for: change, on: rows, parentIndices, key, child, shared)
             }
@@ -98,14 +98,15 @@ extension SharedDatabase {
     /// Returns the rows that refer to each parent, followed by their locators.
     @_optimize(none)
     func children(
-        of parents: [[SQLValue]], where condition: String, _ key: ForeignKey, _ child: TableDefinition
+        of parents: [[SQLValue]], at indices: [Int], in parentTable: TableDefinition, _ key: ForeignKey,
+        _ child: TableDefinition
     ) throws(TablesError)
         -> [[[SQLValue]]]
     {
         guard !locator(of: child).isEmpty else { return [] }
         let names = child.columns.map { $0.name } + locator(of: child)
         let select = "SELECT \(names.quotedList) FROM main.\(quoted(child.name)) WHERE"
-        let query = "\(select) \(condition)"
+        let query = "\(select) \(parentTable.condition(on: key.childColumns, comparedAs: indices))"
         if let error = try connection.compilationError(query) {
             notify("the foreign key of \(child.name) could not follow \(key.parent): \(error)")
             return []
@@ -122,11 +123,18 @@ extension SharedDatabase {
         }
         var groups: [[[SQLValue]]] = []
         let isUntyped = key.childColumns.map { child.index(of: $0).map { child.columns[$0].affinity } } == [.blob]
+        let isText = indices.map { parentTable.columns[$0].affinity } == [.text]
         for parent in parents {
             var rows = try connection.all(query, parent)
             // A column without a type still holds integers after a rebuild has made the parent's key a text.
-            if isUntyped, let id = parent[0].referencedID, id != parent[0], parent[0] == SQLValue("\(id)") {
+            if isUntyped, isText, let id = parent[0].referencedID, id != parent[0], parent[0] == SQLValue("\(id)") {
                 rows += try connection.all(query, [id])
+            }
+            // A key without a type tells '1' from 1, although the child's column converts one to the other.
+            for (position, name) in key.childColumns.enumerated()
+            where parentTable.columns[indices[position]].affinity == .blob {
+                guard let index = child.index(of: name) else { continue }
+                rows.removeAll { ($0[index].string == nil) != (parent[position].string == nil) }
             }
             groups.append(rows)
         }
@@ -304,7 +312,8 @@ extension SharedDatabase {
             for (field, value) in zip(layout.fields, action.values) { all[field.id] = .some(value) }
             var shown = all
             if action.cause.origin != nil, let id = shared.description.column(named: key.childColumns[0]),
-                let value = row[shown: id], let number = value.referencedID?.integer,
+                row.state.winner(.value, id)?.tag ?? 0 == 0, let value = row[shown: id],
+                let number = value.referencedID?.integer,
                 try connection.hasRows(
                     "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", [value])
             {
@@ -312,7 +321,7 @@ extension SharedDatabase {
                 shown[id] = value.referring(
                     to: try placeholder(for: number, in: key.parent, column: key.parentColumns[0]))
             }
-            try recordLostRow(shown, row)
+            try recordLostRow(shown, row, state: row.state)
             // The conflicts of its cells end with the row.
             for loser in row.state.losers {
                 var values = all

@@ -106,9 +106,10 @@ extension SharedDatabase {
                 if references.isEmpty { continue }
                 let child = writers.first { $0.table === link.child } ?? TableWriter(self, link.child, layout)
                 if !writers.contains(where: { $0 === child }) { writers.append(child) }
-                let condition = definition.condition(on: link.key.childColumns, comparedAs: link.parentFields)
+                let found = try children(
+                    of: references, at: link.parentFields, in: definition, link.key, layout.definition)
                 var withheld: [TableWriter.Target] = []
-                for values in try children(of: references, where: condition, link.key, layout.definition).joined() {
+                for values in found.joined() {
                     let reason = "its row of \(parent.table.name) is parked"
                     if let target = try child.withhold(layout.key(of: values), reason) { withheld.append(target) }
                 }

@@ -195,6 +195,7 @@ extension SharedDatabase {
     }
 
     func merge(_ entries: [Entry], into row: Row, context: SyncProgress) throws(TablesError) {
+        try listDoubtfulRows(concernedBy: entries, of: row, context: context)
         let before = row.state
         try join(entries, into: row)
         if row.state.has(.deletion, Entry.wholeRow), row.state != before {

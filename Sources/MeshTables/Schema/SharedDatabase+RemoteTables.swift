@@ -65,7 +65,7 @@ extension SharedDatabase {
         let found =
             candidates.first { isPresent($0) && hasName($0) } ?? candidates.first { $0.isShared && hasName($0) }
             ?? candidates.first { $0.isShared } ?? candidates.first(where: hasName) ?? candidates.first
-        let table = found ?? addTable(awaited(remote))
+        let table = try earlierRecord(of: found ?? addTable(awaited(remote)), among: candidates, remote)
         if table.description.presence == .awaited {
             if remote.names.follows(table.description.names) {
                 table.description.names.rename(to: remote.names.current)
@@ -96,6 +96,23 @@ extension SharedDatabase {
             try absorb(other, into: table)
         }
         return TableMapping(table: table, columns: try columns(of: table, for: remote))
+    }
+
+    /// Returns a record, or the unshared table that it turns out to be under a new name, which takes over its rows.
+    ///
+    /// Only the record of that table knows what the application's table last held.
+    @_optimize(none)
+    private func earlierRecord(of table: Table, among candidates: [Table], _ remote: TableDescription)
+        throws(TablesError) -> Table
+    {
+        guard !table.wasCaptured, !table.isShared,
+            let earlier = candidates.first(where: {
+                $0.isUnshared && $0.description.namesakes.isEmpty && remote.names.follows($0.description.names)
+            })
+        else { return table }
+        try absorb(table, into: earlier)
+        earlier.description.names.rename(to: remote.names.current)
+        return earlier
     }
 
     /// Returns the present table that was matched with a remote one before, or has its name in an equal schema.

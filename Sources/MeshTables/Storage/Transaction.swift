@@ -55,6 +55,8 @@ final class Transaction {
     var reusedIDs: [(table: Table, id: SQLValue)] = []
     /// The ids that renumbered rows had before.
     var formerNumbers: [(table: Table, number: SQLValue)] = []
+    /// By table ID: the rows that may have reused ids, if any; no entry until it is needed.
+    var doubtfulRows: [Int64: DoubtfulRows?] = [:]
     /// Whether any row was ever renumbered; `nil` until it is needed.
     var hasNumbers: Bool?
     /// Whether `mesh_deleted` has rows; `nil` until it is needed.

@@ -40,6 +40,17 @@ struct AttachmentStatus {
         self.counts = counts
     }
 
+    /// Returns the report for a database that cannot be read.
+    static func lines(_ format: Format, failure: String) -> [String] {
+        switch format {
+        case .text: return [Console.escaped(failure)]
+        case .json:
+            let json: JSON = ["format": .count(version), "attached": .flag(true), "error": .text(failure)]
+            return [json.description]
+        case .metrics: return ["# \(Console.escaped(failure))", "# TYPE mesh_attach_up gauge", "mesh_attach_up 0"]
+        }
+    }
+
     /// Returns the lines of the report, with control characters escaped.
     func lines(_ format: Format) -> [String] {
         switch format {
@@ -81,6 +92,7 @@ struct AttachmentStatus {
                 "id": .text("\(peer.id)"), "location": .text(peer.location),
                 "unacknowledged_batches": .count(peer.batches), "lag_seconds": .count(peer.lag),
                 "incompatibility": peer.incompatibility.map { .text($0) } ?? .null,
+                "verified": .flag(peer.verification.isEqual),
                 "verified_at": peer.verification.equalTime.map { .number($0) } ?? .null,
                 "different_tables": .texts(peer.verification.differentTables),
                 "uncompared_tables": .texts(peer.verification.uncomparedTables.map { $0.name }),

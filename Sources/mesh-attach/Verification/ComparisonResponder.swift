@@ -8,10 +8,10 @@ final class ComparisonResponder {
 
     let session: UInt64
     private(set) var activeTime: Double = Clocks.now
-    /// Whether the initiator has sent all its digests, and they match all shared tables of this database.
-    private(set) var isEqual: Bool = false
+    /// Whether the initiator's digests match all shared tables of this database; `nil` until it has sent them all.
+    private(set) var isEqual: Bool?
     private var hasMismatch: Bool = false
-    private var comparedTables: Set<String> = []
+    private(set) var comparedTables: Set<String> = []
     private var digests: LocalContents.Digests?
     private var rows: RowSketch?
 
@@ -37,7 +37,7 @@ final class ComparisonResponder {
             hasMismatch = hasMismatch || mine != theirs
             comparedTables.formUnion(mine.map { $0.table })
             let isComplete = try comparedTables.count == digests.tables.count && database.unreadableTables.isEmpty
-            isEqual = isLast && !hasMismatch && isComplete && !comparedTables.isEmpty
+            isEqual = isLast ? !hasMismatch && isComplete && !comparedTables.isEmpty : nil
             return .digests(mine)
         case .encode(let table, let first, let count):
             guard try database.sharedTables.contains(table), first == 0 || rows?.table == table else {

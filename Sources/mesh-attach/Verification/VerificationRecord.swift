@@ -8,4 +8,6 @@ struct VerificationRecord {
     var uncomparedTables: [(name: String, reason: String)] = []
     /// Whether the last comparison covered every shared table, and at least one, and found them all equal.
     var isEqual: Bool = false
+    /// The tables that were found equal.
+    var equalTables: Set<String> = []
 }

@@ -53,6 +53,12 @@ final class Verifier {
         changeTime = Clocks.now
     }
 
+    /// Forgets what comparisons have found, because the file was replaced or restored.
+    func fileChanged() {
+        (records, responders, dueTimes) = ([:], [:], [:])
+        tablesChanged(isUnexplained: true)
+    }
+
     /// Handles the messages in the exchange's mailbox, and does the work that is due.
     func step(_ database: SharedDatabase, _ exchange: Exchange) throws {
         defer { reportMissedChanges() }
@@ -82,6 +88,7 @@ final class Verifier {
         for (peer, comparison) in comparisons where now - comparison.advanceTime > Self.timeout {
             comparisons[peer] = nil
             guard !comparison.isPeriodic else { continue }
+            records[peer]?.isEqual = false
             let reason = comparison.hasReplied ? "the databases did not catch up with each other" : "it did not reply"
             fail("\(comparison.location) was not compared: \(reason) within \(Int(Self.timeout)) s")
         }
@@ -101,6 +108,9 @@ final class Verifier {
         for (table, count) in try database.unsharedRowCounts {
             lines.append(
                 ("\(table) also has \(Console.count(count, "row")) with NULL in the key, which Mesh ignores", false))
+        }
+        for changes in try database.waitingChanges where changes.isForSchema {
+            lines.append(("remote changes are waiting for \(changes.reason)", false))
         }
         for (table, reason) in try database.pausedTables { fail("\(table) is paused, and waits for \(reason)") }
         if exchange.peers.statuses.isEmpty { fail("nothing was compared, because no other database is attached") }
@@ -157,7 +167,14 @@ final class Verifier {
                 differingRows += count
                 lines.append(("\(table) differs from that of \(peer): sent \(rows) again", true))
             }
-            if responder.isEqual { complete(slot.peer, VerificationRecord(equalTime: Clocks.unixTime, isEqual: true)) }
+            if responder.isEqual == true {
+                complete(
+                    slot.peer,
+                    VerificationRecord(equalTime: Clocks.unixTime, isEqual: true, equalTables: responder.comparedTables)
+                )
+            } else if responder.isEqual == false {
+                records[slot.peer]?.isEqual = false
+            }
         }
     }
 
@@ -182,7 +199,7 @@ final class Verifier {
             let equalTime = isEqual ? Clocks.unixTime : records[peer]?.equalTime
             let record = VerificationRecord(
                 equalTime: equalTime, differentTables: outcome.different, uncomparedTables: outcome.uncompared,
-                isEqual: isEqual)
+                isEqual: isEqual, equalTables: Set(outcome.equal.map { $0.table }))
             complete(peer, record)
         }
     }

@@ -78,4 +78,26 @@ import Testing
         try computers.run("a", "UPDATE u SET name = 'ann' WHERE id = 1")
         try computers.expect(Self.parents, "x|z y|bot")
     }
+
+    @Test func `A deleted row is restored once although its id was reused, and its restored child follows it`() throws {
+        let schema = """
+            CREATE TABLE n (id INTEGER PRIMARY KEY, t UNIQUE, v);
+            CREATE TABLE k (id PRIMARY KEY, n REFERENCES n ON DELETE CASCADE)
+            """
+        let computers = try Computers(schema, ["n", "k"])
+        try computers.run("a", "INSERT INTO n (t) VALUES ('old')")
+        try computers.sync()
+        try computers.commit("a", "DELETE FROM n")
+        try computers.run("a", "INSERT INTO n (t) VALUES ('old')")
+        try computers.run("b", "UPDATE n SET v = 5; INSERT INTO k VALUES ('child', 1)")
+        try computers.sync()
+        let parent = try #require(try computers["b"].conflicts.first { $0.table == "n" })
+        #expect(throws: TablesError.self) { try computers["b"].restore(parent) }
+        try computers.run("b", "UPDATE n SET t = 'new'")
+        try computers["b"].restore(parent)
+        try computers.sync()
+        try computers["a"].restore(try #require(try computers["a"].conflicts.first { $0.table == "k" }))
+        try computers.expect("SELECT n.*, k.id FROM n LEFT JOIN k ON k.n = n.id ORDER BY 1", "1|new|| 2|old|5|child")
+        #expect(try computers["a"].conflicts == [] && computers["b"].conflicts == [])
+    }
 }

@@ -91,4 +91,15 @@ import Testing
         try computers.run("b", "UPDATE t SET u = 'x' WHERE id = 1")
         try computers.expect("SELECT * FROM t ORDER BY id", "1|x|7 2|k|7")
     }
+
+    @Test func `Deleting a row also deletes a parked one that differs only in its automatic id`() throws {
+        let computers = try Computers("CREATE TABLE m (id INTEGER PRIMARY KEY, u, g, note, UNIQUE (u, g))", ["m"])
+        for name in ["a", "b"] {
+            try computers.commit(name, "INSERT INTO m (u, g, note) VALUES (1, 1, ''), (2, 2, '\(name)')")
+        }
+        try computers.sync()
+        try computers.run("a", "DELETE FROM m")
+        try computers.expect("SELECT u, note FROM m", "2|a")
+        #expect(try computers["a"].conflicts.map { $0.lost } == [[1, 1, 1, ""]] && computers["b"].parkedRows.isEmpty)
+    }
 }

@@ -97,6 +97,57 @@ import Testing
         try computers.expect("SELECT title FROM t", "milk")
     }
 
+    @Test(arguments: ["", "AUTOINCREMENT"])
+    func `A row that takes the id of one deleted before a rebuild is another row`(option: String) throws {
+        let columns = "(id INTEGER PRIMARY KEY \(option), title, shop, note)"
+        let computers = try Computers("CREATE TABLE t \(columns)", ["t"])
+        try computers.run("a", "INSERT INTO t (title, shop) VALUES ('milk', 'farm'), ('tea', 'market')")
+        try computers.sync()
+        try computers.run(
+            "a", "DELETE FROM t WHERE id = 2; CREATE TABLE new \(columns); INSERT INTO new SELECT * FROM t")
+        try computers.run("a", "DROP TABLE t; ALTER TABLE new RENAME TO t")
+        try computers.run("a", "INSERT INTO t (title, shop) VALUES ('rye', 'market')")
+        try computers.run("b", "UPDATE t SET note = 'green' WHERE id = 2")
+        try computers.expect("SELECT id, title, note FROM t", "1|milk| 2|rye|")
+        #expect(try computers["b"].conflicts.map { $0.lost } == [[2, "tea", "market", "green"]])
+    }
+
+    @Test(arguments: ["", "AUTOINCREMENT"], ["UPDATE t SET n = 1 WHERE id = 2", "INSERT INTO c VALUES ('tea', 2)"])
+    func `A change is listed if it is concurrent with what may be the reuse of an id`(option: String, change: String)
+        throws
+    {
+        let columns = "(id INTEGER PRIMARY KEY \(option), title, n)"
+        let computers = try Computers(
+            "CREATE TABLE t \(columns); CREATE TABLE c (k PRIMARY KEY, t REFERENCES t)", ["t", "c"])
+        try computers.run("a", "INSERT INTO t (title) VALUES ('milk'), ('tea')")
+        try computers.sync()
+        try computers.run("a", "DROP TABLE t; CREATE TABLE t \(columns); INSERT INTO t (title) VALUES ('rye'), ('oat')")
+        try computers.run("b", change)
+        try computers.sync()
+        try computers.run("b", "UPDATE t SET n = 2 WHERE id = 1; INSERT INTO c VALUES ('rye', 1)")
+        try computers.expect("SELECT title FROM t", "rye oat")
+        let table = change.hasPrefix("UPDATE") ? "t" : "c"
+        #expect(
+            try computers["a"].conflicts.map { "\($0)" } == [
+                "t 2: a concurrent change in \(table) may mean a deleted row that had its id"
+            ])
+    }
+
+    @Test(arguments: ["", "AUTOINCREMENT"], [false, true])
+    func `Rows that all differ after a rebuild are new ones, unless their texts were only converted`(
+        option: String, isConverted: Bool
+    ) throws {
+        let columns = "(id INTEGER PRIMARY KEY \(option), name, mail)"
+        let computers = try Computers(
+            "CREATE TABLE t \(columns); CREATE TABLE c (k PRIMARY KEY, t REFERENCES t)", ["t", "c"])
+        try computers.run("a", "INSERT INTO t (name, mail) VALUES ('ann', 'a@x'), ('bob', 'b@x')")
+        try computers.sync()
+        let rows = isConverted ? "('Ann', 'a@x.org'), ('Bob', 'b@x.org')" : "('eve', 'e@x'), ('dan', 'd@x')"
+        try computers.run("a", "DROP TABLE t; CREATE TABLE t \(columns); INSERT INTO t (name, mail) VALUES \(rows)")
+        try computers.run("b", "INSERT INTO c VALUES ('bob', 2)")
+        try computers.expect("SELECT k, name FROM c LEFT JOIN t ON t.id = c.t", isConverted ? "bob|Bob" : "bob|")
+    }
+
     private static let parents: String = "SELECT k, title FROM c LEFT JOIN t ON t.id = c.t ORDER BY k"
 
     private static func rebuild(as type: String) -> String {

@@ -103,4 +103,18 @@ struct RestoreTests {
         #expect(computers.text("d", "PRAGMA integrity_check") == "ok")
         #expect(throws: TablesError.self) { try computers["c"].copy(to: computers.path("d")) }
     }
+
+    @Test func `Replacing an unsent row of a restored file is an update, which loses against a deletion`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, v)", ["t"])
+        try computers.run("a", "INSERT INTO t (v) VALUES ('old')")
+        computers.close("a")
+        try computers.copy("a", over: "backup")
+        _ = try computers["a"].progress
+        try computers.sync()
+        try computers.run("b", "DELETE FROM t")
+        try computers.copy("backup", over: "a")
+        try computers.commit("a", "REPLACE INTO t VALUES (1, 'new')")
+        try computers.expect("SELECT * FROM t", "")
+        #expect(try computers["b"].conflicts.contains { $0.lost == [1, "new"] })
+    }
 }

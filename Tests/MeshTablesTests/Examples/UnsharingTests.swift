@@ -98,6 +98,40 @@ import Testing
             ])
     }
 
+    @Test func `A write to an unshared table does not resolve a conflict that was hidden`() throws {
+        let computers = try Computers("CREATE TABLE t (id PRIMARY KEY, v); INSERT INTO t VALUES (1, 0)", ["t"])
+        for name in ["b", "a"] { try computers.commit(name, "UPDATE t SET v = '\(name)'") }
+        try computers["a"].unshare("t")
+        try computers["a"].apply(computers["b"].batches(after: computers["a"].progress))
+        try computers.run("a", "UPDATE t SET v = 'later'")
+        try computers["a"].share(["t"])
+        try computers.expect("SELECT v FROM t", "later")
+        for name in ["a", "b"] { #expect(try computers[name].conflicts.map { "\($0)" } == ["t 1: v was also 'b'"]) }
+    }
+
+    @Test func `New rows of an unshared table stay apart if their equal references mean different parents`() throws {
+        let computers = try computers(Self.children[0])
+        for name in ["a", "b"] {
+            try computers[name].unshare("p")
+            try computers.run(name, parent(name) + child("same"))
+            try computers[name].share(["p"])
+        }
+        try computers.expect(Self.parents + ", name", "same|a same|b")
+        #expect(try computers["a"].conflicts.isEmpty)
+    }
+
+    @Test func `Equal new rows of an unshared table are listed, because they count as one`() throws {
+        let computers = try computers(Self.children[0])
+        for name in ["a", "b"] {
+            try computers[name].unshare("u")
+            try computers.run(name, parent("same"))
+            try computers[name].share(["u"])
+        }
+        try computers.expect("SELECT * FROM u", "1|same")
+        let conflict = "u 1: two computers inserted equal rows that no trigger saw, which count as one"
+        for name in ["a", "b"] { #expect(try computers[name].conflicts.map { "\($0)" } == [conflict]) }
+    }
+
     @Test func `A table without its primary key is reported, and catches up once it has it again`() throws {
         let schema = "CREATE TABLE t (id TEXT PRIMARY KEY, v, w);"
         let computers = try Computers(schema + "INSERT INTO t VALUES ('k', 1, 1)", ["t"])

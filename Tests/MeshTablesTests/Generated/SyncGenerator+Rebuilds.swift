@@ -40,6 +40,27 @@ extension SyncGenerator {
         return steps
     }
 
+    /// Lets a detached replica delete the last row, rebuild its table and insert another, while a peer still writes.
+    func reusedIDSteps() -> [SyncScenario.Step] {
+        guard let table = pickIfAny(model.tables.filter { !$0.columns(.assignedKey).isEmpty }) else { return [] }
+        let family =
+            [table] + model.tables.filter { $0.id != table.id && $0.foreignKeys.contains { $0.parent == table.id } }
+        func insert(_ tables: [Table], at replica: Int) -> SyncScenario.Step {
+            .write(replica: replica, SyncScenario.Transaction(statements: kept(tables.map { insertion(into: $0) })))
+        }
+        var steps = (0..<scenario.replicaCount).map {
+            SyncScenario.Step.migrate(replica: $0, version: scenario.migrations.count)
+        }
+        steps += [insert([table], at: number(below: 2)), .sync, .detach(replica: 0)]
+        let (name, id) = (model.names[table.id], model.names[table.key[0]])
+        let deletion = "DELETE FROM \(name) WHERE \(id) = (SELECT max(\(id)) FROM \(name))"
+        steps.append(.write(replica: 0, SyncScenario.Transaction(statements: [deletion])))
+        let statements = rebuild(table)
+        scenario.migrations.append(Migration(statements: keeps(table.id) ? statements : []))
+        steps += [.migrate(replica: 0, version: scenario.migrations.count), insert(family, at: 0)]
+        return steps + [insert(family.reversed(), at: 1), .write(replica: 1, transaction())]
+    }
+
     private func changeKeyType(_ position: Int) -> [String] {
         var table = model.tables[position]
         guard let index = table.columns.firstIndex(where: { $0.role == .assignedKey }) else { return [] }

@@ -176,6 +176,8 @@ final class SyncGenerator {
             scenario.steps += lastRebuildSteps().filter { _ in keeps(part(.step)) }
         } else if !scenario.hasSingleWriter, chance(50) {
             scenario.steps += unsharedParentSteps().filter { _ in keeps(part(.step)) }
+        } else if !scenario.hasSingleWriter, chance(60) {
+            scenario.steps += reusedIDSteps().filter { _ in keeps(part(.step)) }
         }
     }
 

@@ -1,0 +1,127 @@
+import MeshCore
+
+/// Guessing which rows have taken the automatic ids of deleted ones while their table was without triggers.
+extension ChangeCollector {
+    /// Gives new origins to the rows that have probably taken the automatic ids of deleted ones.
+    ///
+    /// SQLite only reuses an id once all rows from that id upwards are gone, so the search starts at the highest. A
+    /// wrong guess deletes nothing in other databases, and lists their concurrent changes as conflicts.
+    @_optimize(none)
+    func identifyReusedIDs(of table: Table) throws(TablesError) {
+        guard let layout = table.layout, maySQLiteHaveChosenIDs(of: table), !table.isAppendOnly,
+            let migration = migrations[table.id], migration.hasLostTriggers, !migration.isFirstShare,
+            let rows = touched[table.id]
+        else { return }
+        var ids: [Int64] = []
+        try database.forEachRow(of: table) { if let id = $0.shownKey?[0].integer { ids.append(id) } }
+        ids.sort(by: >)
+        // A migration may also delete all rows after it has copied them.
+        let wasEmptied = ids.allSatisfy { rows[[.integer($0)]]?.isVacated == true }
+        var (replaced, doubtful): ([(row: Row, values: [SQLValue], isUnrelated: Bool)], [Row]) = ([], [])
+        var hasEarlierRow = false
+        for (position, id) in ids.enumerated() {
+            guard let values = try database.connection.row([.integer(id)], layout),
+                let row = try database.shownRow([.integer(id)], of: table)
+            else { continue }
+            let touch = rows[[.integer(id)]]
+            if touch?.origin != nil { continue }
+            guard let touch, !touch.isNoted || touch.wasDeleted else {
+                hasEarlierRow = true
+                break
+            }
+            let neighbor =
+                position + 1 < ids.count ? try database.shownRow([.integer(ids[position + 1])], of: table) : nil
+            let (lost, kept, unrelated) = try countValues(of: row, in: values, neighbor: neighbor, layout)
+            // A rebuild sets the sequence of `AUTOINCREMENT` back to the highest id, below those deleted before it.
+            let isKnown = touch.isVacated && !wasEmptied
+            let isReplaced =
+                isKnown
+                ? layout.cells.contains { ![.none, .some(values[$0])].contains(row[shown: layout.fields[$0].id]) }
+                : lost > 0 && kept == 0 && (touch.isVacated || unrelated > 1 || !layout.definition.isAutoincrement)
+            if isReplaced, doubtful.isEmpty {
+                replaced.append((row, values, unrelated > 1))
+                continue
+            }
+            if kept > 0 || lost == 0 { hasEarlierRow = true }
+            guard lost > kept else { break }
+            doubtful.append(row)
+        }
+        let areUnrelated = replaced.allSatisfy { $0.isUnrelated }
+        for (row, values, _) in replaced {
+            let key = layout.key(of: values)
+            // A rebuild that converts all rows also changes them all.
+            guard hasEarlierRow || areUnrelated || migration.wasUnshared || rows[key]?.wasDeleted == true else {
+                doubtful.append(row)
+                continue
+            }
+            rows.presumeReplaced(key, origin: ([row.id.value] + values).digest | 1)
+            database.notify("\(table.name) \(key.listed) counts as a new row with a reused id, judging by its values")
+            try listRemoteChildren(of: row, id: key[0])
+        }
+        try recordDoubtfulRows(doubtful, of: table, layout)
+    }
+
+    /// Prepares for listing the changes that are concurrent with the update of rows that may be new ones.
+    @_optimize(none)
+    private func recordDoubtfulRows(_ rows: [Row], of table: Table, _ layout: TableLayout) throws(TablesError) {
+        guard !rows.isEmpty else { return }
+        let subject = "the last \(rows.count == 1 ? "row" : "\(rows.count) rows") of \(table.name)"
+        database.notify("\(subject) may be new, but will count as updated; concurrent changes are listed")
+        try database.recordDoubtfulRows(rows.compactMap { $0.shownKey?[0].integer }, of: table)
+        // Others have arrived while the table could not be written.
+        for row in rows where table.isBehind {
+            if try !TableWriter(database, table, layout).isCurrent(row) {
+                try database.listDoubtfulRow(row, changedIn: table)
+            }
+            try listRemoteChildren(of: row, id: row.shownKey?[0] ?? .null)
+        }
+    }
+
+    /// Lists a replaced row if children that other databases have given to it now refer to its replacement.
+    @_optimize(none)
+    private func listRemoteChildren(of row: Row, id: SQLValue) throws(TablesError) {
+        for link in database.links where link.parent === row.table && link.parentFields == row.table.layout?.key {
+            guard let layout = link.child.layout else { continue }
+            let field = layout.fields[link.childFields[0]]
+            let keyList = layout.definition.keyNames.quotedList
+            let query = "SELECT \(keyList) FROM \(layout.quotedName) WHERE \([field.name].condition)"
+            for key in try database.connection.all(query, [id]) where touched[link.child.id]?[key]?.isNoted != true {
+                guard let child = try database.shownRow(key, of: link.child),
+                    let write = child.state.winner(.value, field.id) ?? child.state.insertion,
+                    write.rank == .write, write.version.author != database.author
+                else { continue }
+                let explanation = "rows of \(link.child.name) that refer to it may mean a deleted row that had its id"
+                try database.recordConflict(row, explanation: explanation)
+                break
+            }
+        }
+    }
+
+    /// Returns how many values a row has lost, and how many it has kept that are unlikely to be equal by chance.
+    ///
+    /// A lost value is *unrelated* if it is a text that neither contains the new one nor is contained in it.
+    private func countValues(of row: Row, in values: [SQLValue], neighbor: Row?, _ layout: TableLayout)
+        throws(TablesError) -> (lost: Int, kept: Int, unrelated: Int)
+    {
+        var (lost, kept, unrelated) = (0, 0, 0)
+        for index in layout.cells {
+            let field = layout.fields[index]
+            guard let old = row[shown: field.id], old != .null, field.idSource == nil, field.rule != .counter else {
+                continue
+            }
+            if try !database.connection.converts(old, to: values[index]) {
+                lost += 1
+                if let old = old.string?.folded, let new = values[index].string?.folded, !old.includes(new),
+                    !new.includes(old)
+                {
+                    unrelated += 1
+                }
+            } else if old != "", old.integer?.magnitude ?? .max >= 1_000, neighbor?[shown: field.id] != .some(old),
+                try !database.connection.evaluate(default: field.defaultValue).isEquivalent(to: old)
+            {
+                kept += 1
+            }
+        }
+        return (lost, kept, unrelated)
+    }
+}
