@@ -12,6 +12,14 @@ extension BFTChecker {
     package static var toleratedFaults: [StaticString] { SimulatedBFT.byzantineFaults + ["slow cryptography"] }
 
     package func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation? {
+        // Without a quorum nothing is promised, which `untestedReason(for:)` explains.
+        guard tolerance.hasQuorum(without: monitor.byzantine) else { return nil }
+        let outsiders = simulation.nodes.filter { monitor.isHonest($0) && simulation.status(of: $0) == .paused }
+        if !tolerance.hasQuorum(without: monitor.byzantine + outsiders) {
+            // The run pauses the nodes that are cut off, and is inconclusive if a violation names one of them.
+            let names = outsiders.map { $0.description }.joined(separator: ", ")
+            return Violation(property, "there is no quorum without \(names)", evidence: [])
+        }
         var future = copy simulation
         // Random loss would make any deadline fail sooner or later.
         future.network.base.loss = .zero

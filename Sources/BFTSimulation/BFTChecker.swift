@@ -6,8 +6,8 @@ package import Simulator
 
 /// Checks the safety properties of Byzantine consensus over the honest nodes.
 ///
-/// A node is Byzantine from its first step as a twin, under a Byzantine fault or after a loss of its disk. The checker
-/// does not count them: with more than (n - 1) / 3, it reports what breaks.
+/// A node is Byzantine from its first step as a twin, under a Byzantine fault or after a loss of its disk. With more
+/// than (n - 1) / 3 of them, the checker reports what breaks, and otherwise that the run is inconclusive.
 package struct BFTChecker: Checker {
     package typealias Machine = Twins<SimulatedBFT>
 
@@ -19,12 +19,18 @@ package struct BFTChecker: Checker {
     }
 
     private(set) var monitor = BFTMonitor()
+    private(set) var tolerance = BFTTolerance()
 
     package init() {}
 
     package var violations: [Violation] { monitor.violations }
 
     package func untestedReason(for property: Property) -> UntestedReason? {
+        if let reason = tolerance.excess(of: monitor.byzantine) { return reason }
+        if Self.eventualProperties.contains(property), !tolerance.hasQuorum(without: monitor.byzantine) {
+            return UntestedReason(
+                reason: "no quorum of honest voters was running at the end", advice: "end the faults earlier")
+        }
         guard !monitor.hasExecuted else { return nil }
         return UntestedReason(
             reason: "no honest node executed a block", advice: "add \"workload kv\", and leave a quorum connected")
@@ -63,6 +69,12 @@ package struct BFTChecker: Checker {
     }
 
     private mutating func checkState(of node: BFT.Node, _ context: EventContext) {
+        tolerance.observe(node)
+        if node.hasDiverged {
+            monitor.report(
+                BFTProperties.agreement, "\(context.node.description) has executed a block outside the finalized chain",
+                [context.evidence("finds the other chain")])
+        }
         if let vote = monitor.lastVotes[context.node], (node.epoch, node.view) < (vote.epoch, vote.view) {
             monitor.report(
                 BFTProperties.resumption,
@@ -116,6 +128,7 @@ package struct BFTChecker: Checker {
 
     package mutating func didChange(_ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Machine>)
     {
+        tolerance.note(node, isStopped: simulation.status(of: node) != .running)
         switch change {
         case .crashed(let mode): if mode == .wiped { monitor.distrust(node) }
         case .salvaged, .refused: monitor.distrust(node)

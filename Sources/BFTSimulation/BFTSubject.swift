@@ -63,6 +63,12 @@ package enum BFTSubject: Subject {
         if case .reply(let reply, _) = output, reply.request != 0 { reply } else { nil }
     }
 
+    /// The term is the view, plus a million for each epoch.
+    package static func leads(_ machine: borrowing Machine) -> UInt64? {
+        let node = machine.copies[0].node
+        return node.configuration.leader(of: node.view) == node.ownIndex ? node.epoch * 1_000_000 + node.view : nil
+    }
+
     package static func facts(of machine: borrowing Machine) -> [Fact] {
         let (node, tally) = (machine.copies[0].node, machine.copies[0].tally)
         return [

@@ -76,7 +76,10 @@ extension SimulatedBFT {
 
     private func mutation(of message: BFT.Message, _ bits: UInt64) -> BFT.Message {
         switch message {
-        case .submission(let submission): return .submission(forgery(of: submission))
+        case .submission(var submission):
+            guard bits & 1 == 0 else { return .submission(forgery(of: submission)) }
+            submission.signature = signature(of: submission.signedBytes, node.configuration.voteContext)
+            return .submission(submission)
         case .proposal(let genuine, _, let certificates):
             let block = mutation(of: genuine, bits)
             let vote = signed(BFT.Statement(.notarize, epoch: node.epoch, block.id))

@@ -39,6 +39,11 @@ extension BFT {
 
         package init() {}
 
+        init(number: UInt64, of ledger: Ledger, snapshot: [UInt8]) {
+            (self.number, epoch, view) = (number, ledger.epoch, ledger.tip.view)
+            (hash, byteCount, successors) = (Hash256(hashing: snapshot), snapshot.count, ledger.successors)
+        }
+
         package func list<Sink: FieldSink>(into sink: inout Sink) {
             sink.fields(number, epoch, view)
             sink.fields(hash, byteCount, successors)

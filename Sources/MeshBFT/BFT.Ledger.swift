@@ -30,6 +30,13 @@ extension BFT {
             approvals = configuration.voters.map { _ in .zero }
         }
 
+        /// Creates the state after a first block that nobody has, so that it can only be obtained as a snapshot.
+        init(_ genesis: Configuration, restoring store: KeyValueStore, appliedIndex: UInt64) {
+            self.init(genesis, sessionLimit: store.sessions.limit)
+            (tip, height) = (BlockID(view: 1, hash: .zero), 1)
+            (self.store, self.appliedIndex, sizeEstimate) = (store, appliedIndex, store.snapshotByteCount)
+        }
+
         /// Whether the state is the final one of its epoch.
         var isFrozen: Bool { !successors.isEmpty }
 

@@ -171,7 +171,7 @@ extension BFT.Node {
         guard offset + bytes.count == checkpoint.byteCount, let whole = catchUp.download?.bytes else { return }
         catchUp.download = nil
         guard checkpoint.number > checkpoints.latest.number else { return }
-        guard isGenuine(whole, checkpoint), load(BFT.Snapshot(proof: proof, bytes: Bytes(whole))) else {
+        guard isGenuine(whole, checkpoint), install(BFT.Snapshot(proof: proof, bytes: Bytes(whole))) else {
             outbox.output(.rejected(peer))
             return changeSource()
         }

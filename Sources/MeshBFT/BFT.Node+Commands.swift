@@ -20,6 +20,8 @@ extension BFT {
         private(set) var byteCount: Int = 0
         /// Whether the waiting commands have waited long enough for others.
         var isDue: Bool = false
+        /// Their further wait for the node's recent clients.
+        var wait: Wait = .unstarted
         var undecided: [Undecided] = []
         /// The view in which the last submission was made.
         var lastView: UInt64 = 0
@@ -58,10 +60,11 @@ extension BFT.Node {
     }
 
     /// Makes a submission of the waiting commands, at most one in each view while an earlier one is undecided.
-    mutating func submitQueuedCommands(_ outbox: inout Effects) {
+    mutating func submitQueuedCommands(at now: Instant, _ outbox: inout Effects) {
         guard let ownIndex else { return dismissCommands(&outbox) }
         guard !queue.waiting.isEmpty, queue.isDue, ledger.epoch == epoch, !ledger.isFrozen,
-            queue.undecided.isEmpty || (view > queue.lastView && queue.undecided.count < BFT.pipelineLimit)
+            queue.undecided.isEmpty || (view > queue.lastView && queue.undecided.count < BFT.pipelineLimit),
+            !waitsForCommands(at: now, &outbox)
         else { return }
         let last = max(ledger.sequences[ownIndex], queue.undecided.last?.submission.sequence ?? 0)
         // Only another holder of this node's key can use up its sequence numbers.
@@ -86,7 +89,7 @@ extension BFT.Node {
             queue.undecided[index].submission.epoch == epoch
         else { return }
         queue.undecided[index].submission.signature = signature
-        addToPool(queue.undecided[index].submission)
+        addToPool(queue.undecided[index].submission, isChecked: true)
         broadcast(.submission(queue.undecided[index].submission), &outbox)
     }
 
@@ -99,6 +102,7 @@ extension BFT.Node {
                 broadcast(.submission(undecided.submission), &outbox)
             }
         }
+        check(pool, &outbox)
         for origin in configuration.voters.indices where origin != ownIndex || queue.undecided.isEmpty {
             if let first = pool.first(where: { $0.origin == origin }) { broadcast(.submission(first), &outbox) }
         }
@@ -116,9 +120,24 @@ extension BFT.Node {
         return count < BFT.poolLimit
     }
 
-    mutating func addToPool(_ submission: BFT.Submission) {
+    mutating func addToPool(_ submission: BFT.Submission, isChecked: Bool) {
         guard hasRoom(for: submission) else { return }
+        if !isChecked { unchecked.append(submission.hash) }
         pool.insert(submission, at: pool.firstIndex { $0.sequence > submission.sequence } ?? pool.count)
+    }
+
+    /// Takes the unchecked ones of some submissions out of the pool until they are verified, and can be passed on.
+    ///
+    /// - Returns: Whether there were any.
+    @discardableResult
+    mutating func check(_ submissions: [BFT.Submission], _ outbox: inout Effects) -> Bool {
+        let doubtful = submissions.filter { unchecked.contains($0.hash) }
+        for submission in doubtful {
+            pool.removeAll { $0 == submission }
+            unchecked.removeAll { $0 == submission.hash }
+            admit(.submission(submission), from: configuration.voters[submission.origin].node, &outbox)
+        }
+        return !doubtful.isEmpty
     }
 
     // MARK: - Outcomes
@@ -131,6 +150,7 @@ extension BFT.Node {
         _ outbox: inout Effects
     ) {
         guard let index = queue.undecided.firstIndex(where: { $0.submission.hash == submission.hash }) else { return }
+        noteCommands()
         for (offset, id) in queue.undecided.remove(at: index).ids.enumerated() {
             outbox.output(.reply(KeyValueStore.Reply(to: id, results[offset]), index: position + UInt64(offset + 1)))
         }
@@ -142,6 +162,7 @@ extension BFT.Node {
     ///   the node's own commands in them are queued again.
     mutating func discardObsoleteSubmissions(hasSkippedBlocks: Bool, _ outbox: inout Effects) {
         if ledger.epoch == epoch { pool = pool.filter { ledger.isNew($0) } }
+        unchecked = unchecked.filter { hash in pool.contains { $0.hash == hash } }
         var again: [BFT.CommandQueue.Waiting] = []
         while let first = queue.undecided.first, !ledger.isNew(first.submission) {
             queue.undecided.removeFirst()

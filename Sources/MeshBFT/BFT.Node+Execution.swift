@@ -58,6 +58,7 @@ extension BFT.Node {
             chain.append(held)
             cursor = held.block.header.parent
         }
+        noteOrigins()
         for held in chain.reversed() { execute(held.block, &outbox) }
         discardObsoleteSubmissions(hasSkippedBlocks: false, &outbox)
         for held in chain.reversed() {
@@ -118,10 +119,7 @@ extension BFT.Node {
 
     private mutating func takeCheckpoint() {
         let bytes = ledger.snapshot
-        var checkpoint = BFT.Checkpoint()
-        (checkpoint.number, checkpoint.epoch, checkpoint.view) = (checkpoints.latest.number + 1, epoch, ledger.tip.view)
-        (checkpoint.hash, checkpoint.byteCount) = (Hash256(hashing: bytes), bytes.count)
-        checkpoint.successors = ledger.successors
+        let checkpoint = BFT.Checkpoint(number: checkpoints.latest.number + 1, of: ledger, snapshot: bytes)
         (checkpoints.previous, checkpoints.latest, checkpoints.byteCount) = (checkpoints.latest, checkpoint, 0)
         checkpoints.unproved = checkpoints.unproved.suffix(1) + [.init(checkpoint: checkpoint, bytes: Bytes(bytes))]
     }
@@ -139,7 +137,7 @@ extension BFT.Node {
     }
 
     /// Replaces the ledger, and returns whether the snapshot was readable.
-    mutating func load(_ snapshot: BFT.Snapshot) -> Bool {
+    mutating func install(_ snapshot: BFT.Snapshot) -> Bool {
         guard let loaded = try? BFT.Ledger(snapshot: snapshot.bytes), loaded.epoch <= epoch,
             loaded.sequences.count == configurations[Int(loaded.epoch)].voters.count
         else { return false }
@@ -170,7 +168,7 @@ extension BFT.Node {
         seals.append(seal)
         ownIndex = configuration.voters.firstIndex(of: own)
         (view, finalization, rounds, accused, blocks, pool) = (1, nil, SortedMap(), [], SortedMap(), [])
-        pacemaker.silent = []
+        (pacemaker.silent, load, unchecked, isFinalizationUnwritten) = ([], BFT.Load(), [], false)
         // No view has the number 0, so running timers are set anew.
         if pacemaker.timedView != nil { pacemaker.timedView = 0 }
         catchUp.restart()

@@ -3,28 +3,32 @@ import MeshCore
 /// Makes and checks the proposals of leaders.
 extension BFT.Node {
     /// Proposes a block if the node leads the view and there is something to decide.
-    mutating func propose(_ outbox: inout Effects) {
+    mutating func propose(at now: Instant, _ outbox: inout Effects) {
         guard configuration.leader(of: view) == ownIndex, hasWork, ledger.epoch == epoch, !hasVoted,
             let parent = block(notarizedIn: lastViewToExtend)
         else { return }
         let submissions = ledger.isFrozen ? [] : selectSubmissions(extending: parent)
-        guard !submissions.isEmpty || ledger.isFrozen || pacemaker.isProposalDue(in: view) else { return }
+        guard !check(submissions, &outbox) else { return }
+        if !ledger.isFrozen, !pacemaker.isProposalDue(in: view) {
+            guard !submissions.isEmpty, !waitsForOrigins(beside: submissions, at: now, &outbox) else { return }
+        }
         let header = BFT.Header(epoch: epoch, view: view, parent: parent, checkpoint: checkpoints.latest)
-        notarize(BFT.Block(header, submissions: submissions), &outbox)
+        notarize(BFT.Block(header, submissions: submissions), at: now, &outbox)
     }
 
     /// Votes for the view's proposal as soon as the node can tell that its parent and its checkpoint are right.
-    mutating func voteForProposal(_ outbox: inout Effects) {
+    mutating func voteForProposal(at now: Instant, _ outbox: inout Effects) {
         guard ownIndex != nil, !hasVoted, let block = rounds[view]?.proposal, missingView(for: block.header) == nil,
             checkpoints.vouches(for: block.header.checkpoint)
         else { return }
-        notarize(block, &outbox)
+        notarize(block, at: now, &outbox)
     }
 
     private var hasVoted: Bool { rounds[view]?.ownVotes.isEmpty == false }
 
     /// Stores the block before the vote, so that an honest node has every notarized block.
-    private mutating func notarize(_ block: BFT.Block, _ outbox: inout Effects) {
+    private mutating func notarize(_ block: BFT.Block, at now: Instant, _ outbox: inout Effects) {
+        if load.timedVote == nil { load.timedVote = (block.id.view, now) }
         blocks[block.id] = BFT.HeldBlock(block: block, isDurable: true)
         outbox.persist(.block(block))
         cast(BFT.Statement(.notarize, epoch: epoch, block.id), &outbox)
@@ -42,7 +46,7 @@ extension BFT.Node {
     mutating func handleProposal(_ block: BFT.Block, _ signature: Bytes, _ outbox: inout Effects) {
         if rounds[block.id.view]?.proposal == nil {
             rounds[block.id.view, default: BFT.Round()].proposal = block
-            for submission in block.submissions { addToPool(submission) }
+            for submission in block.submissions { addToPool(submission, isChecked: false) }
         }
         handleVote(leaderVote(for: block, signature), &outbox)
     }

@@ -21,7 +21,10 @@ extension BFT {
             /// The voter against whose limits it counts; all other peers share one set of limits.
             let account: NodeID?
             let byteCount: Int
+            /// The unanswered requests for its signatures; none if it is deferred.
             var awaited: [UInt64]
+            /// Whether other signatures will make the message unnecessary, if they turn out to be valid.
+            let isDeferred: Bool
             var failure: Cryptography.Failure?
         }
 
@@ -32,11 +35,18 @@ extension BFT {
     }
 }
 
-/// Admits messages: none changes the node's state before all its signatures are verified.
+/// Admits messages: none changes the node's state before it is known to be authentic.
 extension BFT.Node {
     mutating func receive(_ message: Message, from peer: NodeID, _ outbox: inout Effects) {
         pacemaker.silent.removeAll { $0 == peer }
         if let claimed = message.epoch, claimed > epoch { return outbox.send(.status(status), to: peer) }
+        // The link proves the origin, so only a node that passes the submission on needs a valid signature.
+        if case .submission(let submission) = message, configuration.index(of: peer) == submission.origin,
+            configuration.leader(of: view) != ownIndex
+        {
+            if submission.isWellFormed(in: configuration) { addToPool(submission, isChecked: false) }
+            return
+        }
         guard case .proposal(let block, let signature, let certificates) = message else {
             return admit(message, from: peer, &outbox)
         }
@@ -46,7 +56,7 @@ extension BFT.Node {
         admit(.proposal(block, signature: signature, []), from: peer, &outbox)
     }
 
-    private mutating func admit(_ message: Message, from peer: NodeID, _ outbox: inout Effects) {
+    mutating func admit(_ message: Message, from peer: NodeID, _ outbox: inout Effects) {
         guard isRelevant(message, from: peer) else { return }
         let operations = verifications(of: message)
         guard !operations.isEmpty else { return handle(message, from: peer, &outbox) }
@@ -60,9 +70,36 @@ extension BFT.Node {
             (count, total) = (count + 1, total + waiting.byteCount)
         }
         guard count <= BFT.verificationLimit, total <= BFT.verificationByteLimit else { return }
-        let awaited = operations.map { requestVerification($0, &outbox) }
+        let isDeferred = isSurplus(message)
+        let awaited = isDeferred ? [] : operations.map { requestVerification($0, &outbox) }
         requests.unverified.append(
-            .init(message: message, peer: peer, account: account, byteCount: byteCount, awaited: awaited))
+            .init(
+                message: message, peer: peer, account: account, byteCount: byteCount, awaited: awaited,
+                isDeferred: isDeferred))
+    }
+
+    /// Returns whether the provider is at work on the signatures that complete a quorum for a vote or a certificate.
+    private func isSurplus(_ message: Message) -> Bool {
+        let statement: BFT.Statement
+        switch message {
+        case .vote(let vote): statement = vote.statement
+        case .certificate(let certificate): statement = certificate.statement
+        case _: return false
+        }
+        var signers: UInt64 = 0
+        for waiting in requests.unverified where !waiting.isDeferred {
+            switch waiting.message {
+            case .vote(let vote) where vote.statement == statement: signers |= 1 << vote.voter
+            case .certificate(let certificate) where certificate.statement == statement: return true
+            case _: break
+            }
+        }
+        if let ownIndex, requests.signings.contains(where: { $0.subject == .vote(statement) }) {
+            signers |= 1 << ownIndex
+        }
+        guard signers != 0 else { return false }
+        for vote in rounds[statement.view]?.votes ?? [] where vote.statement == statement { signers |= 1 << vote.voter }
+        return signers.nonzeroBitCount >= configuration.quorum
     }
 
     /// Returns whether a message is well formed and could change something, if its signatures are valid.
@@ -109,7 +146,7 @@ extension BFT.Node {
 
     private mutating func handle(_ message: Message, from peer: NodeID, _ outbox: inout Effects) {
         switch message {
-        case .submission(let submission): addToPool(submission)
+        case .submission(let submission): addToPool(submission, isChecked: true)
         case .proposal(let block, let signature, _): handleProposal(block, signature, &outbox)
         case .vote(let vote): handleVote(vote, &outbox)
         case .certificate(let certificate): handleCertificate(certificate, &outbox)
@@ -148,6 +185,13 @@ extension BFT.Node {
     }
 
     mutating func handleAnswer(_ answer: Cryptography.Answer, _ outbox: inout Effects) {
+        take(answer, &outbox)
+        let deferred = requests.unverified.filter { $0.isDeferred }
+        requests.unverified.removeAll { $0.isDeferred }
+        for waiting in deferred { admit(waiting.message, from: waiting.peer, &outbox) }
+    }
+
+    private mutating func take(_ answer: Cryptography.Answer, _ outbox: inout Effects) {
         if let index = requests.signings.firstIndex(where: { $0.id == answer.id }) {
             switch (requests.signings.remove(at: index).subject, answer.result) {
             case (.vote(let statement), .success(let signature)): sendVote(statement, signature, &outbox)
@@ -164,7 +208,7 @@ extension BFT.Node {
             }
             requests.unverified[index].awaited.removeAll { $0 == answer.id }
             // A message that has failed stays until its last answer, so that its requests count against its sender.
-            guard requests.unverified[index].awaited.isEmpty else {
+            guard requests.unverified[index].awaited.isEmpty, !requests.unverified[index].isDeferred else {
                 index += 1
                 continue
             }

@@ -44,6 +44,8 @@ extension BFT.Node {
         guard !earlier.contains(where: { $0.conflicts(with: statement) }) else { return }
         if !earlier.contains(statement) {
             rounds[statement.view, default: BFT.Round()].ownVotes.append(statement)
+            if isFinalizationUnwritten, let finalization { outbox.persist(.certificate(finalization)) }
+            isFinalizationUnwritten = false
             outbox.persist(.vote(statement))
         }
         if let signed = rounds[statement.view]?.vote(statement.kind, of: ownIndex), signed.statement == statement {
@@ -148,9 +150,13 @@ extension BFT.Node {
         let wasReached = statement.view < view
         view = max(view, statement.view + 1)
         if statement.kind == .finalize {
+            let hasVoted = rounds[statement.view]?.ownVotes.contains(statement) == true
             finalize(certificate)
             // The votes of a quorum are durable, so replies need not wait for this node's record of them.
             execute(&outbox)
+            // A voter has the notarization on disk, from which it can resume, and so saves a sync.
+            isFinalizationUnwritten = hasVoted && statement.epoch == epoch
+            if isFinalizationUnwritten { return }
         } else {
             rounds[statement.view, default: BFT.Round()].add(certificate)
         }

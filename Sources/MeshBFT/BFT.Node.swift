@@ -28,6 +28,8 @@ extension BFT {
         package internal(set) var view: UInt64 = 1
         /// The highest finalization of the epoch, whose block the ledger may not have reached.
         var finalization: Certificate?
+        /// Whether it waits to be written together with the node's next vote.
+        var isFinalizationUnwritten: Bool = false
         /// What the node knows about the views after it.
         var rounds: SortedMap<UInt64, Round> = SortedMap()
         /// The voters that have equivocated in this epoch.
@@ -38,12 +40,15 @@ extension BFT {
         var blocks: SortedMap<BlockID, HeldBlock> = SortedMap()
         var checkpoints = Checkpoints()
         var catchUp = CatchUp()
-        /// The verified submissions that are not yet decided, in the order of their sequence numbers.
+        /// The authentic submissions that are not yet decided, in the order of their sequence numbers.
         var pool: [Submission] = []
+        /// The hashes of those whose signatures may be invalid, because the link from their origin vouched for them.
+        var unchecked: [Hash256] = []
         var queue = CommandQueue()
+        var load = Load()
         var requests = CryptographyRequests()
         var pacemaker = Pacemaker()
-        private var isHalted: Bool = false
+        private(set) var isHalted: Bool = false
 
         /// Creates a node with an empty ledger.
         ///
@@ -78,6 +83,8 @@ extension BFT {
             case .timer(.view): handleViewTimeout(&outbox)
             case .timer(.proposal): pacemaker.isProposalDue = true
             case .timer(.batch): queue.isDue = true
+            case .timer(.commands): queue.wait.expire()
+            case .timer(.submissions): load.wait.expire()
             case .timer(.catchUp): handleCatchUpTimeout(&outbox)
             case .command(.submit(let id, let entry)): handleSubmit(id, entry, at: now, &outbox)
             case .command(.connected(let peer)): outbox.send(.status(status), to: peer)
@@ -85,16 +92,17 @@ extension BFT {
             case .persisted: return
             }
             execute(&outbox)
-            submitQueuedCommands(&outbox)
-            propose(&outbox)
-            voteForProposal(&outbox)
+            noteBlockTime(at: now)
+            submitQueuedCommands(at: now, &outbox)
+            propose(at: now, &outbox)
+            voteForProposal(at: now, &outbox)
             requestMissingState(at: now, &outbox)
             updateTimers(at: now, &outbox)
         }
 
         package mutating func restore(_ stable: Stable) {
             for seal in stable.seals { beginEpoch(after: seal) }
-            if let snapshot = stable.snapshot { isHalted = !load(snapshot) }
+            if let snapshot = stable.snapshot { isHalted = !install(snapshot) }
             for (id, block) in stable.blocks { blocks[id] = HeldBlock(block: block, isDurable: true) }
             finalization = stable.finalization
             view = finalized.view + 1
@@ -157,6 +165,9 @@ extension BFT.Node {
             views: rounds.count, votes: rounds.values.reduce(0) { max($0, $1.votes.count) }, submissions: pool.count,
             unverified: requests.unverified.count, blocks: blocks.count)
     }
+
+    /// Whether a quorum has finalized a chain without the last executed block, which takes more than f faulty voters.
+    package var hasDiverged: Bool { catchUp.missingBlock.map { $0.view <= ledger.tip.view } ?? false }
 
     /// The last checkpoint of the ledger.
     package var checkpoint: BFT.Checkpoint { checkpoints.latest }

@@ -9,6 +9,10 @@ extension BFT {
         case proposal
         /// The waiting commands may be signed.
         case batch
+        /// The node stops waiting for its recent clients to add commands to its submission.
+        case commands
+        /// The leader stops waiting for the recent origins to add submissions to its block.
+        case submissions
         /// A peer has not answered a request for blocks or for a snapshot.
         case catchUp = "catch-up"
     }

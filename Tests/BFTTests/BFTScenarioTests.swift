@@ -20,13 +20,13 @@ struct BFTScenarioTests {
         #expect(heldCount >= count - count / 50)
     }
 
-    private func report(timeline: String, expecting property: String) throws -> Report {
+    private func report(nodes: Int = 4, timeline: String, expecting property: String) throws -> Report {
         BFTSubject.report(
             of: try BFTSubject.scenario(
                 """
                 duration 6s
                 cluster
-                  nodes 4
+                  nodes \(nodes)
                   run bft
                 workload kv
                   rate 20/s  until 1s
@@ -40,6 +40,24 @@ struct BFTScenarioTests {
     @Test("A run in which nothing was decided has not tested safety")
     func evidence() throws {
         #expect(try report(timeline: "at 0s  crash n1..n2", expecting: "bft-safety").checkedVerdict == .unknown)
+    }
+
+    @Test(
+        "A run beyond the tolerated faults is inconclusive, and one within them holds",
+        arguments: [
+            ("at 500ms  crash n1..n2", "bft-progress", false), ("at 500ms  pause n1..n2", "bft-silence", false),
+            ("at 500ms  crash all wiped for 200ms", "bft-safety", false), ("at 500ms  crash n1", "bft-progress", true),
+            ("at 500ms  crash n1 wiped for 200ms", "bft-safety", true),
+            ("at 500ms  crash leader for 1s", "bft-safety", true),
+        ])
+    func tolerance(timeline: String, property: String, holds: Bool) throws {
+        #expect(try report(timeline: timeline, expecting: property).checkedVerdict == (holds ? .held : .unknown))
+    }
+
+    @Test("Progress is not owed by a majority that is no quorum")
+    func majority() throws {
+        let report = try report(nodes: 7, timeline: "at 500ms  partition n1..n3 | rest", expecting: "bft-progress")
+        #expect(report.checkedVerdict == .unknown)
     }
 
     @Test("Progress holds while one of four voters mutates its messages for ever")

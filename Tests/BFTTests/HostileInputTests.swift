@@ -80,6 +80,57 @@ struct HostileInputTests {
         #expect(node.footprint.votes == 1)
     }
 
+    @Test("A vote beyond the quorum is verified only if another turns out to be invalid", arguments: [false, true])
+    func surplusVote(hasForgery: Bool) throws {
+        let configuration = try genesis()
+        // An outsider has no vote of its own.
+        var node = BFT.Node(contact(9), genesis: configuration, settings: settings, nonce: 1)
+        var votes = (0..<4).map { vote(BFT.Statement(nullifying: 1, epoch: 0), by: $0, in: configuration) }
+        if hasForgery { votes[1].signature = votes[0].signature }
+        var outputs = votes.flatMap { deliver(.vote($0), from: UInt64($0.voter + 1), to: &node, answers: false) }
+        var outbox = BFT.Node.Effects()
+        var requestCount = 0
+        while !outputs.isEmpty {
+            guard let request = BFT.Node.cryptographyRequest(in: outputs.removeFirst()) else { continue }
+            requestCount += 1
+            let answer = SimulatedCryptography(identity: node.own.key).answer(request, entropy: 0)
+            node.step(.command(BFT.Node.command(answer: answer)), at: .zero, into: &outbox)
+            while !outbox.isEmpty { if case .output(let output) = outbox.take() { outputs.append(output) } }
+        }
+        #expect(node.view == 2 && node.footprint.unverified == 0 && requestCount == (hasForgery ? 4 : 3))
+    }
+
+    @Test("A submission with an invalid signature is never passed on, although its origin's link vouches for it")
+    func unsignedSubmission() {
+        let group = Group()
+        let submission = BFT.Submission(epoch: 0, origin: 3, sequence: 9, nonce: 0, entries: [.opaque("unsigned")])
+        for number: UInt64 in 1...3 {
+            var node = group[number]
+            deliver(.submission(submission), from: 4, to: &node)
+            // Only the leader verifies it at once.
+            #expect(node.footprint.submissions == (number == 1 ? 0 : 1))
+            var outbox = BFT.Node.Effects()
+            node.step(.timer(.view), at: .zero, into: &outbox)
+            outbox.forEach { if case .send(.submission, _) = $0 { Issue.record("n\(number) passes it on") } }
+            #expect(node.footprint.submissions == 0)
+        }
+    }
+
+    @Test("A node notices a finalized chain that lacks its last block")
+    func divergence() {
+        var (group, other) = (Group(), Group())
+        group.ask(.put(key: "k", value: "one"), at: 1)
+        other.ask(.put(key: "k", value: "other"), at: 1)
+        other.recorder = Group.Recorder()
+        other.ask(.get(key: "k"), at: 1)
+        var node = group[4]
+        #expect(!node.hasDiverged)
+        for sent in other.recorder.messages where sent.to == NodeID(4) {
+            deliver(sent.message, from: sent.from.rawValue, to: &node)
+        }
+        #expect(node.hasDiverged && node.ledger.store.value(of: "k") == "one")
+    }
+
     @Test("One certificate takes a node past a thousand views, and a vote past none")
     func farViews() throws {
         let configuration = try genesis()

@@ -8,6 +8,7 @@ import MeshRuntime
 
 // With these re-exports, an application with a custom protocol needs only `import MeshCommand`.
 @_exported public import MeshCore
+import MeshBFT
 import MeshDHT
 import MeshOverlay
 import MeshVault
@@ -63,7 +64,8 @@ extension CommandLineTool {
         }
         // Enables a mutant, which also affects a real node.
         if let name = ProcessInfo.processInfo.environment["MESH_BUG"] {
-            let mutants = Mutant.allCases + Mutant.overlayMutants + Mutant.dhtMutants + Mutant.vaultMutants
+            let mutants =
+                Mutant.allCases + Mutant.overlayMutants + Mutant.dhtMutants + Mutant.vaultMutants + Mutant.bftMutants
             guard let mutant = mutants.first(where: { "\($0)" == name }) else {
                 Terminal.error("mesh: there is no mutant \"\(name)\"")
                 exit(ExitStatus.usage.rawValue)

@@ -10,6 +10,19 @@ package enum BFTFolder {
     /// The name of the directory in a node's log folder.
     package static let name: String = "bft"
 
+    /// What to do with a node whose log is missing or damaged.
+    package static let loss: String =
+        "this node has lost its votes, and could contradict them; create a node with a new key, and let the "
+        + "others replace this one with \"mesh voters\""
+
+    /// Replaces the advice for a damaged log, which is that for Raft.
+    static func explaining(_ error: FileError) -> FileError {
+        guard case .storage(let folder, let failure) = error, case .damaged = failure, !failure.isNewer else {
+            return error
+        }
+        return .explained("\(folder): \(failure); unless `mesh wal repair \(folder)` succeeds, \(loss)")
+    }
+
     /// Whether a log folder has been used with Byzantine consensus.
     static func exists(in folder: String) -> Bool { exists("\(folder)/\(name)") }
 
@@ -24,31 +37,25 @@ package enum BFTFolder {
             throw .configuration("\(folder): this node has run with Raft, and cannot change its consensus")
         }
         let problem: String?
-        do { problem = try open("\(folder)/\(name)", settings, storage, transport) } catch { throw .storage(error) }
+        do { problem = try open(in: folder, settings, storage, transport) } catch { throw .storage(error) }
         if let problem { throw .configuration("\(folder): \(problem)") }
     }
 
     /// - Returns: Why the node must not start; `nil` if it may.
     private static func open(
-        _ path: String, _ settings: Mesh.BFTSettings, _ storage: Storage.Settings,
+        in folder: String, _ settings: Mesh.BFTSettings, _ storage: Storage.Settings,
         _ transport: TCPTransport.Configuration
     ) throws(FileError) -> String? {
-        let founders = settings.founders.sorted { $0.id < $1.id }.map { "founder \($0)\n" }.joined()
-        let expected = Array("owner \(transport.identity.publicKey)\n\(founders)".utf8)
+        let (path, own) = ("\(folder)/\(name)", transport.identity.publicKey)
         let marker = transport.firstStartMarker.flatMap { exists($0) ? $0 : nil }
-        let loss =
-            "this node has lost its votes, and could contradict them; create a node with a new key, and let the "
-            + "others replace this one with \"mesh voters\""
-        if let found = try WholeFile.read("\(path)/owner") {
-            guard found == expected else {
-                return "this log belongs to another key or to other initial voters; restore those in \(path)/owner"
-            }
-            guard try FolderInventory(of: path).hasLog else { return loss }
+        if let problem = try ownershipProblem(in: folder, own, settings) { return problem }
+        if exists("\(path)/owner") {
+            guard try hasRecords(path) else { return loss }
         } else {
-            guard marker != nil || transport.presumesFirstStart || exists(path) && hasVotes(path) else { return loss }
+            guard marker != nil || transport.presumesFirstStart || (try? hasRecords(path)) == true else { return loss }
             var log = try LogDriver<BFT.Stable>(opening: path, settings: ServiceLoop.logSettings(storage))
             try log.close()
-            try WholeFile.replace("\(path)/owner", with: expected)
+            try claim(in: folder, own, settings)
         }
         guard let marker else { return nil }
         guard unsafe unlink(marker) == 0 else { throw FileError(errno, at: marker) }
@@ -56,5 +63,32 @@ package enum BFTFolder {
         return nil
     }
 
-    private static func hasVotes(_ path: String) -> Bool { (try? FolderInventory(of: path))?.hasLog == true }
+    /// Writes the file that names the owner of the directory.
+    static func claim(in folder: String, _ own: PublicKey, _ settings: Mesh.BFTSettings) throws(FileError) {
+        try WholeFile.replace("\(folder)/\(name)/owner", with: ownership(own, settings))
+    }
+
+    /// Describes the conflict if the directory names another owner or other initial voters.
+    static func ownershipProblem(
+        in folder: String, _ own: PublicKey, _ settings: Mesh.BFTSettings
+    ) throws(FileError) -> String? {
+        let path = "\(folder)/\(name)/owner"
+        guard let found = try WholeFile.read(path), found != ownership(own, settings) else { return nil }
+        return "this log belongs to another key or to other initial voters; restore those in \(path)"
+    }
+
+    private static func ownership(_ own: PublicKey, _ settings: Mesh.BFTSettings) -> [UInt8] {
+        let founders = settings.founders.sorted { $0.id < $1.id }.map { "founder \($0)\n" }.joined()
+        return Array("owner \(own)\n\(founders)".utf8)
+    }
+
+    /// Whether a log has a segment or a snapshot; the marker of an earlier shutdown alone would pass for an empty log.
+    private static func hasRecords(_ path: String) throws(FileError) -> Bool {
+        try ChannelDirectory.entries(of: path).contains { name in
+            switch Storage.File(name: Bytes(name)) {
+            case .segment?, .image?: true
+            case _: false
+            }
+        }
+    }
 }

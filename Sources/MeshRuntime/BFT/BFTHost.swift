@@ -20,6 +20,9 @@ final class BFTHost: Sendable {
         var trustChanges: [TrustChange] = []
         /// The time up to which each peer has used its share of answers.
         var usedUntil: [NodeID: Instant] = [:]
+        var equivocations: [NodeID: BFT.Equivocation] = [:]
+        var monitor: BFTProgressMonitor = BFTProgressMonitor()
+        var failure: FileError?
     }
 
     let id: NodeID
@@ -30,6 +33,12 @@ final class BFTHost: Sendable {
 
     /// The state after the service's last iteration; `nil` until it has read its log.
     var status: Mesh.BFTStatus? { state.withLock { $0.status } }
+
+    /// The failure of the log of votes, for which the node must stop.
+    var failure: FileError? { state.withLock { $0.failure } }
+
+    /// The latest proof against each voter that has equivocated since the node started.
+    var equivocations: [NodeID: BFT.Equivocation] { state.withLock { $0.equivocations } }
 
     var service: Service<BFT.Node> {
         get throws(MeshError) {
@@ -53,6 +62,10 @@ final class BFTHost: Sendable {
         }
         definition.limitsEachPeer = true
         definition.observe = { [self] in observe($0, notifier, alarm) }
+        definition.onFatalFailure = { [self] error in
+            state.withLock { $0.failure = BFTFolder.explaining(error) }
+            alarm.signal()
+        }
         guard let service = try? services.service(definition) else { fatalError("a node on TCP has an identity") }
         state.withLock { $0 = State(service: service) }
         service.onEvent { [self] in handle($0, notifier) }
@@ -79,6 +92,7 @@ final class BFTHost: Sendable {
             notifier.publish(.applied(upTo: Raft.LogIndex(last.index)))
         case .reconfigured(let epoch, _): state.withLock { $0.epoch = epoch }
         case .equivocated(let voter, let proof):
+            state.withLock { $0.equivocations[voter] = proof }
             notifier.problems.raise(
                 .voterEquivocated, subject: "\(voter)", severity: .warning,
                 "\(voter) is faulty, or its key runs twice: it signed \(proof.first.statement) and "
@@ -105,6 +119,9 @@ final class BFTHost: Sendable {
             Self.follow(node, &state)
             return (old, hasSkipped, !state.trustChanges.isEmpty)
         }
+        var monitor = state.withLock { $0.monitor }
+        monitor.observe(node, notifier.problems)
+        state.withLock { $0.monitor = monitor }
         if hasSkipped { notifier.publish(.applied(upTo: status.appliedIndex)) }
         if changesTrust { alarm.signal() }
         guard old?.epoch != status.epoch else { return }

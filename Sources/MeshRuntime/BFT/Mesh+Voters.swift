@@ -13,7 +13,8 @@ extension Mesh {
     ///   - newcomer: The key of a node that has never been a voter.
     ///   - leaver: The voter to remove.
     /// - Returns: Whether the change has taken effect; `false` if it needs more approvals.
-    /// - Throws: ``MeshError/configuration(_:)`` if the change is impossible, or if the cluster runs Raft.
+    /// - Throws: ``MeshError/configuration(_:)`` if the change is impossible, if too few of the new voters are linked
+    ///   for a quorum, or if the cluster runs Raft.
     @discardableResult
     public func approveVoters(
         adding newcomer: PublicKey? = nil, removing leaver: NodeID? = nil
@@ -25,6 +26,7 @@ extension Mesh {
         let current = history[history.count - 1]
         let voters = try Self.voters(after: history, adding: newcomer.map { KeyedNode($0) }, removing: leaver)
         if voters == current.voters, newcomer != nil || leaver != nil { return true }
+        if voters != current.voters { try await checkQuorum(of: current.followed(by: voters), newcomer: newcomer?.id) }
         // An approval of the current voters withdraws the earlier one.
         _ = try await Self.awaitReply { host.submit(.approval(epoch: current.epoch, voters: voters), $0) }
         let (epoch, decided) = try await host.service.inspect { node in
@@ -33,7 +35,25 @@ extension Mesh {
         guard decided == voters || decided.isEmpty && epoch == current.epoch else {
             throw .configuration("the voters have changed in another way meanwhile; check them and try again")
         }
-        return decided == voters
+        guard decided == voters else { return false }
+        // The present quorum is needed until it has finalized the end of its epoch.
+        let deadline = SystemClock.now.elapsed + configuration.operationTimeout
+        while try await host.service.inspect({ $0.epoch }) == current.epoch {
+            guard SystemClock.now.elapsed < deadline, (try? await Task.sleep(for: .milliseconds(10))) != nil else {
+                throw .outcomeUnknown
+            }
+        }
+        return true
+    }
+
+    /// Throws unless a quorum of the next voters is running; a newcomer cannot link yet, and is presumed to run.
+    private func checkQuorum(of next: BFT.Configuration, newcomer: NodeID?) async throws(MeshError) {
+        let linked = try await inspect { $0.linked }
+        let absent = next.voters.map(\.node).filter { $0 != id && $0 != newcomer && !linked.contains($0) }
+        guard next.voters.count - absent.count < next.quorum else { return }
+        throw .configuration(
+            "the new voters would have no quorum, which is \(next.quorum) of \(next.voters.count), without "
+                + "\(absent.map(\.description).joined(separator: ", ")); start or replace those first")
     }
 
     private static func voters(
@@ -71,7 +91,9 @@ extension ControlHandler {
     static let voterRoutes: [Route] = [
         Route("GET /voters") { handler, _ in
             handler.respond { [mesh = handler.mesh] in
-                let configuration = try await mesh.bftHost.service.inspect { $0.configuration }
+                let equivocations = try mesh.bftHost.equivocations.sorted { $0.key < $1.key }
+                let history = try await mesh.bftHost.service.inspect { $0.configurations }
+                let configuration = history[history.count - 1]
                 let known = try await mesh.status.peerDetails.compactMap(\.contact)
                 let voters = configuration.voters.compactMap { PublicKey($0.key) }.map { key -> JSON in
                     let contact = known.first { $0.key == key } ?? Contact(key: key, address: nil)
@@ -80,6 +102,7 @@ extension ControlHandler {
                 return [
                     "epoch": .number(configuration.epoch), "quorum": .count(configuration.quorum),
                     "voters": .list(voters),
+                    "equivocations": .list(equivocations.compactMap { $0.value.json(in: history) }),
                 ]
             }
         },
@@ -96,4 +119,24 @@ extension ControlHandler {
             }
         },
     ]
+}
+
+extension BFT.Equivocation {
+    /// The proof in a form that any implementation of Ed25519 can verify; `nil` if its epoch is unknown.
+    fileprivate func json(in history: [BFT.Configuration]) -> JSON? {
+        func hexadecimal(_ bytes: [UInt8]) -> JSON {
+            let digits = bytes.flatMap { [hexadecimalDigit($0 >> 4), hexadecimalDigit($0 & 15)] }
+            return .text(String(decoding: digits, as: UTF8.self))
+        }
+        guard let configuration = history.first(where: { $0.epoch == first.statement.epoch }) else { return nil }
+        let votes = [first, second].map { vote -> JSON in
+            let signed = Cryptography.signedBytes(vote.statement.signedBytes, context: configuration.voteContext)
+            return [
+                "statement": .text(vote.statement.description), "signed": hexadecimal(signed),
+                "signature": hexadecimal(vote.signature.storage),
+            ]
+        }
+        let voter = configuration.voters[first.voter]
+        return ["id": .node(voter.node), "key": hexadecimal(voter.key.bytes), "votes": .list(votes)]
+    }
 }

@@ -87,11 +87,6 @@ extension MeshError {
             "in a cluster with Byzantine consensus, no single node can admit, revoke or remove a member, or leave; "
                 + "a quorum of voters must approve the change with \"mesh voters\"")
     }
-
-    /// The refusal of a backup, which would lack the store.
-    static var noBackupOfBFT: MeshError {
-        .configuration("a cluster with Byzantine consensus cannot be backed up; copy the folder of a stopped node")
-    }
 }
 
 extension Mesh.Problem.Kind {

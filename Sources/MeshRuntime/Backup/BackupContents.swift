@@ -1,4 +1,5 @@
 import Glibc
+import MeshBFT
 package import MeshCore
 
 /// The verified content of a backup in memory, from which the folders of a new cluster are written.
@@ -52,8 +53,21 @@ package struct BackupContents {
         return Gossip.Entry(key: entry.key, value: nil, version: entry.version, expires: expires)
     }
 
+    /// The store after all commands; `nil` if the backup is of a custom state machine.
+    var store: KeyValueStore? {
+        let commands: [Bytes] = entries.compactMap {
+            if case .command(let command) = $0.payload { command } else { nil }
+        }
+        return BackupLog(state: state, commands: commands).store
+    }
+
     /// Creates the log folder of one node; it appears atomically, and only if it is missing or empty.
-    package func write(into path: String, voters: [NodeID], includesClosedChannels: Bool) throws {
+    ///
+    /// - Parameter bft: For a cluster with Byzantine consensus, its first records and the key of this node.
+    package func write(
+        into path: String, voters: [NodeID], includesClosedChannels: Bool,
+        bft: (founding: BFTFounding, own: PublicKey)? = nil
+    ) throws {
         guard (1...Raft.Settings.memberLimit).contains(voters.count), Set(voters).count == voters.count else {
             throw BackupError("a restored cluster needs 1 to \(Raft.Settings.memberLimit) different voters")
         }
@@ -67,8 +81,14 @@ package struct BackupContents {
         let staging = "\(folder).partial-\(String(UInt32.random(in: 0 ... .max), radix: 16))"
         guard unsafe mkdir(staging, 0o700) == 0 else { throw FileError(errno, at: folder) }
         do throws(FileError) {
-            try Self.write(MeshNode.Stable.self, records(voters: voters), into: staging)
-            try IncarnationHistory.create(in: staging, clusterID: clusterID(voters: voters))
+            if let bft {
+                try Self.write(MeshNode.Stable.self, gossipRecords, into: staging)
+                try Self.write(BFT.Stable.self, bft.founding.records, into: "\(staging)/\(BFTFolder.name)")
+                try BFTFolder.claim(in: staging, bft.own, bft.founding.settings)
+            } else {
+                try Self.write(MeshNode.Stable.self, raftRecords(voters: voters) + gossipRecords, into: staging)
+                try IncarnationHistory.create(in: staging, clusterID: clusterID(voters: voters))
+            }
             for (qualified, records) in channels
             where includesClosedChannels || ClosedChannelName(qualified: qualified) == nil {
                 let (root, name) = ChannelDirectory.location(of: qualified, in: staging)
@@ -103,8 +123,8 @@ package struct BackupContents {
         return max(2, digest.value)
     }
 
-    /// The records of the node's own log: the old content, followed by a change to the new voters in a new term.
-    private func records(voters: [NodeID]) -> [MeshNode.Stable.Record] {
+    /// The records of the replicated log: the old content, followed by a change to the new voters in a new term.
+    private func raftRecords(voters: [NodeID]) -> [MeshNode.Stable.Record] {
         var raft: [Raft.Stable.Record] = []
         if let snapshot {
             let group = Raft.Configuration(voters: voters)
@@ -124,9 +144,13 @@ package struct BackupContents {
                 (batch, byteCount) = ([], 0)
             }
         }
+        return raft.map { .raft($0) }
+    }
+
+    private var gossipRecords: [MeshNode.Stable.Record] {
         // Without the ceiling first, the gaps between the entries' stamps would look like jumps of the clock.
         let ceiling = gossip.lazy.map(\.version.stamp).max().map { [MeshNode.Stable.Record.gossip(.ceiling($0))] }
-        return raft.map { .raft($0) } + (ceiling ?? []) + gossip.map { .gossip(.put($0)) }
+        return (ceiling ?? []) + gossip.map { .gossip(.put($0)) }
     }
 
     private static func write<Stable: StableState>(

@@ -36,12 +36,7 @@ extension BackupItem {
         if let store, last > .zero, let term = raft.log.term(at: last), entries.allSatisfy(isForStore),
             store.snapshotByteCount <= Raft.Settings.snapshotSizeLimit
         {
-            try await sink(.snapshot(last, term))
-            var position: Int? = 0
-            while position != nil {
-                try await sink(.state(store.snapshotPart(at: &position, byteLimit: BackupFormat.blockBytes)))
-            }
-            return
+            return try await emitStore(store, at: last, term, to: sink)
         }
         try await sink(.snapshot(raft.log.snapshotIndex, raft.log.snapshotTerm))
         let state = raft.snapshotState
@@ -54,6 +49,17 @@ extension BackupItem {
             case .noOp, .configuration: try await sink(.entry(entry.term, command: nil))
             case .elided: throw BackupError("\(raft.id) was a witness and lacks commands; back up another node")
             }
+        }
+    }
+
+    /// Emits a store as a snapshot without later commands.
+    static func emitStore(_ store: KeyValueStore, at index: Raft.LogIndex, _ term: Raft.Term, to sink: Sink)
+        async throws
+    {
+        try await sink(.snapshot(index, term))
+        var position: Int? = 0
+        while position != nil {
+            try await sink(.state(store.snapshotPart(at: &position, byteLimit: BackupFormat.blockBytes)))
         }
     }
 

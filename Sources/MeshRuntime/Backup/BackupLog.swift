@@ -5,6 +5,8 @@ struct BackupLog {
     private var state: [UInt8] = []
     private var commands: [Bytes] = []
 
+    init(state: [UInt8], commands: [Bytes]) { (self.state, self.commands) = (state, commands) }
+
     init(reading path: String) throws {
         _ = try BackupReader.read(path, progress: { _ in }) { item in
             if case .state(let part) = item { state += part.slice }
@@ -31,7 +33,7 @@ struct BackupLog {
     }
 
     /// The store after all commands; `nil` if the state is that of a custom state machine.
-    private var store: KeyValueStore? {
+    var store: KeyValueStore? {
         guard var store = state.isEmpty ? KeyValueStore() : try? .init(snapshot: Bytes(state)) else { return nil }
         for command in commands {
             guard store.apply(command) != nil else { return nil }

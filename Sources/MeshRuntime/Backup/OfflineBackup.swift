@@ -34,14 +34,17 @@ package struct OfflineBackup {
     }
 
     func emit(to sink: BackupItem.Sink) async throws {
-        guard configuration.bft == nil, !BFTFolder.exists(in: folder) else { throw MeshError.noBackupOfBFT }
-        var node = MeshNode(configuration.node, random: Random(seed: 0))
+        let runsBFT = configuration.bft != nil || BFTFolder.exists(in: folder)
+        var settings = configuration.node
+        if runsBFT { settings.raft = nil }
+        var node = MeshNode(settings, random: Random(seed: 0))
         node.restore(try Self.recover(folder, configuration.storage))
         try BackupItem.checkIsNoWitness(node)
         let own = transport.identity.publicKey
         if let owner = IncarnationHistory.nodes(in: folder)?.owner, owner != own.id {
             throw BackupError("\(folder): this is the log of \(owner), but the key is that of \(own.id)")
         }
+        let bft = runsBFT ? try BFTBackup(in: folder, of: own, configuration) : nil
         let trust = try transport.trustFile.map { try TrustFile(path: $0).load(for: own) } ?? Trust(own: own)
         try await sink(.origin(of: node, at: SystemClock.now.wall, trust, transport.peers))
         try await sink(.gap(Self.gap))
@@ -50,6 +53,7 @@ package struct OfflineBackup {
             // The commit index is not stored, and any entry may have been acknowledged.
             try await BackupItem.emitLog(raft, upTo: raft.log.lastIndex, nil, to: sink)
         }
+        try await bft?.emit(to: sink)
         try await BackupItem.emitGossip(node.gossip, to: sink)
         for key in node.gossip.map(BackupItem.incompleteKeys) ?? [] { try await sink(.gap(incomplete: key)) }
         let records = (try? MembershipFile(in: folder).read())?.latest[own.id]
@@ -62,7 +66,8 @@ package struct OfflineBackup {
         }
         for service in inventory.services { try await sink(.omission(of: service)) }
         let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
-        try await sink(.end(storeKeyCount: node.raft.flatMap(Self.storeKeyCount), gossipKeyCount: gossipKeyCount))
+        let storeKeyCount = node.raft.flatMap(Self.storeKeyCount) ?? bft?.keyCount
+        try await sink(.end(storeKeyCount: storeKeyCount, gossipKeyCount: gossipKeyCount))
     }
 
     /// - Parameter mark: How much of the channel the node has told its peers that it has.

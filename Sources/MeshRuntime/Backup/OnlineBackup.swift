@@ -29,16 +29,19 @@ struct OnlineBackup: Sendable {
     }
 
     private func emit(to sink: BackupItem.Sink) async throws {
-        guard mesh.configuration.bft == nil else { throw MeshError.noBackupOfBFT }
         let time = SystemClock.now.wall
         try BackupItem.checkIsNoWitness(try await mesh.inspect { $0.node })
         // The log comes first, because it lists the members.
-        let gaps = try await confirmLog() + divergedLogs
+        let logGaps = try await confirmLog()
+        let gaps = logGaps + divergedLogs
+        let voter = try await mesh.configuration.bftHost?.service.inspect { $0 }
+        let bft = try voter.map { try BFTBackup($0, isConfirmed: logGaps.isEmpty) }
+        let removal = bft == nil ? "mesh remove" : "mesh voters --remove"
         let surveys = try await survey()
         let silent = surveys.filter { $0.holdings == nil }.map { survey in
             BackupItem.gap(
                 "\(survey.node) did not answer (it is down, unreachable or too old): gossip writes and channel edits "
-                    + "that only it has are missing; if it is gone for good, run \"mesh remove\"")
+                    + "that only it has are missing; if it is gone for good, run \"\(removal)\"")
         }
         let (node, gossipGaps) = try await awaitGossip(surveys)
         let transport = mesh.channels.backups.transport
@@ -47,12 +50,15 @@ struct OnlineBackup: Sendable {
         try await sink(.origin(of: node, at: time, trust, transport?.peers ?? []))
         for gap in gaps + silent + Self.pastLosses(in: surveys, node.gossip) + gossipGaps { try await sink(gap) }
         if let raft = node.raft { try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, node.store, to: sink) }
+        try await bft?.emit(to: sink)
         try await BackupItem.emitGossip(node.gossip, to: sink)
         try await emitChannels(surveys, to: sink)
         for service in Self.services(in: surveys) { try await sink(.omission(of: service)) }
         let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
-        try await sink(.end(storeKeyCount: node.store?.count, gossipKeyCount: gossipKeyCount))
+        try await sink(.end(storeKeyCount: node.store?.count ?? bft?.keyCount, gossipKeyCount: gossipKeyCount))
     }
+
+    private var hasLog: Bool { mesh.configuration.node.raft != nil || mesh.configuration.bft != nil }
 
     private var deadline: Instant { SystemClock.now.elapsed + timeout }
 
@@ -83,7 +89,7 @@ struct OnlineBackup: Sendable {
 
     /// Waits until this node has applied every committed entry, and returns a gap if no majority confirms that.
     private func confirmLog() async throws -> [BackupItem] {
-        guard mesh.configuration.node.raft != nil else { return [] }
+        guard hasLog else { return [] }
         let isConfirmed = try await withThrowingTaskGroup(of: Bool.self) { group in
             defer { group.cancelAll() }
             group.addTask {
@@ -102,8 +108,9 @@ struct OnlineBackup: Sendable {
             }
             return try await group.next() == true
         }
+        let quorum = mesh.configuration.bft == nil ? "majority" : "quorum"
         return isConfirmed
-            ? [] : [.gap("no majority confirmed the replicated log: the latest writes to the store may be missing")]
+            ? [] : [.gap("no \(quorum) confirmed the replicated log: the latest writes to the store may be missing")]
     }
 
     /// Asks every member, and every other node that shares data with this one, for the writes that this node lacks.
@@ -113,11 +120,11 @@ struct OnlineBackup: Sendable {
         }
         var nodes = Set(linked + (node.raft?.configuration.members.map(\.id) ?? []) + [mesh.id])
         // A trusted node acknowledges gossip writes and channel edits even before it is admitted to the group.
-        if node.raft != nil { nodes.formUnion(trusted.filter { !revoked.contains($0) }) }
-        // Without a Raft group, nothing distinguishes a member that is down from one that is gone.
+        if hasLog { nodes.formUnion(trusted.filter { !revoked.contains($0) }) }
+        // Without a replicated log, nothing distinguishes a member that is down from one that is gone.
         node.swim?.forEachMember { id, status, _ in
             // The failure detector takes a while to notice that a revoked node is gone.
-            if status.isLive || node.raft == nil && status != .left, !revoked.contains(id) { nodes.insert(id) }
+            if status.isLive || !hasLog && status != .left, !revoked.contains(id) { nodes.insert(id) }
         }
         let gossip = node.gossip
         let hashes = BackupQuery.bucketHashes(of: gossip)

@@ -99,6 +99,7 @@ where Log.Stable == MeshNode.Stable {
     private mutating func runIteration() throws(FileError) {
         counters.iterations += 1
         var now = SystemClock.now
+        if let failure = handler.bft?.failure { throw failure }
         if handler.pause.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
         if case let refusal = restart.amnesiaGuard?.writeRefusal, refusal != handler.writeRefusal {
             handler.writeRefusal = refusal
@@ -158,7 +159,8 @@ where Log.Stable == MeshNode.Stable {
         // The first wait may have consumed a request's wakeup.
         let isDue =
             restartIfNeeded(at: now) || hasNewTopology || !arrived.isEmpty || !handler.commands.isEmpty
-            || mailbox.hasRequests || handler.isFinished || services.needsMembers || room.host?.hasEvents == true
+            || mailbox.hasRequests || handler.bft?.failure != nil || handler.isFinished || services.needsMembers
+            || room.host?.hasEvents == true
         transport.wait(until: isDue ? .zero : nextDeadline, into: &arrived)
     }
 

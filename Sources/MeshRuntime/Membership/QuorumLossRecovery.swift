@@ -19,7 +19,9 @@ package struct QuorumLossRecovery: ~Copyable {
     package init(_ configuration: Mesh.Configuration, _ identity: Identity) throws(MeshError) {
         guard let folder = configuration.folder else { throw .configuration("a node without a folder has no log") }
         guard configuration.bft == nil, !BFTFolder.exists(in: folder) else {
-            throw .configuration("a cluster with Byzantine consensus cannot continue without a quorum of its voters")
+            throw .configuration(
+                "a cluster with Byzantine consensus cannot continue without a quorum of its voters; create a new one "
+                    + "from this node with \"mesh restore FOLDER w x y z --consensus bft\"")
         }
         let log = try Self.open(folder, configuration.storage)
         // A recovery must not find this out after it has revoked the other members.

@@ -226,14 +226,17 @@ final class Service<Machine: ServiceMachine>: AnyService {
     }
 
     private func finish(_ error: FileError?) {
-        if let error {
+        if let error, let onFatalFailure = definition.onFatalFailure {
+            onFatalFailure(error)
+        } else if let error {
             host.configuration.problems.raise(
                 .serviceFailed, subject: definition.name, "\(definition.name) has stopped: \(error)")
         }
         outputs.end()
         let (pending, inbox) = state.withLock { state in
             state.hasThread = false
-            state.failure = error.map { (.storage($0), SystemClock.now.elapsed + Self.retryDelay) }
+            let retry = definition.onFatalFailure == nil ? SystemClock.now.elapsed + Self.retryDelay : .distantFuture
+            state.failure = error.map { (.storage($0), retry) }
             return (exchange(&state.pending, with: [:]), exchange(&state.inbox, with: Inbox()))
         }
         for reply in inbox.inspections { reply(.failure(error.map { .storage($0) } ?? .notRunning)) }

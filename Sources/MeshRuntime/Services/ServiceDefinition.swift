@@ -15,6 +15,10 @@ struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition {
     var observe: (@Sendable (Machine) -> Void)?
     /// Whether each peer has its own limit of queued frames, so that none can crowd out the others.
     var limitsEachPeer: Bool = false
+    /// Gets the failure of a log that the node cannot do without, which includes its deletion or replacement.
+    ///
+    /// Such a service does not start again.
+    var onFatalFailure: (@Sendable (FileError) -> Void)?
 
     var keepsLog: Bool { !Machine.Stable.keepsNothing }
 

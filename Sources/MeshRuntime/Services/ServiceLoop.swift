@@ -12,9 +12,12 @@ enum ServiceLoop {
         guard let connection = service.host.connection else { return nil }
         do throws(FileError) {
             if service.definition.keepsLog, let path = service.host.folder(of: service.definition.name) {
-                try run(service, connection, try openLog(at: path, of: service))
+                let log = try openLog(at: path, of: service)
+                let watched = service.definition.onFatalFailure == nil ? nil : log.folder
+                try watched?.beginWatching()
+                try run(service, connection, log, watched)
             } else {
-                try run(service, connection, VolatileRecordStore())
+                try run(service, connection, VolatileRecordStore(), nil)
             }
             return nil
         } catch {
@@ -50,7 +53,8 @@ enum ServiceLoop {
     }
 
     private static func run<Machine: ServiceMachine, Log: FileRecordStore & ~Copyable>(
-        _ service: Service<Machine>, _ connection: ServiceHost.Connection, _ log: consuming Log
+        _ service: Service<Machine>, _ connection: ServiceHost.Connection, _ log: consuming Log,
+        _ watched: FileDirectory?
     ) throws(FileError) where Log.Stable == Machine.Stable {
         let configuration = service.host.configuration
         let context = ServiceContext(
@@ -86,11 +90,12 @@ enum ServiceLoop {
             } while driver.isWaitingForDisk
             if hasStarted { service.definition.observe?(driver.machine) }
             if nextExpiry <= now.elapsed {
+                try watched?.checkIsInPlace()
                 service.expireRequests(at: now.elapsed)
                 nextExpiry = now.elapsed + .seconds(1)
             }
-            let deadline = driver.nextDeadline
-            service.wakeup.wait(until: service.hasPendingRequests ? min(deadline ?? nextExpiry, nextExpiry) : deadline)
+            let (deadline, isPolling) = (driver.nextDeadline, watched != nil || service.hasPendingRequests)
+            service.wakeup.wait(until: isPolling ? min(deadline ?? nextExpiry, nextExpiry) : deadline)
         }
         try driver.close()
     }

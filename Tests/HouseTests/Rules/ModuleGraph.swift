@@ -63,7 +63,7 @@ enum ModuleGraph {
         "MeshCommand": [
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshRuntime", "MeshPages", "CPages",
             "CPresentRun", "ExternalPrograms", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault",
-            "OverlaySimulation", "DHTSimulation", "VaultSimulation", "BFTSimulation",
+            "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",
         ],
         "mesh": ["MeshCommand"],
         // Tests that use this module already depend on Swift Testing.

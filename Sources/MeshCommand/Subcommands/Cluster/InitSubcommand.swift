@@ -58,7 +58,7 @@ enum InitSubcommand {
     ///
     /// - Parameter prepare: Called when the keys exist, and before the settings are written.
     static func create(
-        _ folders: [NodeFolder], _ arguments: Arguments, prepare: ([Contact]) throws -> Void = { _ in }
+        _ folders: [NodeFolder], _ arguments: Arguments, prepare: ([Identity]) throws -> Void = { _ in }
     ) throws {
         guard Set(folders.map(\.path)).count == folders.count else { throw UsageError("a folder is named twice") }
         let host = try host(arguments.value("--host") ?? "127.0.0.1")
@@ -85,12 +85,9 @@ enum InitSubcommand {
         let ports = try FreePorts.find(folders.count * 2)
         var created = folders.flatMap(\.missingPaths)
         defer { for path in created { try? FileManager.default.removeItem(atPath: path) } }
-        var contacts: [Contact] = []
-        for (index, folder) in folders.enumerated() {
-            let identity = try folder.make(key)
-            contacts.append(Contact(key: identity.publicKey, address: Address(host: host, port: ports[index])))
-        }
-        try prepare(contacts)
+        let identities = try folders.map { try $0.make(key) }
+        let contacts = zip(identities, ports).map { Contact(key: $0.publicKey, address: Address(host: host, port: $1)) }
+        try prepare(identities)
         var shared: [(name: String, value: String)] = discovery.map { [("discover", $0)] } ?? []
         if let admins { shared.append(("admins", admins.map { "\(contacts[$0].key)" }.joined(separator: ","))) }
         // Nodes that discover each other need no addresses.

@@ -18,6 +18,7 @@ enum VotersSubcommand {
             A change takes effect once a quorum of the voters, such as three of four, has approved exactly the same
             one. Each FOLDER is a running voter that approves; its approval replaces its earlier one. Start a new node
             before you approve it. The key of a removed node is revoked, and only the store is handed over.
+            A node refuses to approve new voters of which too few are running for a quorum.
             """,
         exitStatuses: [
             .success: "the voters were listed, or the approval was recorded",
@@ -47,8 +48,15 @@ enum VotersSubcommand {
             var client = try await folder.connect()
             try client.requireCheckedParameters()
             let path = query.isEmpty ? "/voters" : "/voters?" + query.joined(separator: "&")
+            func epoch() throws -> String {
+                StatusTable.cell(try JSON(parsing: client.expect("GET", "/voters"))["epoch"])
+            }
+            let before = try epoch()
             let isChanged = try JSON(parsing: client.expect("POST", path))["changed"]?.bool == true
-            let outcome = isChanged ? "the change is decided" : "approved; the change waits for a quorum"
+            var outcome = isChanged ? "the change is decided" : "approved; the change waits for a quorum"
+            if isChanged, try epoch() == before {
+                outcome = "these are the voters already; to change an address, edit the settings of each node"
+            }
             Terminal.print("\(folder.path): \(query.isEmpty ? "withdrawn" : outcome)")
             // The remaining nodes may include the removed one, which could not answer.
             if isChanged, !query.isEmpty { break }

@@ -42,7 +42,6 @@ struct BFTClusterTests {
         ] {
             try expectRefusal(words, "no single node can", in: nodes)
         }
-        try expectRefusal(["backup", "a", "file"], "cannot be backed up", in: nodes)
         try expectRefusal(["propose", "e", "get", "colour"], "not a voter", in: nodes)
         try expectRefusal(["voters", "a", "--remove", "n1"], "never been a voter", in: nodes)
 
@@ -54,6 +53,8 @@ struct BFTClusterTests {
         #expect(try nodes.mesh("voters", "b", "--withdraw").status == 0)
         #expect(try approve("c") == "c: approved; the change waits for a quorum\n")
         #expect(try approve("b") == "b: the change is decided\n")
+        #expect(nodes.json("/voters", of: "b")?["epoch"].map { "\($0)" } == "1")
+        #expect(try approve("b").hasPrefix("b: these are the voters already"))
         #expect(try nodes.eventually { try nodes.mesh("propose", "e", "get", "colour").output.hasPrefix("blue") })
         #expect(nodes.eventually { nodes.log(of: "d").contains("\(Refusal.revoked)") })
         try expectRefusal(["voters", "a", "--add", "\(old)"], "under a new key", in: nodes)
@@ -64,6 +65,16 @@ struct BFTClusterTests {
         #expect(try nodes.mesh("propose", "b", "swap", "colour", "blue", "green").status == 0)
         #expect(try nodes.eventually { try nodes.mesh("status", "b").status == 0 })
         #expect(try nodes.mesh("wal", "verify", "a").output.contains("a/log/bft"))
+        try expectRefusal(["voters", "b", "--remove", "\(new.id)"], "would have no quorum", in: nodes)
+
+        // The marker of a clean shutdown shows that records are missing.
+        try Data().write(to: URL(fileURLWithPath: nodes.path("a/log/bft/closed-00000000000fffff")))
+        #expect(try nodes.mesh("wal", "verify", "a").output.contains("has lost its votes"))
+
+        // A voter stops if its votes are not where the next start would look.
+        try FileManager.default.moveItem(atPath: nodes.path("b/log/bft"), toPath: nodes.path("moved"))
+        #expect(nodes.eventually { nodes.end(of: "b") != nil })
+        #expect(nodes.log(of: "b").contains("while the node was running"))
     }
 
     @Test("A node does not start without its votes, with other initial voters, or with the other consensus")
@@ -71,6 +82,7 @@ struct BFTClusterTests {
         let nodes = try makeNodes()
         try nodes.start("a")
         #expect(nodes.eventually { nodes.json("/health", of: "a")?["ready"]?.bool == false })
+        #expect(nodes.eventually { nodes.log(of: "a").contains("has executed no block") })
         nodes.kill("a")
         let run = ["node", "run", "a", "--segment", "1048576"]
         let key = try nodes.publicKey(of: "a")
@@ -79,8 +91,12 @@ struct BFTClusterTests {
         try expectRefusal(run + ["--admins", "\(key)"], "does not work with admins", in: nodes)
         try expectRefusal(run + ["--view-timeout", "1ms"], "10ms to 60s", in: nodes)
         try expectRefusal(["recover", "a", "--accept-loss"], "without a quorum", in: nodes)
-        try expectRefusal(["backup", "--offline", "a", "file"], "cannot be backed up", in: nodes)
         try expectRefusal(["init", "x", "--consensus", "bft", "--max-peers", "3"], "does not work", in: nodes)
+        for file in try FileManager.default.contentsOfDirectory(atPath: nodes.path("a/log/bft"))
+        where file.hasPrefix("log-") {
+            try FileManager.default.removeItem(atPath: nodes.path("a/log/bft/\(file)"))
+        }
+        try expectRefusal(run, "has lost its votes", in: nodes)
         try FileManager.default.removeItem(atPath: nodes.path("a/log"))
         try expectRefusal(run, "has lost its votes", in: nodes)
 
@@ -88,6 +104,38 @@ struct BFTClusterTests {
         try expectRefusal(["voters", "r"], "runs Raft", in: raft)
         raft.kill("r")
         try expectRefusal(["node", "run", "r", "--consensus", "bft"], "has run with Raft", in: raft)
+    }
+
+    @Test("A backup or a survivor's folder founds a new cluster, which a newcomer can join")
+    func backups() throws {
+        let nodes = try makeNodes()
+        for name in founders { try nodes.start(name) }
+        #expect(try nodes.mesh("propose", "a", "put", "colour", "blue").status == 0)
+        try #require(try nodes.eventually { try nodes.mesh("backup", "b", "file", "--timeout", "60s").status == 0 })
+        #expect(try nodes.mesh("propose", "a", "put", "colour", "green").status == 0)
+        for name in ["b", "c", "d"] { nodes.kill(name) }
+        let lone = try nodes.mesh("backup", "a", "lone", "--timeout", "200ms")
+        #expect(lone.status == 1 && (lone.output + lone.error).contains("no quorum confirmed"))
+        nodes.kill("a")
+        try FileManager.default.moveItem(atPath: nodes.path("a"), toPath: nodes.path("survivor"))
+        for name in ["b", "c", "d"] { try FileManager.default.removeItem(atPath: nodes.path(name)) }
+
+        // The store passes through a folder with Raft.
+        #expect(try nodes.mesh("restore", "file", "d").status == 0)
+        try #require(try nodes.mesh("restore", "d", "c", "--consensus", "bft").status == 0)
+        try nodes.start("c")
+        #expect(try nodes.mesh("propose", "c", "get", "colour").output.hasPrefix("blue"))
+        nodes.kill("c")
+        try FileManager.default.removeItem(atPath: nodes.path("c/log"))
+        try expectRefusal(["node", "run", "c"], "has lost its votes", in: nodes)
+
+        try #require(try nodes.mesh("restore", "survivor", "a", "b", "--consensus", "bft").status == 0)
+        for name in ["a", "b"] { try nodes.start(name) }
+        let options = try nodes.mesh("voters", "a", "--invite").output.split { $0.isWhitespace }.map(String.init)
+        try #require(try MeshCommand.run(["init", "e"] + options, folder: nodes.folder).status == 0)
+        try nodes.start("e")
+        #expect(try nodes.mesh("voters", "a", "b", "--add", "\(try nodes.publicKey(of: "e"))").status == 0)
+        #expect(try nodes.eventually { try nodes.mesh("propose", "e", "get", "colour").output.hasPrefix("green") })
     }
 
     /// Clients that write new keys through all nodes, and keep those that were acknowledged.
@@ -120,6 +168,25 @@ struct BFTClusterTests {
         }
     }
 
+    /// Checks that some node has two different votes with signatures of a key.
+    private func expectProof(against key: PublicKey, at names: [String], in nodes: NodeProcesses) throws {
+        func bytes(_ json: JSON?) -> [UInt8] {
+            let digits = (json?.string ?? "").compactMap(\.hexDigitValue)
+            return stride(from: 1, to: digits.count, by: 2).map { UInt8(digits[$0 - 1] * 16 + digits[$0]) }
+        }
+        var proofs: [JSON] = []
+        try #require(
+            nodes.eventually {
+                proofs = names.flatMap { nodes.json("/voters", of: $0)?["equivocations"]?.array ?? [] }
+                return !proofs.isEmpty
+            })
+        for proof in proofs {
+            let votes = proof["votes"]?.array ?? []
+            #expect(bytes(proof["key"]) == key.bytes && Set(votes.map { bytes($0["signed"]) }).count == 2)
+            #expect(votes.allSatisfy { key.verifies(bytes($0["signature"]), of: bytes($0["signed"])) })
+        }
+    }
+
     @Test("With one key running twice and random kills, no acknowledged write is lost, and the twin is exposed")
     func twins() throws {
         let nodes = try makeNodes()
@@ -143,7 +210,8 @@ struct BFTClusterTests {
         try split()
         let writers = Writers(nodes)
         defer { writers.stop() }
-        #expect(nodes.eventually { honest.contains { nodes.log(of: $0).contains("its key runs twice") } })
+        try #require(nodes.eventually { honest.contains { nodes.log(of: $0).contains("its key runs twice") } })
+        try expectProof(against: try nodes.publicKey(of: "d"), at: honest, in: nodes)
         for _ in 0..<(ProcessInfo.processInfo.environment["MESH_BFT_KILLS"].flatMap { Int($0) } ?? 2) {
             let victims = nodes.names.shuffled().prefix(.random(in: 1...5))
             for name in victims { nodes.kill(name) }

@@ -9,14 +9,15 @@ enum RestoreSubcommand {
         group: .cluster,
         summary: "create the folders of a new cluster from a backup",
         operands: "FILE FOLDER...",
-        options: InitSubcommand.definition.options,
+        options: InitSubcommand.definition.options.filter { !["--founders", "--peers"].contains($0.name) },
         details: """
             Works like "mesh init", but every node starts with the data in FILE, which "mesh backup" wrote. FILE can
             also be - for standard input, or the folder of a stopped node or a copy of it. The new cluster can have
             any size. Each FOLDER must be missing or empty, and none is created unless all of FILE is intact.
             The nodes get new keys and revoke the old ones, so surviving old nodes cannot connect to them. Settings
             and the trusted keys of other clusters are not restored. Only the first FOLDER gets the closed channels,
-            as read-only copies. See docs/guides/backups.md.
+            as read-only copies. The new cluster runs Raft unless you add --consensus bft, whichever the old one ran.
+            See docs/guides/backups.md.
             """,
         exitStatuses: [
             .success: "the folders were created",
@@ -40,16 +41,22 @@ enum RestoreSubcommand {
         let folders = arguments.operands.dropFirst().map { NodeFolder($0) }
         try check(folders)
         signal(SIGXFSZ, SIG_IGN)
-        let contents = try await read(source, arguments)
-        try InitSubcommand.create(folders, arguments) { contacts in
+        let isBFT = try InitSubcommand.BFTOptions(arguments, folderCount: folders.count) != nil
+        // The options are those of the new nodes, and must not override the settings of a folder that is read.
+        let noOptions = try Arguments([], subcommand: definition)
+        let contents = try await read(source, noOptions)
+        try InitSubcommand.create(folders, arguments) { identities in
             let progress = BackupProgress("restoring")
             defer { progress.end() }
             do {
-                for (number, (folder, contact)) in zip(folders, contacts).enumerated() {
+                let founding = isBFT ? try BFTFounding(contents, voters: identities) : nil
+                let keys = identities.map(\.publicKey)
+                for (number, (folder, key)) in zip(folders, keys).enumerated() {
                     progress.show("writing \(folder.path), \(number + 1) of \(folders.count)")
-                    try contents.writeTrust(to: folder.trustPath, for: contact.key)
+                    try contents.writeTrust(to: folder.trustPath, for: key)
                     try contents.write(
-                        into: folder.logPath, voters: contacts.map(\.key.id), includesClosedChannels: number == 0)
+                        into: folder.logPath, voters: keys.map(\.id), includesClosedChannels: number == 0,
+                        bft: founding.map { ($0, key) })
                 }
                 try folders[0].restoredChannels.write(Array(contents.summary.channels.keys))
             } catch {
@@ -66,7 +73,7 @@ enum RestoreSubcommand {
         Terminal.print("Add your own settings to each folder, and run \"mesh node run \(folders[0].path)\" and so on.")
         if Files.isFolder(source) == true {
             let original = NodeFolder(source)
-            DiscardedDataWarning.print(for: try OfflineBackup(original, arguments).source, in: original)
+            DiscardedDataWarning.print(for: try OfflineBackup(original, noOptions).source, in: original)
         }
         guard summary.gaps.contains(where: { $0 != OfflineBackup.gap }) else { return .success }
         Terminal.error("mesh: \(source) may lack data, for the reasons above; prefer another copy if there is one")

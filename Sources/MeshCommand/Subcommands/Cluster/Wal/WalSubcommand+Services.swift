@@ -20,7 +20,8 @@ extension WalSubcommand {
     static func run(_ word: String, service path: String, _ options: Options) throws -> ExitStatus {
         var options = options
         // Lost votes cannot be supplied by other replicas.
-        options.isService = PathName(path).name != BFTFolder.name
+        options.holdsVotes = PathName(path).name == BFTFolder.name
+        options.isService = !options.holdsVotes
         guard PathName(path).name == "vault" else { return try run(word, path, options, as: Storage.OpaqueState.self) }
         return try run(word, path, options, as: Vault.Stable.self)
     }

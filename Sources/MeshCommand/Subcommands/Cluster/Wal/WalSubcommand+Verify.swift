@@ -96,6 +96,7 @@ extension WalSubcommand {
         case .header: return "\"mesh wal repair --dry-run \(path)\" shows whether it can rebuild the header"
         case .version, .record(.newer): return "read it with the mesh that wrote it, or a newer one"
         case _ where options.isChannel: return channelAdvice
+        case _ where options.holdsVotes: return BFTFolder.loss
         case _ where options.isService:
             return "start the node: it drops the records after the damage, and the other replicas supply them again"
         case .record: return "if another program wrote this log, use \"--content any\" to check only its frames"

@@ -57,6 +57,8 @@ enum WalSubcommand {
         var expectsRecords: Bool = false
         /// Whether the current log is that of the vault or the DHT.
         var isService: Bool = false
+        /// Whether the log is that of Byzantine consensus.
+        var holdsVotes: Bool = false
 
         init(_ arguments: Arguments) throws {
             content = arguments.value("--content")
