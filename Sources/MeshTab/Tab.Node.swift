@@ -72,6 +72,8 @@ extension Tab {
         var lastQuestion: Int64 = 0
         /// The ticket of the services' latest record that they want to hear of.
         var ticket: Ticket = Ticket(0)
+        /// Whether a frame, a reply or a service may be waiting for the disk; the session resets it.
+        var awaitsDisk: Bool = false
 
         var iceServers: CBOR = .list([])
         /// The peers that the channels, the services and the host were last told of.
@@ -122,7 +124,13 @@ extension Tab {
             case .persisted(let ticket): stepServices(.persisted(ticket))
             case .receive: break
             }
-            for effect in effects { outbox.append(effect) }
+            for effect in effects {
+                switch effect {
+                case .send, .output: awaitsDisk = true
+                case .setTimer, .cancelTimer, .persist: break
+                }
+                outbox.append(effect)
+            }
             effects = []
         }
 
@@ -157,6 +165,7 @@ extension Tab {
                         answer(question, item[at: 2])
                     }
                 } else {
+                    if item[at: 0].isWord("stop") { awaitsDisk = true }
                     stepNetwork(try Room.Network.Input(item))
                 }
             } catch {
@@ -223,7 +232,7 @@ extension Tab {
                 case .setTimer(let part, let code, let time): effects.append(.setTimer(.service(part, code), at: time))
                 case .cancelTimer(let part, let code): effects.append(.cancelTimer(.service(part, code)))
                 case .persist(let record, let next):
-                    ticket = next ?? ticket
+                    if let next { (ticket, awaitsDisk) = (next, true) }
                     effects.append(.persist(.service(record), ticket))
                 case .announce(let input): stepNetwork(input)
                 }

@@ -68,28 +68,35 @@ export function encode(root) {
 export function decode(bytes) {
     let offset = 0;
 
-    /** @param {number} count */
-    function take(count) {
+    /**
+     * Returns the offset of the bytes that it passes.
+     * @param {number} count
+     */
+    function skip(count) {
         if (offset + count > bytes.length) throw new RangeError("the core's output is cut short");
-        return bytes.subarray(offset, (offset += count));
+        return (offset += count) - count;
     }
 
     /** @returns {any} */
     function read() {
-        const [first] = take(1);
+        const first = bytes[skip(1)];
         const small = first & 31;
-        const number = small < 24 ? small : take(2 ** (small - 24)).reduce((sum, byte) => sum * 256 + byte, 0);
+        let number = small < 24 ? small : 0;
+        if (small >= 24) for (let at = skip(2 ** (small - 24)); at < offset; at++) number = number * 256 + bytes[at];
         switch (first >> 5) {
             case UNSIGNED:
                 return number;
             case NEGATIVE:
                 return -1 - number;
             case BYTES:
-                return take(number).slice();
+                return bytes.slice(skip(number), offset);
             case TEXT:
-                return fromUTF8(take(number));
-            case ARRAY:
-                return Array.from({ length: number }, read);
+                return fromUTF8(bytes.subarray(skip(number), offset));
+            case ARRAY: {
+                const elements = [];
+                while (elements.length < number) elements.push(read());
+                return elements;
+            }
             case MAP:
                 return Object.fromEntries(Array.from({ length: number }, () => [read(), read()]));
             case SIMPLE:

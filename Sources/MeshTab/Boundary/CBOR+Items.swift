@@ -70,8 +70,9 @@ extension CBOR {
     package subscript(name: StaticString) -> CBOR {
         @inline(never) get {
             guard case .map(let elements) = self else { return .null }
-            let key = CBOR.word(name)
-            for index in 0..<elements.count / 2 where elements[2 * index] == key { return elements[2 * index + 1] }
+            for index in 0..<elements.count / 2 where elements[2 * index].isWord(name) {
+                return elements[2 * index + 1]
+            }
             return .null
         }
     }
@@ -95,7 +96,11 @@ extension CBOR {
     package var isTrue: Bool { if case .flag(true) = self { true } else { false } }
 
     @inline(never)
-    package func isWord(_ word: StaticString) -> Bool { content == Bytes(stringLiteral: word) }
+    package func isWord(_ word: StaticString) -> Bool {
+        // Most comparisons fail on the length, which needs no allocation.
+        guard let content, content.count == word.utf8CodeUnitCount else { return false }
+        return content == Bytes(stringLiteral: word)
+    }
 
     @inline(never)
     func string() throws(Tab.Failure) -> Bytes {

@@ -27,6 +27,8 @@ extension Tab {
         private var database: Database<Services> = Database()
         /// The number of records up to the end of the commit in progress.
         private var committing: UInt64?
+        /// When records that nothing waits for are committed, such as a peer's edits; a sync costs milliseconds.
+        private var nextCommit: Instant = .zero
         private var erasureCount: Int = 0
         private var hasFailed: Bool = false
         private var recording: Recording?
@@ -96,7 +98,8 @@ extension Tab {
             while isBusy {
                 isBusy = false
                 driver?.settle(at: now)
-                if committing == nil, let commit = driver?.beginCommit(at: now) {
+                if committing == nil, isCommitDue(at: now), let commit = driver?.beginCommit(at: now) {
+                    nextCommit = now.elapsed + .seconds(1)
                     var erasures = 0
                     driver?.configure { erasures = $0.erasureCount }
                     committing = commit.recordCount
@@ -114,6 +117,12 @@ extension Tab {
             var immediate: [CBOR] = []
             driver?.configure { immediate = $0.takeItems() }
             items += immediate + released
+        }
+
+        private mutating func isCommitDue(at now: ClockReading) -> Bool {
+            var isAwaited = false
+            driver?.configure { swap(&isAwaited, &$0.awaitsDisk) }
+            return isAwaited || now.elapsed >= nextCommit
         }
 
         // MARK: - Starting

@@ -97,13 +97,19 @@ extension Tab {
         // MARK: - The group
 
         /// The peers that may be voters of a group among tabs.
-        func candidates(_ context: ServiceContext) -> [Room.Peer] {
-            context.peers(with: .services).filter { $0.role >= .writer && $0.group != 0 }
+        func candidates(_ context: ServiceContext) -> [Room.Peer] { context.network.peers.filter(Self.isCandidate) }
+
+        private static func isCandidate(_ peer: Room.Peer) -> Bool {
+            peer.features.contains(.services) && peer.role >= .writer && peer.group != 0
+        }
+
+        private static func isServer(_ peer: Room.Peer) -> Bool {
+            peer.features.contains(.store) && peer.role == .member
         }
 
         private mutating func updateGroup(_ context: inout ServiceContext) {
-            let natives = context.peers(with: .store).filter { $0.role == .member }
-            for peer in candidates(context) + natives {
+            let peers = context.network.peers
+            for peer in peers.filter(Self.isCandidate) + peers.filter(Self.isServer) {
                 let other = peer.role == .member ? 0 : peer.group
                 if group == nil, !isOfCluster { join(Group(id: other, isFounder: false), &context) }
                 guard other != group?.id ?? 0, !strangers.contains(peer.id) else { continue }
@@ -117,7 +123,7 @@ extension Tab {
 
         /// The nodes that take requests: those that claim to lead this tab's group, or else the native ones.
         func servers(_ context: ServiceContext) -> [NodeID] {
-            guard let group else { return context.peers(with: .store).filter { $0.role == .member }.map { $0.id } }
+            guard let group else { return context.network.peers.filter(Self.isServer).map { $0.id } }
             guard raft?.leader != id else { return [id] }
             return candidates(context).filter { $0.group == group.id && $0.leader == $0.id }.map { $0.id }
         }
