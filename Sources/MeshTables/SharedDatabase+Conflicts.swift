@@ -140,7 +140,7 @@ extension SharedDatabase {
     /// What is added to the ID of a column to store the origin of its reference in a lost row.
     private static let originOffset: Int = 1 << 20
 
-    /// Returns a value of a lost row; a reference has its parent's current id, or a placeholder if another row has that.
+    /// Returns a value of a lost row; a reference has its parent's current id, or a placeholder if that is taken.
     private func restorable(_ value: SQLValue, origin: SQLValue?, _ field: TableLayout.Field) throws(TablesError)
         -> SQLValue
     {
