@@ -42,8 +42,8 @@ public enum TablesError: Error, Equatable, Sendable {
     init(_ code: Int32, _ database: OpaquePointer?, _ statement: String) {
         var text = unsafe sqlite3_errmsg(database).map { unsafe String(cString: $0) } ?? "out of memory"
         if text.hasPrefix("malformed database schema") {
-            text +=
-                " (Mesh uses SQLite version \(unsafe String(cString: sqlite3_libversion())); the schema may need a newer one)"
+            let version = unsafe String(cString: sqlite3_libversion())
+            text += " (Mesh uses SQLite version \(version); the schema may need a newer one)"
         }
         self = .sqlite(code: code, text, statement: statement)
     }
