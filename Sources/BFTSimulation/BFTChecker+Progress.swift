@@ -9,7 +9,9 @@ extension BFTChecker {
 
     package static var settlingTime: Interval { .seconds(2) }
 
-    package static var toleratedFaults: [StaticString] { SimulatedBFT.byzantineFaults + ["slow cryptography"] }
+    package static var toleratedFaults: [StaticString] {
+        SimulatedBFT.byzantineFaults + ["twins", "slow cryptography"]
+    }
 
     package func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation? {
         // Without a quorum nothing is promised, which `untestedReason(for:)` explains.
@@ -55,7 +57,10 @@ extension BFTChecker {
 
     /// Stops the Byzantine nodes, which may always cause work, and waits for the last event.
     private func checkSilence(_ future: inout Simulation<Machine>, _ period: Interval) -> Violation? {
-        for node in monitor.byzantine where future.status(of: node) == .running { future.crash(node) }
+        for node in monitor.byzantine {
+            future.switchBehavior(.twins, of: node, isOn: false)
+            if future.status(of: node) == .running { future.crash(node) }
+        }
         for _ in 0..<12 {
             let before = future.eventCount
             future.run(until: future.now + period + period / 8)

@@ -40,7 +40,7 @@ package struct BFTChecker: Checker {
         _ input: borrowing Input<Machine>, at node: NodeID, in simulation: borrowing Simulation<Machine>
     ) {
         guard monitor.isHonest(node) else { return }
-        if simulation[node].isTwinned
+        if simulation[node].isTwinned || simulation.isByzantine(node)
             || SimulatedBFT.byzantineFaults.contains(where: { simulation.hasFault($0, at: node) })
         {
             return monitor.distrust(node)
@@ -50,6 +50,14 @@ package struct BFTChecker: Checker {
         case .submit(_, let entry): monitor.didSubmit(entry, at: node)
         case .approve: monitor.didSubmit(simulation[node].copies[0].approval, at: node)
         }
+    }
+
+    /// A twin can send before the original takes a step.
+    package mutating func willInject(
+        _ message: Machine.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<Machine>
+    ) {
+        monitor.distrust(from)
     }
 
     package mutating func didStep(

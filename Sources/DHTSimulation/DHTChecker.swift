@@ -77,6 +77,8 @@ package struct DHTChecker: Checker {
     private(set) var watches: SortedMap<NodeID, SortedMap<UInt64, Watch>> = SortedMap()
     /// The nodes that are or have been Byzantine.
     private(set) var byzantine: SortedMap<NodeID, Bool> = SortedMap()
+    /// The Byzantine nodes that have sent something that their machine did not, so that their answers may be wrong.
+    private var liars: SortedMap<NodeID, Bool> = SortedMap()
     /// Whether some nodes are Byzantine for the whole run.
     private(set) var hasColluders: Bool = false
     /// Whether a node has had a list of members without the last one.
@@ -103,9 +105,8 @@ package struct DHTChecker: Checker {
     package mutating func willStep(
         _ input: borrowing Input<SimulatedDHT>, at node: NodeID, in simulation: borrowing Simulation<SimulatedDHT>
     ) {
-        if SimulatedDHT.byzantineFaults.contains(where: { simulation.hasFault($0, at: node) }) {
-            byzantine[node] = true
-        }
+        let hasOwnFault = SimulatedDHT.byzantineFaults.contains { simulation.hasFault($0, at: node) }
+        if hasOwnFault || simulation.isByzantine(node) { byzantine[node] = true }
         if simulation.hasFault("misses a member", at: node) { hasMissedMember = true }
         guard case .command(let request) = copy input, let command = simulation[node].command(for: request) else {
             return
@@ -193,6 +194,13 @@ package struct DHTChecker: Checker {
         check(DHTProperties.authentic, false, "a write that failed without effect was stored", [refusal, sighting])
     }
 
+    package mutating func willInject(
+        _ message: SimulatedDHT.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<SimulatedDHT>
+    ) {
+        (byzantine[from], liars[from]) = (true, true)
+    }
+
     package mutating func didChange(
         _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<SimulatedDHT>
     ) {
@@ -240,7 +248,8 @@ package struct DHTChecker: Checker {
                 [earlier ?? evidence, evidence])
             histories[write.key.location]?.swaps[expected] = evidence
         case (.write(_, let write, _), .failed(let failure)):
-            guard let value = write.value, failure.isDefinite else { return }
+            guard let value = write.value, failure.isDefinite, !simulation.isByzantine(node), !liars.contains(node)
+            else { return }
             submissions[value]?.refusal = evidence
             checkUnrefused(value)
         case (.get(_, let key, _), .found(let record)):
@@ -256,9 +265,11 @@ package struct DHTChecker: Checker {
         case (.query(_, _, let payload, _), .gathered(let responses, let silent)):
             let named = (responses.map { $0.node } + silent).sorted()
             let isComplete = named == simulation.nodes || (hasMissedMember && named == simulation.nodes.dropLast())
-            let isGenuine = responses.allSatisfy { $0.value == SimulatedDHT.answer(of: $0.node, to: payload) }
+            let isGenuine = responses.allSatisfy {
+                $0.value == SimulatedDHT.answer(of: $0.node, to: payload) || liars.contains($0.node)
+            }
             check(
-                DHTProperties.query, isComplete && isGenuine,
+                DHTProperties.query, isComplete && (isGenuine || liars.contains(node)),
                 isComplete ? "a query has a wrong answer" : "a query does not account for every node",
                 [request.evidence, evidence])
         default: break

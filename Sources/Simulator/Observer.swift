@@ -32,6 +32,11 @@ public protocol Observer<Machine>: Sendable {
     /// A message was lost, and why.
     mutating func didLose(
         _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Machine>)
+
+    /// A Byzantine node sends a message that its machine did not: a replayed or mutated one, or one of its twin.
+    mutating func willInject(
+        _ message: Machine.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<Machine>)
 }
 
 /// An event that concerns a whole node.
@@ -54,7 +59,7 @@ public enum HostChange: Hashable, Sendable {
 
 /// The reason why a message did not arrive.
 public enum LossReason: Hashable, Sendable {
-    /// Random loss, a cut at the time of sending, a full queue, or a build that does not support the message.
+    /// Random loss, a cut at the time of sending, a full queue, a build without the message, or a Byzantine sender.
     case network
     /// A cut at the time of arrival, or a downgrade while the message was in flight.
     case cutInFlight
@@ -87,6 +92,11 @@ extension Observer {
     @inlinable
     public mutating func didLose(
         _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Machine>
+    ) {}
+    @inlinable
+    public mutating func willInject(
+        _ message: Machine.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<Machine>
     ) {}
 }
 

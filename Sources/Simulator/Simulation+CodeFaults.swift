@@ -21,9 +21,10 @@ extension Simulation {
         if isOn { codeFaults.append(fault) }
     }
 
-    /// Whether a fault injection point is enabled on a node.
+    /// Whether a node has the fault injection point or the ``ByzantineBehavior`` of this name enabled.
     public func hasFault(_ name: StaticString, at node: NodeID) -> Bool {
-        codeFaults.contains(CodeFault(Bytes(stringLiteral: name), host: position(node)))
+        let fault = CodeFault(Bytes(stringLiteral: name), host: position(node))
+        return codeFaults.contains(fault) || behaviors(of: fault.host).contains { $0.name == fault.name }
     }
 
     /// Steps a machine whose code may query fault injection points and make assertions.

@@ -15,6 +15,7 @@ extension Simulation {
             controlRequests.append(.command(command, at: node))
             return true
         }
+        if !byzantineNodes.isEmpty { offerToTwin(command, of: host) }
         guard hosts[host].isFree(at: now.nanoseconds) else {
             hosts[host].backlog.append(.command(command))
             scheduleWake(host)

@@ -58,7 +58,12 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         observer.willRelease(effect, at: id(host), in: self)
         switch consume effect {
-        case .send(let message, to: let peer): transmit(consume message, fingerprint, from: host, to: peer, &observer)
+        case .send(let message, to: let peer):
+            if byzantineNodes.isEmpty {
+                transmit(consume message, fingerprint, from: host, to: peer, &observer)
+            } else {
+                transmitWithByzantineFaults(consume message, fingerprint, from: host, to: peer, &observer)
+            }
         // Moving the output out destroys it as its own type; destroying a whole effect would call into the runtime.
         case .output(let output): _ = consume output
         case .setTimer, .cancelTimer, .persist: break

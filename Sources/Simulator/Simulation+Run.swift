@@ -22,9 +22,13 @@ enum DigestTag {
     @inlinable static var diskFault: UInt64 { 38 }
     @inlinable static var reseed: UInt64 { 39 }
     @inlinable static var install: UInt64 { 40 }
+    @inlinable static var byzantine: UInt64 { 41 }
 }
 
 extension Simulation {
+    /// The slot of a wake-up entry that is meant for the node's twin.
+    @inlinable static var twinSlot: Int { 1 }
+
     /// Runs every event before `end` and moves virtual time there.
     ///
     /// Events due exactly at `end` wait for the next run, so that changes between two runs at that instant come first.
@@ -76,6 +80,7 @@ extension Simulation {
         case .delivery: handleDelivery(entry.payload.deliverySlot, &outbox, &observer)
         case .timer: handleTimer(entry, &outbox, &observer)
         case .disk: handleDisk(entry.payload, &outbox, &observer)
+        case .wake where entry.payload.slot == Self.twinSlot: handleTwin(of: entry.payload.host, &observer)
         case .wake:
             hosts[entry.payload.host].isWakeScheduled = false
             drainBacklog(entry.payload.host, &outbox, &observer)

@@ -65,6 +65,8 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     /// The enabled fault injection points.
     @usableFromInline var codeFaults: [CodeFault] = []
     @usableFromInline var stepNotes: [Probe.Note] = []
+    /// The nodes that are or were Byzantine; see ``switchBehavior(_:of:isOn:signing:)``.
+    @usableFromInline var byzantineNodes: [ByzantineNode<Machine>] = []
 
     /// Checks encodings and recovery.
     ///

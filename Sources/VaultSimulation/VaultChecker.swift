@@ -19,6 +19,8 @@ package struct VaultChecker: Checker {
     /// The records and chunks that were inspected, by object.
     var inspected: SortedMap<Hash256, [(record: Vault.Record, isAuthentic: Bool)]> = SortedMap()
     var inspectedChunks: SortedMap<Hash256, Bytes> = SortedMap()
+    /// The objects that a Byzantine node has asked to change.
+    private var uncheckedObjects: SortedMap<Hash256, Bool> = SortedMap()
     /// Whether a disk was lost or the members changed.
     var hasLostReplica: Bool = false
     /// The properties for which something has happened that could have broken them.
@@ -70,7 +72,15 @@ package struct VaultChecker: Checker {
         _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
     ) {
         let context = simulation.eventContext(at: node)
-        effects.forEach { observe($0, context) }
+        let isByzantine = simulation.isByzantine(node)
+        effects.forEach { effect in
+            if isByzantine, case .output(.began(let call)) = effect, call.kind != .get {
+                // A twin may repeat the request, with an effect that no node reports.
+                uncheckedObjects[call.object] = true
+                histories[call.object] = nil
+            }
+            observe(effect, context)
+        }
     }
 
     /// Observes an effect when it is emitted, which is before it may leave the node.
@@ -107,6 +117,7 @@ package struct VaultChecker: Checker {
     }
 
     private mutating func begin(_ call: VaultCall, _ context: EventContext) {
+        guard !uncheckedObjects.contains(call.object) else { return }
         let (object, entry) = (call.object, ObjectHistory.Entry(call: call, began: context.evidence("begins \(call)")))
         calls[call.number] = (object, entry)
         var history = histories.removeValue(forKey: object) ?? ObjectHistory(owner: call.owner, space: call.space)

@@ -93,7 +93,9 @@ public struct Random: Hashable, Sendable {
 
     /// Maps random bits to an index into a list of this length; 0 when the list is empty.
     @inlinable
-    static func index(in count: Int, from bits: UInt64) -> Int { Int(number(below: UInt64(UInt(count)), from: bits)) }
+    package static func index(in count: Int, from bits: UInt64) -> Int {
+        Int(number(below: UInt64(UInt(count)), from: bits))
+    }
 
     /// Maps random bits to a Boolean that is true with the given probability.
     @inlinable

@@ -26,6 +26,9 @@ public protocol NetworkMessage: Traceable {
     /// drop the frame.
     func damaged(by bits: UInt64) -> Self?
 
+    /// The message with a small change that `bits` selects, as a Byzantine node sends it; `nil` if there is none.
+    func mutated(by bits: UInt64) -> Self?
+
     /// What goes wrong when the message is encoded and decoded; `nil` if nothing does. Use the default.
     var roundTripError: String? { get }
 
@@ -47,6 +50,9 @@ extension NetworkMessage {
 
     /// `nil`: a message without a codec cannot arrive damaged.
     public func damaged(by bits: UInt64) -> Self? { nil }
+
+    /// `nil`: the fields of a message without a codec are unknown.
+    public func mutated(by bits: UInt64) -> Self? { nil }
 
     /// `nil`: a message without a codec is never decoded.
     public var roundTripError: String? { nil }

@@ -171,6 +171,20 @@ extension Parser {
         return nil
     }
 
+    /// Reports Byzantine faults that neither the simulator nor the protocol implements.
+    private mutating func checkByzantineFaults() {
+        let custom = scenario.cluster.custom == nil ? nil : vocabulary.custom
+        for case .event(let event) in scenario.timeline {
+            guard case .lie(let fault, _) = event.action, !Scenario.ByzantineFault.forEveryProtocol.contains(fault),
+                custom?.faults.contains(fault.fault) != true
+            else { continue }
+            let subject = custom.map { "the code of \($0.name) has" } ?? "these protocols have"
+            report(
+                at: event.location,
+                "\(subject) no fault \"\(fault.fault)\": every protocol has twins, withholds, replays and mutates")
+        }
+    }
+
     /// Reports workloads, faults and settings that the custom protocol does not support.
     mutating func checkCustomProtocol() {
         for workload in scenario.workloads where workload.model != nil || workload.consistency != nil {
@@ -178,19 +192,14 @@ extension Parser {
             if workload.kind == .own, let modelError = vocabulary.custom?.modelError { text = modelError(workload) }
             if let text { report(at: workload.location, length: 8, text) }
         }
+        checkByzantineFaults()
         guard let custom = vocabulary.custom, scenario.cluster.custom != nil else { return }
         for workload in scenario.workloads {
             guard let text = custom.validationError(to: workload.kind) else { continue }
             report(at: workload.location, length: 8, text)
         }
         for case .event(let event) in scenario.timeline {
-            let name: Bytes
-            switch event.action {
-            case .trip(let fault, _): name = fault
-            case .lie(let byzantineFault, _): name = byzantineFault.fault
-            case _: continue
-            }
-            guard !custom.faults.contains(name) else { continue }
+            guard case .trip(let name, _) = event.action, !custom.faults.contains(name) else { continue }
             report(
                 at: event.location, "the code of \(custom.name) has no fault \"\(name)\"",
                 suggestion: nearest(to: name.storage, among: custom.faults))

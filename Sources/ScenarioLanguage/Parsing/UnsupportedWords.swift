@@ -36,20 +36,22 @@ enum UnsupportedWords {
         return nil
     }
 
+    private static let byzantineNodes: String = "in this place; the timeline can say \"byzantine n4 twins\""
+
     private static let table: [(context: Context, word: Bytes, text: String)] = [
-        (.section, "byzantine", "Byzantine nodes"),
+        (.section, "byzantine", byzantineNodes),
         (.section, "include", "scenarios made of others"),
         (.section, "phase", "phases with bounds of their own"),
         (.protocolName, "crdt", "replicated data types"),
-        (.setting, "byzantine", "Byzantine nodes"),
+        (.setting, "byzantine", byzantineNodes),
         (.setting, "version", "older builds from the start; the timeline can \"downgrade\" nodes at 0s"),
         (.setting, "learners", "learners from the start; the timeline can add them"),
         (.workload, "crdt", "replicated data types"),
         (.workload, "channel", "channels and streams"),
         (.workload, "stream", "channels and streams"),
-        (.action, "persona", "Byzantine nodes"),
+        (.action, "persona", byzantineNodes),
         (.action, "snapshot", "snapshots on demand"),
-        (.chaos, "byzantine", "Byzantine nodes"),
+        (.chaos, "byzantine", byzantineNodes),
         (.chaos, "upgrades", "random upgrades; the timeline can \"upgrade\" nodes"),
         (.chaos, "membership", "changes of membership"),
         (.checker, "serializable", "a history of operations and its order"),

@@ -73,7 +73,7 @@ extension Scenario {
         /// Enables a fault injection point in the nodes' own code, like FoundationDB's `BUGGIFY`:
         /// `fault "flush is slow" on n3 for 2s`.
         case trip(Bytes, on: Target)
-        /// Makes members of a channel Byzantine: `byzantine n3 forks for 5s`.
+        /// Makes nodes Byzantine: `byzantine n3 twins for 5s`.
         case lie(ByzantineFault, by: Target)
         /// Replaces an older build with the current one: `upgrade n1`.
         case upgrade(Target)
@@ -275,15 +275,16 @@ extension Scenario.ActionKind {
                 ))
         case .byzantineFault:
             ActionInfo(
-                "fault", .fault, .fault, of: .protocols, needs: [.own],
-                onProcesses: "real nodes have no Byzantine mode",
+                "fault", .fault, .fault, of: .protocols, onProcesses: "real nodes have no Byzantine mode",
+                (.lie(.twins, by: n3), "runs a second copy under the same identity, on the other side of partitions"),
+                (.lie(.withholds, by: n3), "is silent towards a changing half of its peers, and omits other messages"),
+                (.lie(.replays, by: n3), "sends earlier messages again, also to other peers"),
+                (.lie(.mutates, by: n3), "changes one field in a quarter of its messages"),
                 (
                     .lie(.forks, by: n3),
                     "equivocates: signs two batches with one number, one for each half of the members"
                 ),
-                (.lie(.withholds, by: n3), "withholds half of its batches, and its snapshot"),
                 (.lie(.forges, by: n3), "sends altered batches and snapshots with their original signatures"),
-                (.lie(.replays, by: n3), "resends old batches repeatedly"),
                 (
                     .lie(.intrudes, by: n3),
                     "backdates edits while it is no writer of a closed channel, and promotes itself"
@@ -357,7 +358,7 @@ extension Scenario.Action {
         case .lie(let byzantineFault, let target):
             let byzantineNodes = try c.target(target, after: "byzantine")
             return try .lie(
-                c.choice(byzantineFault, among: Keywords.byzantineFaults, "a Byzantine fault such as \"forks\""),
+                c.choice(byzantineFault, among: Keywords.byzantineFaults, "a Byzantine fault such as \"twins\""),
                 by: byzantineNodes)
         case .upgrade(let target): return try .upgrade(c.target(target, after: "upgrade"))
         case .downgrade(let target): return try .downgrade(c.target(target, after: "downgrade"))

@@ -1,21 +1,30 @@
 public import MeshCore
 
 extension Scenario {
-    /// A way in which a Byzantine member of a channel misbehaves: `byzantine n3 forks`.
+    /// A way in which a Byzantine node misbehaves: `byzantine n3 twins`.
+    ///
+    /// A protocol with a fault injection point of the same name implements the fault itself.
     public enum ByzantineFault: UInt8, Equatable, Sendable, CaseIterable {
         /// Equivocates: signs two batches with the same sequence number, and sends a different one to each half of the
         /// members.
         case forks
-        /// Withholds its snapshot and half of its batches, although later batches depend on them.
+        /// Withholds some of its messages.
         case withholds
         /// Sends altered batches and snapshots with their original signatures.
         case forges
-        /// Resends old batches repeatedly.
+        /// Resends old messages.
         case replays
         /// Sends backdated edits while it is no writer of a closed channel, and changes its own role.
         case intrudes
         /// Signs as another member, with a key that has the same ID.
         case impersonates
+        /// Runs a second copy of its machine under the same identity.
+        case twins
+        /// Changes single fields of its messages.
+        case mutates
+
+        /// The faults that the simulator can inject into any protocol.
+        package static var forEveryProtocol: [ByzantineFault] { [.twins, .withholds, .replays, .mutates] }
 
         /// The name of the corresponding fault injection point in the nodes' code.
         public var fault: Bytes {
@@ -26,6 +35,8 @@ extension Scenario {
             case .replays: "replays"
             case .intrudes: "intrudes"
             case .impersonates: "impersonates"
+            case .twins: "twins"
+            case .mutates: "mutates"
             }
         }
     }

@@ -146,6 +146,17 @@ extension DiagramRecorder {
             .leaves(from: sender, to: receiver, text: text, sentBy: event == eventCount - 1 ? nil : event ?? -1))
     }
 
+    /// Records a message that no step of its node sent.
+    mutating func recordInjection<Machine: StateMachine>(
+        _ text: String, _ fingerprint: UInt64, from sender: NodeID, to receiver: NodeID,
+        _ simulation: borrowing Simulation<Machine>.View
+    ) {
+        advanceClock(to: simulation.now)
+        let text = number(of: text)
+        messages.add(fingerprint, on: link(sender, receiver), event: simulation.eventCount, now: clock)
+        records.append(.leaves(from: sender, to: receiver, text: text, sentBy: -1))
+    }
+
     /// Records a change in a node's status; a crashed node loses its waiting sends.
     mutating func add(_ change: HostChange, _ text: String, at node: NodeID, _ time: Instant) {
         let kind: Diagram.HostKind =

@@ -37,6 +37,7 @@ extension BasicRun {
             return [FailureContext(.slow, [node], "\(node) is slow: each step takes \(Amount.text(length))")]
         case .code(let node, let name):
             return [FailureContext(.slow, [node], "\(node) has the fault \"\(name)\" in its code")]
+        case .byzantine(let node, let behavior): return [FailureContext(.slow, [node], "\(node) \(behavior.text)")]
         case .cut, .clog, .conditions:
             return shown(fault).map { key in
                 let text = key.kind == .link ? key.text : "\(key.kind.word): \(key.text)"

@@ -91,6 +91,14 @@ extension RunObservers {
         activity.formUnion(.loss)
         if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
+
+    public mutating func willInject(
+        _ message: Tested.Machine.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<Tested.Machine>
+    ) {
+        propertyChecker.willInject(message, by: behavior, from: from, to: to, in: simulation)
+        if recorder.isRecording { recorder.willInject(message, behavior.label, from: from, to: to, simulation.view) }
+    }
 }
 
 // MARK: - Dispatch

@@ -146,6 +146,16 @@ extension RunRecorder {
             node: from)
     }
 
+    /// Records a message of a Byzantine node that its machine did not send.
+    mutating func willInject<Machine: StateMachine>(
+        _ message: Machine.Message, _ label: String, from: NodeID, to: NodeID,
+        _ simulation: borrowing Simulation<Machine>.View
+    ) {
+        let text = "\(label): \(message.description)"
+        diagram?.recordInjection(text, message.fingerprint, from: from, to: to, simulation)
+        trace?.note("sends \(to) \(text)", event: simulation.eventCount, at: simulation.now, node: from)
+    }
+
     /// Marks the end of a node's recording in the diagram and the trace, without changing the node's status.
     mutating func recordingDidEnd(_ node: NodeID, event: UInt64, at time: Instant) {
         let text = "is not heard of any more: its recording ends"

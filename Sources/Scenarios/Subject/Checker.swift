@@ -18,7 +18,8 @@ public protocol Checker: Observer {
     static var settlingTime: Interval { get }
     /// The fault points that may stay enabled on any number of nodes while the eventual properties are checked.
     ///
-    /// The checker itself must find out which nodes have them.
+    /// The list can also name Byzantine faults, such as `"twins"`. The checker itself must find out which nodes have
+    /// them, with `Simulation.hasFault(_:at:)`.
     static var toleratedFaults: [StaticString] { get }
     /// Whether the ``eventualProperties`` hold on every side of a permanent partition, not only on that of a majority.
     static var isPartitionTolerant: Bool { get }

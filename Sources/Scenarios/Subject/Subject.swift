@@ -66,6 +66,9 @@ public protocol Subject: Sendable {
     /// The names that the machines' code passes to `outbox.fault(_:)`, for campaigns.
     static var faults: [StaticString] { get }
 
+    /// Signs a message again with a node's key after `byzantine n4 mutates` has changed it, for protocols that sign.
+    static func sign(_ message: Machine.Message, as machine: Machine) -> Machine.Message
+
     /// The message kinds of machines that reveal them only at run time, such as external programs; use the default.
     static var openKinds: DynamicMessageKinds? { get }
 
@@ -121,6 +124,8 @@ extension Subject {
     public static func leads(_ machine: borrowing Machine) -> UInt64? { nil }
     public static func facts(of machine: borrowing Machine) -> [Fact] { [] }
     public static var faults: [StaticString] { [] }
+    /// The message itself.
+    public static func sign(_ message: Machine.Message, as machine: Machine) -> Machine.Message { message }
     public static var openKinds: DynamicMessageKinds? { nil }
     public static var recovers: Bool { false }
     /// Does nothing, for machines without random decisions.

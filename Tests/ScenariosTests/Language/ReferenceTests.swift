@@ -81,7 +81,7 @@ struct ReferenceTests {
         for row in ActionInfo.all {
             let isByzantine = row.forms.contains { $0.action.kind == .byzantineFault }
             let own = isByzantine ? SimulatedChannelNode.vocabulary : RelaySubject.vocabulary
-            let vocabulary = row.needs == [.own] ? own : .standard
+            let vocabulary = row.needs == [.own] || isByzantine ? own : .standard
             let protocols = vocabulary.custom?.name.description ?? "raft, swim, heartbeat, gossip, broadcast, plumtree"
             let head = "scenario \"t\"\ncluster nodes 4\n  run \(protocols)\ntimeline\n  at 1s "
             for form in row.forms {

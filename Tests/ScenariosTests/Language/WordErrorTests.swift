@@ -261,13 +261,13 @@ struct WordErrorTests {
             """)
         let expected =
             """
-            t.mesh:6:3: error: not supported yet: byzantine (Byzantine nodes)
+            t.mesh:6:3: error: not supported yet: byzantine (in this place; the timeline can say "byzantine n4 twins")
               byzantine on
               ^~~~~~~~~
             t.mesh:8:9: error: not supported yet: snapshot (snapshots on demand)
               at 1s snapshot n1
                     ^~~~~~~~
-            t.mesh:9:9: error: not supported yet: byzantine (Byzantine nodes)
+            t.mesh:9:9: error: not supported yet: byzantine (in this place; the timeline can say "byzantine n4 twins")
               chaos byzantine every 2s lasting 1s
                     ^~~~~~~~~
             t.mesh:10:10: error: not supported yet: crdt (replicated data types)

@@ -37,7 +37,8 @@ struct ChannelAccessChecker: Sendable {
     ) {
         guard let creator else { return }
         let machine = simulation[context.node]
-        let isHonest = !simulation.hasFault("forks", at: context.node) || context.node != creator
+        let equivocates = simulation.hasFault("forks", at: creator) || simulation.isByzantine(creator)
+        let isHonest = !equivocates || context.node != creator
         let isAttacking =
             simulation.hasFault("intrudes", at: context.node) || simulation.hasFault("impersonates", at: context.node)
         var (hasChanged, hasAssigned) = (false, false)

@@ -53,7 +53,7 @@ public struct ChannelChecker: Checker {
         [equality, causality, holding, noLoss, noResurrection, stability, authenticity, authorization, confidentiality]
     }
     public static var eventualProperties: [Property] { [convergence, traffic, erasure] }
-    public static var toleratedFaults: [StaticString] { SimulatedChannelNode.faults }
+    public static var toleratedFaults: [StaticString] { SimulatedChannelNode.faults + ["twins", "mutates"] }
     public static var isPartitionTolerant: Bool { true }
 
     public private(set) var violations: [Violation] = []
@@ -68,7 +68,12 @@ public struct ChannelChecker: Checker {
     private var trafficChecker: ChannelTrafficChecker = ChannelTrafficChecker()
     private var erasureChecker: ChannelErasureChecker = ChannelErasureChecker()
     private var accessChecker: ChannelAccessChecker = ChannelAccessChecker()
+    /// The number of wiped disks and of nodes in ``liars``, each of which may have acknowledged what it lacks.
     private var wipes = 0
+    /// The nodes that have sent a mutated message, or whose twin has sent a message.
+    private var liars: [NodeID] = []
+    /// Whether a batch may name other replaced values than its author had seen, which the model does not predict.
+    private var hasMutations: Bool = false
     /// Whether a node has applied a batch of another node.
     private var hasReplicated: Bool = false
     private var hasCompacted: Bool = false
@@ -140,6 +145,16 @@ public struct ChannelChecker: Checker {
         }
     }
 
+    public mutating func willInject(
+        _ message: Channel.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<SimulatedChannelNode>
+    ) {
+        if behavior == .mutates { hasMutations = true }
+        guard !liars.contains(from) else { return }
+        liars.append(from)
+        wipes += 1
+    }
+
     public mutating func didChange(
         _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<SimulatedChannelNode>
     ) {
@@ -189,6 +204,7 @@ public struct ChannelChecker: Checker {
     }
 
     private mutating func checkContents(_ streams: [Bytes], of machine: Channel.Node, _ context: EventContext) {
+        guard !hasMutations else { return }
         for stream in streams {
             let expected = nodeStates[context.node]?.streams[stream]
             guard let (text, isResurrected) = expected?.difference(from: machine.content(of: stream) ?? .empty) else {

@@ -1,4 +1,4 @@
-import MeshCore
+public import MeshCore
 
 /// The Byzantine faults that the `byzantine` action injects.
 extension SimulatedChannelNode {
@@ -29,6 +29,21 @@ extension SimulatedChannelNode {
             outbox.send(node.enclosed(.push([forged])), to: peer)
         }
         outbox.send(message, to: peer)
+    }
+
+    /// Signs the node's own batches in a mutated message again.
+    public static func sign(_ message: Channel.Message, as machine: SimulatedChannelNode) -> Channel.Message {
+        func signed(_ item: Channel.SyncItem) -> Channel.SyncItem {
+            guard case .batch(var batch) = item.kind, batch.author == machine.node.id else { return item }
+            batch.signature = machine.signature(of: batch.hash, by: batch.author)
+            return Channel.SyncItem(batch)
+        }
+        switch message {
+        case .push(let items): return .push(items.map(signed))
+        case .entries(let items): return .entries(items.map(signed))
+        case .closed(let roster, let content): return .closed(roster, sign(content, as: machine))
+        case _: return message
+        }
     }
 
     private static func isWithheld(_ item: Channel.SyncItem, by author: NodeID) -> Bool {

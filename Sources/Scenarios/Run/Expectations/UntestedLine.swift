@@ -66,6 +66,8 @@ enum PendingFault: Sendable {
     case links(FaultID)
     /// A slow or stalled disk, with its operation count when the fault started.
     case slowness(NodeID, runs: UInt64)
+    /// A Byzantine behaviour, with the number of messages that it had affected when the fault started.
+    case byzantine(NodeID, ByzantineBehavior, messages: UInt64)
 }
 
 extension BasicRun {
@@ -94,6 +96,8 @@ extension BasicRun {
             case .cut(let id, _), .clog(let id, _), .conditions(let id, _): .links(id)
             case .slowDisk(let node, _), .stalledDisk(let node, _):
                 .slowness(node, runs: simulation.diskRunCount(of: node))
+            case .byzantine(let node, let behavior):
+                .byzantine(node, behavior, messages: simulation.messageCount(of: behavior, at: node))
             case .slow, .drift, .skew, .disk, .crash, .pause, .code: nil
             }
         }
@@ -105,6 +109,7 @@ extension BasicRun {
         case .disk(let fault, let node): simulation.waitsForOperation(fault, of: node)
         case .links(let fault): !simulation.network.wasTriggered(fault)
         case .slowness(let node, let runs): simulation.diskRunCount(of: node) == runs
+        case .byzantine(let node, let behavior, let count): simulation.messageCount(of: behavior, at: node) == count
         }
     }
 
@@ -202,7 +207,12 @@ extension Scenario.Action {
     }
 
     /// Whether the action affects only messages.
-    fileprivate var affectsLinks: Bool { if case .degrade = self { true } else { disconnectsNodes } }
+    fileprivate var affectsLinks: Bool {
+        switch self {
+        case .degrade, .lie: true
+        case _: disconnectsNodes
+        }
+    }
 
     fileprivate var delaysDisks: Bool {
         switch self {
@@ -229,6 +239,10 @@ extension Scenario.Action {
 extension Scenario.TimelineStatement {
     /// The reason why the line's fault affected nothing.
     fileprivate var unaffectedReason: UntestedReason {
+        if case .event(let event) = self, case .lie(.mutates, _) = event.action {
+            return UntestedReason(
+                "it changed no message", "choose a node that sends by then; its messages must be WireCodable")
+        }
         let affectsLinks: Bool
         let delaysDisks: Bool
         switch self {

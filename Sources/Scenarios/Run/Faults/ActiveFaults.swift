@@ -70,7 +70,7 @@ extension Fault.Kind {
         case .clog: .unclog
         case .crash: .restart
         case .pause: .resume
-        case .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .disk, .code: nil
+        case .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .disk, .code, .byzantine: nil
         }
     }
 }

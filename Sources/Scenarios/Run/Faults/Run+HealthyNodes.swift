@@ -62,7 +62,8 @@ extension BasicRun {
             let side = smaller(rule.senders, rule.receivers)
             return side.count * 2 < simulation.nodeCount ? side : nil
         case .slow(let node, _), .slowDisk(let node, _), .stalledDisk(let node, _), .drift(let node, _),
-            .skew(let node, _), .disk(let node, _, _), .crash(let node, _), .pause(let node), .code(let node, _):
+            .skew(let node, _), .disk(let node, _, _), .crash(let node, _), .pause(let node), .code(let node, _),
+            .byzantine(let node, _):
             return BitSet([nodeIndex(node)])
         }
     }

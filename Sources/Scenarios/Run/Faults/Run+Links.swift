@@ -107,7 +107,7 @@ extension Fault {
     var line: (id: FaultID, links: Scenario.Links?)? {
         switch self {
         case .cut(let id, let links), .clog(let id, let links): (id, links)
-        case .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .disk, .crash, .pause, .code: nil
+        case .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .disk, .crash, .pause, .code, .byzantine: nil
         }
     }
 }

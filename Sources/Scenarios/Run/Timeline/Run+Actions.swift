@@ -64,7 +64,7 @@ extension BasicRun {
             begin(resolve(target, &scope)) { .slowDisk($0, .uniform(range.low, range.high)) }
         case .diskFault(let fault, on: let target): perform(fault, resolve(target, &scope), lasting, statement)
         case .trip(let name, let target): begin(resolve(target, &scope)) { .code($0, name) }
-        case .lie(let lie, let target): begin(resolve(target, &scope)) { .code($0, lie.fault) }
+        case .lie(let fault, let target): begin(resolve(target, &scope)) { Self.fault(fault, at: $0) }
         case .upgrade(let target): install(wire: WireVersion.newest, on: resolve(target, &scope))
         case .downgrade(let target): install(wire: WireVersion.released, on: resolve(target, &scope))
         case _:
@@ -122,10 +122,11 @@ enum Fault: Sendable {
     case pause(NodeID)
     /// A fault point in a machine's code, by name.
     case code(NodeID, Bytes)
+    case byzantine(NodeID, ByzantineBehavior)
 
     /// The kinds of faults, in the order in which `heal everything` ends them.
     enum Kind: CaseIterable {
-        case cut, clog, conditions, slow, slowDisk, stalledDisk, drift, skew, disk, code, crash, pause
+        case cut, clog, conditions, slow, slowDisk, stalledDisk, drift, skew, disk, code, byzantine, crash, pause
     }
 
     var kind: Kind {
@@ -142,6 +143,7 @@ enum Fault: Sendable {
         case .crash: .crash
         case .pause: .pause
         case .code: .code
+        case .byzantine: .byzantine
         }
     }
 
@@ -150,7 +152,7 @@ enum Fault: Sendable {
         switch self {
         case .disk(_, _, let lasts): lasts
         case .crash, .pause: false
-        case .cut, .clog, .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .code: true
+        case .cut, .clog, .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .code, .byzantine: true
         }
     }
 
@@ -162,6 +164,8 @@ enum Fault: Sendable {
             (.pause(let node), .pause(let other)):
             node == other
         case (.code(let node, let name), .code(let other, let otherName)): node == other && name == otherName
+        case (.byzantine(let node, let behavior), .byzantine(let other, let otherBehavior)):
+            node == other && behavior == otherBehavior
         case _: false
         }
     }
@@ -184,6 +188,8 @@ extension BasicRun {
         case .disk(let node, let fault, lasts: true):
             if isOn { simulation.beginDiskFault(fault, of: node) } else { simulation.endDiskFault(fault, of: node) }
         case .code(let node, let name): simulation.switchFault(name, of: node, isOn: isOn)
+        case .byzantine(let node, let behavior):
+            simulation.switchBehavior(behavior, of: node, isOn: isOn) { Tested.sign($0, as: $1) }
         case .crash(let node, let mode):
             if isOn {
                 simulation.crash(node, Self.mode(mode), observing: &observers)
@@ -272,6 +278,7 @@ extension BasicRun {
         case .disk(let node, .full, lasts: true): return one(.disk, node, "has a full disk")
         case .disk(let node, _, lasts: true): return one(.disk, node, "has a disk that fails")
         case .code(let node, let name): return one(.slow, node, "has the fault \"\(name)\" in its code")
+        case .byzantine(let node, let behavior): return one(.slow, node, behavior.text)
         case .disk(_, _, lasts: false), .crash, .pause: return []
         }
     }

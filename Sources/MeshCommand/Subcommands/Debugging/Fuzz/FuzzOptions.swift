@@ -60,6 +60,7 @@ struct FuzzOptions: Sendable {
             profile = try .program(
                 command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
         }
+        if arguments.has("--byzantine") { profile = profile.withByzantineNodes }
         out = arguments.value("--out")
         if let text = arguments.value("--shard") { shard = try Self.shard(text) }
         resumes = arguments.has("--resume")
@@ -87,6 +88,11 @@ struct FuzzOptions: Sendable {
         }
         guard arguments.value("--profile") == nil else {
             throw UsageError("--profile does not apply to scenario files", hint: "omit the files or --profile")
+        }
+        guard !arguments.has("--byzantine") else {
+            throw UsageError(
+                "--byzantine does not apply to scenario files",
+                hint: "add a line such as \"at 0s byzantine n4 twins\" to their timelines")
         }
         files = try Files.find(arguments.operands).map { try Files.read($0) }
         if files.contains(where: { Programs.isInRealTime($0.scenario) }) { runInRealTime() }

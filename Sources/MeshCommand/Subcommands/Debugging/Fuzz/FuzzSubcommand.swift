@@ -28,6 +28,9 @@ enum FuzzSubcommand {
                 name: "--profile", value: "NAME",
                 summary: "what to generate: \(names(of: ScenarioProfile.all)) (default: the first)"),
             Option(
+                name: "--byzantine", value: nil,
+                summary: "make fewer than a third of the nodes Byzantine in each generated scenario"),
+            Option(
                 name: "--program", value: "COMMAND",
                 summary: "generate scenarios for a program in any language; see docs/guides/external-programs.md"),
             ProgramTrial.options[0], ProgramTrial.options[1],

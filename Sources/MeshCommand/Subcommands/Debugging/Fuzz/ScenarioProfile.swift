@@ -51,12 +51,34 @@ struct ScenarioProfile: Sendable {
     private static func standaloneProfile(for seed: UInt64) -> ScenarioProfile? {
         if SimulatedChannelNode.isChosen(by: seed) { return channels }
         let chooser = SeededChooser(seed: seed)
-        return chooser.chance(18, "is of the overlay family") ? chooser.one(of: overlayFamily, "which protocol") : nil
+        if chooser.chance(18, "is of the overlay family") { return chooser.one(of: overlayFamily, "which protocol") }
+        return chooser.chance(8, "is of Byzantine consensus") ? bft : nil
+    }
+
+    /// What precedes the name of a profile with Byzantine nodes.
+    private static let byzantinePrefix: String = "byzantine:"
+
+    /// The name of the profile from which this name derives by ``withByzantineNodes``, if it does.
+    private static func honestName(_ name: String) -> String? {
+        name.hasPrefix(byzantinePrefix) ? String(name.dropFirst(byzantinePrefix.count)) : nil
+    }
+
+    /// The profile that `--byzantine` makes of this one.
+    var withByzantineNodes: ScenarioProfile {
+        guard Self.honestName(name) == nil else { return self }
+        return ScenarioProfile(name: Self.byzantinePrefix + name) { seed in
+            guard let scenario = try Scenario.withByzantineNodes(seed: seed, generate) else {
+                throw UsageError("--byzantine needs four nodes, which profile \(name) lacks", hint: "omit --byzantine")
+            }
+            // Every operation of a program is part of a history that is checked.
+            return Self.isProgram(name) ? scenario.withClientsOnHonestNodes : scenario
+        }
     }
 
     /// What the scenarios generated for a custom protocol cannot check.
     var warnings: [String] {
         let subjects = CommandLineTool.current.customSubjects
+        let name = Self.honestName(name) ?? name
         return subjects.first { "\($0.vocabulary.custom?.name ?? "")" == name }?.generatorWarnings ?? []
     }
 
@@ -68,10 +90,11 @@ struct ScenarioProfile: Sendable {
         return (String(name.dropFirst(head.count + 1)), Array(words.dropFirst()))
     }
 
-    static func isProgram(_ name: String) -> Bool { parts(name) != nil }
+    static func isProgram(_ name: String) -> Bool { parts(honestName(name) ?? name) != nil }
 
     /// Looks up a profile by the name that a record stores.
     static func named(_ name: String) throws -> ScenarioProfile {
+        if let honest = honestName(name) { return try named(honest).withByzantineNodes }
         if let (command, choices) = parts(name) {
             return try program(command, workload: choices.first, consistency: choices.dropFirst().first)
         }
@@ -80,6 +103,7 @@ struct ScenarioProfile: Sendable {
 
     /// The command-line options that select the profile with this name.
     static func option(_ name: String) -> String {
+        if let honest = honestName(name) { return option(honest) + " --byzantine" }
         guard let (command, choices) = parts(name) else { return "--profile \(name)" }
         return "--program \"\(command)\"" + zip(ProgramTrial.options, choices).map { " \($0.name) \($1)" }.joined()
     }
@@ -105,5 +129,20 @@ private final class LeaderProbe: Sendable {
             answer = hasLeaders
             return hasLeaders
         }
+    }
+}
+
+extension Scenario {
+    /// The scenario with all of its clients on the nodes that no `byzantine` line names.
+    fileprivate var withClientsOnHonestNodes: Scenario {
+        var byzantine: [Target] = []
+        for case .event(let event) in timeline {
+            if case .lie(_, let target) = event.action, !byzantine.contains(target) { byzantine.append(target) }
+        }
+        var scenario = self
+        for index in workloads.indices {
+            scenario.workloads[index].target = .allBut(byzantine.count == 1 ? byzantine[0] : .list(byzantine))
+        }
+        return scenario
     }
 }

@@ -1,0 +1,45 @@
+import MeshCore
+import Simulator
+
+extension BasicRun {
+    /// The fault for a `byzantine` action: the subject's own if it has one of that name, or else the simulator's.
+    static func fault(_ fault: Scenario.ByzantineFault, at node: NodeID) -> Fault {
+        let isOwn = Tested.faults.contains { Bytes(stringLiteral: $0) == fault.fault }
+        guard !isOwn, let behavior = fault.behavior else { return .code(node, fault.fault) }
+        return .byzantine(node, behavior)
+    }
+}
+
+extension Scenario.ByzantineFault {
+    fileprivate var behavior: ByzantineBehavior? {
+        switch self {
+        case .twins: .twins
+        case .withholds: .withholds
+        case .replays: .replays
+        case .mutates: .mutates
+        case .forks, .forges, .intrudes, .impersonates: nil
+        }
+    }
+}
+
+extension ByzantineBehavior {
+    /// Describes the behaviour, after the name of a node.
+    var text: String {
+        switch self {
+        case .twins: "is Byzantine: it has a twin"
+        case .withholds: "is Byzantine: it withholds messages"
+        case .replays: "is Byzantine: it replays messages"
+        case .mutates: "is Byzantine: it mutates messages"
+        }
+    }
+
+    /// Marks a message that the behaviour sent, in traces and diagrams.
+    var label: String {
+        switch self {
+        case .twins: "twin"
+        case .withholds: "withheld"
+        case .replays: "replayed"
+        case .mutates: "mutated"
+        }
+    }
+}
