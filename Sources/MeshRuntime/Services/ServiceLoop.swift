@@ -13,9 +13,9 @@ enum ServiceLoop {
         do throws(FileError) {
             if service.definition.keepsLog, let path = service.host.folder(of: service.definition.name) {
                 let log = try openLog(at: path, of: service)
-                let watched = service.definition.onFatalFailure == nil ? nil : log.folder
-                try watched?.beginWatching()
-                try run(service, connection, log, watched)
+                let folder = log.folder
+                try folder.beginWatching()
+                try run(service, connection, log, folder)
             } else {
                 try run(service, connection, VolatileRecordStore(), nil)
             }

@@ -67,6 +67,16 @@ struct VaultCommandTests {
         #expect(try vault("get a diary").output == long && vault("get b diary --owner a").status == 2)
     }
 
+    @Test("No put is acknowledged into a log that was deleted under a running node")
+    func deletedLog() throws {
+        #expect(try nodes.eventually { try vault("put a before 1").status == 0 })
+        for name in nodes.names { try? FileManager.default.removeItem(atPath: nodes.path("\(name)/log/vault")) }
+        #expect(try nodes.eventually { try vault("put a after 2").status == 0 })
+        for name in nodes.names { nodes.kill(name) }
+        for name in nodes.names { try nodes.start(name) }
+        #expect(try nodes.eventually { try vault("get a after").output == "2" })
+    }
+
     @Test(
         "Batches have a result for each object, and a reader's watches see grants, updates, revocations and deletions")
     func batchesAndWatches() throws {
