@@ -78,7 +78,7 @@ package struct DHTChecker: Checker {
     /// The nodes that are or have been Byzantine.
     private(set) var byzantine: SortedMap<NodeID, Bool> = SortedMap()
     /// The Byzantine nodes that have sent something that their machine did not, so that their answers may be wrong.
-    private var liars: SortedMap<NodeID, Bool> = SortedMap()
+    private var faulty: SortedMap<NodeID, Bool> = SortedMap()
     /// Whether some nodes are Byzantine for the whole run.
     private(set) var hasColluders: Bool = false
     /// Whether a node has had a list of members without the last one.
@@ -198,7 +198,7 @@ package struct DHTChecker: Checker {
         _ message: SimulatedDHT.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
         in simulation: borrowing Simulation<SimulatedDHT>
     ) {
-        (byzantine[from], liars[from]) = (true, true)
+        (byzantine[from], faulty[from]) = (true, true)
     }
 
     package mutating func didChange(
@@ -248,7 +248,7 @@ package struct DHTChecker: Checker {
                 [earlier ?? evidence, evidence])
             histories[write.key.location]?.swaps[expected] = evidence
         case (.write(_, let write, _), .failed(let failure)):
-            guard let value = write.value, failure.isDefinite, !simulation.isByzantine(node), !liars.contains(node)
+            guard let value = write.value, failure.isDefinite, !simulation.isByzantine(node), !faulty.contains(node)
             else { return }
             submissions[value]?.refusal = evidence
             checkUnrefused(value)
@@ -266,10 +266,10 @@ package struct DHTChecker: Checker {
             let named = (responses.map { $0.node } + silent).sorted()
             let isComplete = named == simulation.nodes || (hasMissedMember && named == simulation.nodes.dropLast())
             let isGenuine = responses.allSatisfy {
-                $0.value == SimulatedDHT.answer(of: $0.node, to: payload) || liars.contains($0.node)
+                $0.value == SimulatedDHT.answer(of: $0.node, to: payload) || faulty.contains($0.node)
             }
             check(
-                DHTProperties.query, isComplete && (isGenuine || liars.contains(node)),
+                DHTProperties.query, isComplete && (isGenuine || faulty.contains(node)),
                 isComplete ? "a query has a wrong answer" : "a query does not account for every node",
                 [request.evidence, evidence])
         default: break

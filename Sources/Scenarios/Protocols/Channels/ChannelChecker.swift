@@ -68,10 +68,10 @@ public struct ChannelChecker: Checker {
     private var trafficChecker: ChannelTrafficChecker = ChannelTrafficChecker()
     private var erasureChecker: ChannelErasureChecker = ChannelErasureChecker()
     private var accessChecker: ChannelAccessChecker = ChannelAccessChecker()
-    /// The number of wiped disks and of nodes in ``liars``, each of which may have acknowledged what it lacks.
+    /// The number of wiped disks and of nodes in ``faulty``, each of which may have acknowledged what it lacks.
     private var wipes = 0
     /// The nodes that have sent a mutated message, or whose twin has sent a message.
-    private var liars: [NodeID] = []
+    private var faulty: [NodeID] = []
     /// Whether a batch may name other replaced values than its author had seen, which the model does not predict.
     private var hasMutations: Bool = false
     /// Whether a node has applied a batch of another node.
@@ -150,8 +150,8 @@ public struct ChannelChecker: Checker {
         in simulation: borrowing Simulation<SimulatedChannelNode>
     ) {
         if behavior == .mutates { hasMutations = true }
-        guard !liars.contains(from) else { return }
-        liars.append(from)
+        guard !faulty.contains(from) else { return }
+        faulty.append(from)
         wipes += 1
     }
 
