@@ -16,10 +16,11 @@ extension BasicRun {
         extendForEventualProperties()
         addStaticRules()
         prepareExpectations()
+        if scenario.steps != nil { simulation.setChecksEveryEncoding(scenario.cluster.custom != nil) }
         let absent = scenario.absentNodes { layout.fixed($0) }
         for node in simulation.nodes where !absent.contains(node) { simulation.start(node, observing: &observers) }
         for index in 0..<scenario.timeline.count { schedule(index) }
-        prepareWorkloads()
+        if scenario.steps == nil { prepareWorkloads() } else { prepareSteps() }
         processEvents()
         for index in 0..<expectations.count { noteObservers(index) }
     }
@@ -73,11 +74,13 @@ extension BasicRun {
                 noteIfClear()
             case .arrival(let index): performArrival(index)
             case .retry(let index, let client, let request): performRetry(index, client, request)
+            case .step(let index): performStep(index)
             case .deadline(let index): expire(index)
             case .check(let repeats): performCheck(repeats: repeats)
             }
             if workCount == before, !item.isDeadline { actionCounter.idleCount += 1 }
             processEvents()
+            if scenario.steps != nil { simulation.holdEvents() }
             if isFinished || recorder.isViolated || isExhausted || actionCounter.idleCount >= idlePauseCount { return }
         }
     }
