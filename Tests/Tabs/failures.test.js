@@ -15,6 +15,8 @@ export const tests = {
             ["hello", {}, "bad-link"],
             [link.slice(0, -1), {}, "bad-link"],
             [link, { nmae: "" }, "bad-argument"],
+            [link, { signalling: "none" }, "bad-argument"],
+            [link, { trickle: true }, "bad-argument"],
             [link, { wasm: "/missing.wasm" }, "load-failed"],
             [link, { wasm: "/" }, "load-failed"],
             [link, { iceServers: [{ urls: "http://localhost" }] }, "bad-argument"],

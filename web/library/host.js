@@ -18,6 +18,7 @@ import { concatenate, toHex, toUTF8 } from "./values.js";
  * @property {boolean} media
  * @property {boolean} record
  * @property {boolean} persist
+ * @property {string} signalling
  * @property {string[]} formerSlots
  */
 
@@ -51,6 +52,11 @@ export class Host {
     #channels = new Map();
     /** @type {Set<Promise<unknown>>} */
     #draining = new Set();
+    /**
+     * Reaches the room's other tabs in this browser, if they signal without a hub.
+     * @type {BroadcastChannel | undefined}
+     */
+    #localChannel;
     #commit = Promise.resolve();
     #isStopped = false;
 
@@ -78,22 +84,27 @@ export class Host {
     }
 
     /** @param {StartOptions} options */
-    async #start({ module, link, about, media, record, persist, formerSlots }) {
+    async #start({ module, link, about, media, record, persist, signalling, formerSlots }) {
         const core = new Core(await WebAssembly.instantiate(module, {}));
         const [[name, first, second]] = core.step([["link", link]]).outputs;
         if (name === "failed") throw new MeshError(first, second);
         const secret = await importKeyPair("Ed25519", first);
-        const opening = persist
-            ? this.#platform.openStore(await storeName(second ?? secret.publicKey, link), formerSlots)
-            : openMemoryStore();
+        const room = await storeName(second ?? secret.publicKey, link);
+        const opening = persist ? this.#platform.openStore(room, formerSlots) : openMemoryStore();
         const store = await opening.catch((error) => Promise.reject(toStoreError(error)));
         if (this.#isStopped) return store.close();
         this.#node = { core, store, cryptography: new Cryptography(store.identity, secret.privateKey) };
         const [key, stored] = [store.identity.signing.publicKey, store.records.splice(0)];
         this.#toPage.push(["slot", store.slot]);
+        if (signalling === "local") {
+            this.#localChannel = new BroadcastChannel(`mesh/${room}`);
+            this.#localChannel.onmessage = ({ data }) => {
+                if (data instanceof Uint8Array) this.#enqueue(["local.received", data]);
+            };
+        }
         this.#enqueue([
             "start",
-            { link, secretKey: secret.publicKey, key, seed: randomBytes(8), stored, about, media, record },
+            { link, secretKey: secret.publicKey, key, seed: randomBytes(8), stored, about, media, record, signalling },
         ]);
     }
 
@@ -238,6 +249,8 @@ export class Host {
                 return this.#sockets.write(first, second);
             case "hub.close":
                 return this.#sockets.close(first);
+            case "local.post":
+                return this.#localChannel?.postMessage(first);
             case "rtc.send":
                 if (!this.#channels.has(first)) this.#toPage.push(output);
                 return this.#channels.get(first)?.send(second, third);
@@ -256,6 +269,7 @@ export class Host {
         this.#isStopped = true;
         clearTimeout(this.#timer);
         this.#sockets.closeAll();
+        this.#localChannel?.close();
         await Promise.all([this.#commit, ...this.#draining]);
         await this.#node?.store.close().catch((closing) => (error ??= toStoreError(closing)));
         this.#platform.post([["stopped", error === undefined ? undefined : toFailure(error)]]);

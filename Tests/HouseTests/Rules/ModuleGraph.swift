@@ -37,7 +37,7 @@ enum ModuleGraph {
         "MeshWebRTC": ["CWebRTC"],
         "webrtc-echo": ["MeshWebRTC"],
         "MeshSignalling": ["MeshCore", "MeshCryptography"],
-        "MeshRoom": ["MeshCore", "MeshCryptography", "MeshSignalling"],
+        "MeshRoom": ["MeshCore", "MeshCryptography", "MeshPortable", "MeshSignalling"],
         "MeshHub": ["MeshCore", "MeshCryptography", "MeshSignalling"],
         "mesh-hub": [
             "MeshCore", "MeshCryptography", "MeshSignalling", "MeshHub", "MeshHTTP", "MeshWebSocket", "CLinux",
