@@ -63,6 +63,8 @@ extension Tab.Node {
     mutating func send(_ packet: ChannelPacket, to peer: NodeID) {
         var frame = Room.Frame(.custom, Bytes(packet.content))
         frame.needsLink = packet.channel.count > Channel.Address.nameLimit
+        // A presence reveals no stored state, so a moving cursor need not commit the edits that have just arrived.
+        if case .message(_, .here) = packet { return stepNetwork(.send(frame, to: peer)) }
         effects.append(.send(Tab.HeldFrame(frame), to: peer))
     }
 

@@ -99,7 +99,7 @@ extension Tab {
                 isBusy = false
                 driver?.settle(at: now)
                 if committing == nil, isCommitDue(at: now), let commit = driver?.beginCommit(at: now) {
-                    nextCommit = now.elapsed + .seconds(1)
+                    nextCommit = now.elapsed + .seconds(2)
                     var erasures = 0
                     driver?.configure { erasures = $0.erasureCount }
                     committing = commit.recordCount

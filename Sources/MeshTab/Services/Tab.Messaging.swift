@@ -118,6 +118,11 @@ extension Tab {
                 case .send(let message, to: let peer):
                     if case .push(let entries) = message, !isWorthPushing(entries, in: context.network) { continue }
                     let frame = Self.frame(.gossip, Room.encode(message))
+                    if case .digest = message {
+                        // It only opens a comparison, and must not force a commit in each round.
+                        context.effects.append(.send(frame, to: peer))
+                        continue
+                    }
                     guard call != nil, case .push = message else {
                         context.effects.append(.sendWhenDurable(frame, to: peer))
                         continue
