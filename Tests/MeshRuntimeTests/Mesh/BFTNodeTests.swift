@@ -9,10 +9,7 @@ struct BFTNodeTests {
         in folder: String, configure: (Int, inout Mesh.Configuration) -> Void = { _, _ in }
     ) throws -> [Mesh] {
         let identities = (0..<4).map { _ in Identity() }
-        let contacts = try identities.map { identity in
-            let transport = try TCPTransport(.init(identity: identity, listen: Address("127.0.0.1:0")))
-            return Contact(key: identity.publicKey, address: transport.address)
-        }
+        let contacts = try identities.map { Contact(key: $0.publicKey, address: try ReservedAddress.next()) }
         return contacts.enumerated().map { index, own in
             var configuration = Mesh.Configuration(
                 id: own.key.id, peers: contacts.map(\.key.id), folder: "\(folder)/\(index)")

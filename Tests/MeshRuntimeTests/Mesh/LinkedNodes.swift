@@ -9,10 +9,7 @@ struct LinkedNodes {
     /// Creates the nodes without starting them.
     init(_ count: Int, links: [(Int, Int)], configure: (inout Mesh.Configuration) -> Void = { _ in }) throws {
         let identities = (0..<count).map { _ in Identity() }
-        let contacts = try identities.map { identity in
-            let transport = try TCPTransport(.init(identity: identity, listen: Address("127.0.0.1:0")))
-            return Contact(key: identity.publicKey, address: transport.address)
-        }
+        let contacts = try identities.map { Contact(key: $0.publicKey, address: try ReservedAddress.next()) }
         nodes = (0..<count).map { index in
             let peers = links.compactMap { $0 == index ? contacts[$1] : $1 == index ? contacts[$0] : nil }
             var configuration = Mesh.Configuration(id: contacts[index].key.id, peers: contacts.map(\.key.id))

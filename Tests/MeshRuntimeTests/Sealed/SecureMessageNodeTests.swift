@@ -26,10 +26,7 @@ struct SecureMessageNodeTests {
 
     /// Three nodes with folders that trust each other, and have the keys `identities`.
     private func makeNodes(_ identities: [Identity], in folder: String) throws -> [Mesh] {
-        let contacts = try identities.map { identity in
-            let transport = try TCPTransport(.init(identity: identity, listen: Address("127.0.0.1:0")))
-            return Contact(key: identity.publicKey, address: transport.address)
-        }
+        let contacts = try identities.map { Contact(key: $0.publicKey, address: try ReservedAddress.next()) }
         return zip(identities, contacts).map { identity, own in
             var configuration = Mesh.Configuration(
                 id: own.key.id, peers: contacts.map(\.key.id), folder: "\(folder)/\(own.key.id)")

@@ -17,11 +17,7 @@ extension LocalNetwork where TransportType == TCPTransport {
         _ count: Int, _ limits: TCPTransport.Limits, _ usesDatagrams: [Bool]
     ) throws -> LocalNetwork {
         let identities = (0..<count).map { _ in Identity() }
-        let addresses = try identities.map { identity in
-            // Bound only briefly: a port that was just closed can be bound again by number.
-            let probe = try TCPTransport(.init(identity: identity, listen: Address("127.0.0.1:0")))
-            return probe.address
-        }
+        let addresses = try identities.map { _ in try ReservedAddress.next() }
         let contacts = zip(identities, addresses).map { Contact(key: $0.publicKey, address: $1) }
         return try LocalNetwork(identities.map(\.publicKey.id)) { node in
             var configuration = TCPTransport.Configuration(
