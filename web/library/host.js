@@ -10,6 +10,9 @@ import { concatenate, toHex, toUTF8 } from "./values.js";
 
 /** @typedef {import("./core.js").Item} Item */
 
+/** The longest text that is inserted atomically with a deletion, in bytes. The core splits only a lone insertion. */
+const REPLACEMENT_LIMIT = 12_288;
+
 /**
  * @typedef {object} StartOptions
  * @property {WebAssembly.Module} module
@@ -127,9 +130,21 @@ export class Host {
         if (this.#inputs.length > 0) this.#step();
         const edit = this.#bridges.get(watch)?.receive(message);
         if (call === undefined) return;
-        if (edit?.edits.length) this.#inputs.push(["call", call, "channel.edit", edit]);
-        else this.#toPage.push(["done", call, null]);
-        this.#step(new Set([watch]));
+        /** @type {Item[]} */
+        let earlier = [];
+        if (!edit?.edits.length) {
+            this.#toPage.push(["done", call, null]);
+        } else if (edit.edits.length > 1 && startsWithLongText(edit.edits) && this.#node) {
+            // The old text is deleted only once the core has accepted the new one, and it refuses within the step.
+            const [insertion, ...deletions] = edit.edits;
+            earlier = this.#node.core.step([["call", -call, "channel.edit", { ...edit, edits: [insertion] }]]).outputs;
+            const refusal = earlier.find(([name, number]) => name === "error" && number === -call);
+            if (refusal) refusal[1] = call;
+            else this.#inputs.push(["call", call, "channel.edit", { ...edit, edits: deletions }]);
+        } else {
+            this.#inputs.push(["call", call, "channel.edit", edit]);
+        }
+        this.#step(new Set([watch]), earlier);
     }
 
     /**
@@ -194,11 +209,15 @@ export class Host {
         if (this.#toPage.length > 0) this.#platform.post(this.#toPage.splice(0));
     }
 
-    /** @param {Set<number>} changed The watches of texts and lists to compare with the page's mirror. */
-    #step(changed = new Set()) {
+    /**
+     * @param {Set<number>} changed The watches of texts and lists to compare with the page's mirror.
+     * @param {Item[]} earlier The outputs of a step whose result the page must not see by itself.
+     */
+    #step(changed = new Set(), earlier = []) {
         const node = this.#node;
         if (!node) return void (this.#inputs = []);
-        const { outputs, deadline } = node.core.step(this.#inputs.splice(0));
+        const { outputs: later, deadline } = node.core.step(this.#inputs.splice(0));
+        const outputs = earlier.concat(later);
         this.#wakeAt(deadline);
         for (const [name, call, value] of outputs) {
             if (name !== "value" || !this.#bridges.has(call)) continue;
@@ -274,6 +293,11 @@ export class Host {
         await this.#node?.store.close().catch((closing) => (error ??= toStoreError(closing)));
         this.#platform.post([["stopped", error === undefined ? undefined : toFailure(error)]]);
     }
+}
+
+/** @param {any[][]} edits The arguments of `channel.edit`. */
+function startsWithLongText([[, , kind, , text]]) {
+    return kind === "type" && text.length > REPLACEMENT_LIMIT;
 }
 
 /**
