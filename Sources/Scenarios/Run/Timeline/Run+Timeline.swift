@@ -118,7 +118,7 @@ extension BasicRun {
         let waits = lines.pending.count != waiting
         var hasEffect = changeCount != changes || (!begun.isEmpty && !waits)
         if event.action.corruptsAtRest { hasEffect = diskFaultCount != diskFaults }
-        let pending = lines.effective.contains(index) ? [] : pendingFaults(begun)
+        let pending = lines.effective.contains(index) ? [] : pendingFaults(begun, of: event.action)
         for fault in pending { lines.note(index, injects: fault) }
         // A fault that waits for a message or a disk operation takes effect later, or never.
         if pending.isEmpty, hasEffect || !waits { noteEffect(of: event, index, hasEffect) }
