@@ -111,8 +111,10 @@ extension StateSpace {
             let node = node(of: move)
             let isSilent = sentMessages.lists.range(outcome.sent).isEmpty
             let monitor = outcome.kind == .local ? state[monitorIndex] : outcome.monitor
-            // A move that only uses up a message or a budget leads to a state that can do less than this one.
-            if rules.isReducing, isSilent, outcome.node == state[node], monitor == state[monitorIndex] { continue }
+            if isSilent, outcome.node == state[node], monitor == state[monitorIndex] {
+                // The successor is this state, or one that has fewer messages or budgets and so can do less.
+                if rules.isReducing || (move.kind != .deliver && rules.cost(of: move) == 0) { continue }
+            }
             scratch.successor.removeAll(keepingCapacity: true)
             var delivered = move.kind == .deliver ? move.message ?? -1 : -1
             for index in state.indices {
