@@ -6,8 +6,8 @@ package import Simulator
 
 /// Checks the safety properties of Byzantine consensus over the honest nodes.
 ///
-/// A node is Byzantine from its first step as a twin, under a Byzantine fault or after a loss of its disk. With more
-/// than (n - 1) / 3 of them, the checker reports what breaks, and otherwise that the run is inconclusive.
+/// A node is Byzantine from its first step as a twin, under a Byzantine fault or once its disk has lost a vote. With
+/// more than (n - 1) / 3 of them, the checker reports what breaks, and otherwise that the run is inconclusive.
 package struct BFTChecker: Checker {
     package typealias Machine = Twins<SimulatedBFT>
 
@@ -25,8 +25,9 @@ package struct BFTChecker: Checker {
 
     package var violations: [Violation] { monitor.violations }
 
+    package var excessFaultsReason: UntestedReason? { tolerance.excess(of: monitor.byzantine) }
+
     package func untestedReason(for property: Property) -> UntestedReason? {
-        if let reason = tolerance.excess(of: monitor.byzantine) { return reason }
         if Self.eventualProperties.contains(property), !tolerance.hasQuorum(without: monitor.byzantine) {
             return UntestedReason(
                 reason: "no quorum of honest voters was running at the end", advice: "end the faults earlier")
@@ -123,10 +124,7 @@ package struct BFTChecker: Checker {
         case .send(let message, to: _):
             let configurations = simulation[node].copies[0].node.configurations
             guard let vote = monitor.didSend(message.content, configurations, context) else { return }
-            let stable = simulation.stable(of: node).first
-            guard (stable.epoch, stable.finalizedView) < (vote.epoch, vote.view), !stable.votes.contains(vote) else {
-                return
-            }
+            guard !simulation.stable(of: node).first.covers(vote) else { return }
             monitor.report(
                 BFTProperties.votes, "\(node.description) sends \(vote.description), which is not on its disk",
                 [context.evidence("sends the vote")])
@@ -140,8 +138,23 @@ package struct BFTChecker: Checker {
         switch change {
         case .crashed(let mode): if mode == .wiped { monitor.distrust(node) }
         case .salvaged, .refused: monitor.distrust(node)
-        case .started: if simulation[node].isTwinned { monitor.distrust(node) }
+        case .started:
+            if simulation[node].isTwinned || hasLostVote(node, in: simulation) { monitor.distrust(node) }
         case .paused, .resumed, .storageFailed: break
         }
+    }
+
+    /// Whether a disk fault that no node can detect, such as a lying fsync, has cost a node a vote that it had sent.
+    private func hasLostVote(_ node: NodeID, in simulation: borrowing Simulation<Machine>) -> Bool {
+        guard simulation.damagedNodes.contains(node) else { return false }
+        let stable = simulation.stable(of: node).first
+        return monitor.votes(of: node).contains { !stable.covers($0) }
+    }
+}
+
+extension BFT.Stable {
+    /// Whether the state has a vote, or no longer needs it because its view is final.
+    fileprivate func covers(_ vote: BFT.Statement) -> Bool {
+        (epoch, finalizedView) >= (vote.epoch, vote.view) || votes.contains(vote)
     }
 }

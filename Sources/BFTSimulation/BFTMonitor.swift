@@ -44,6 +44,13 @@ struct BFTMonitor: Sendable {
 
     mutating func distrust(_ node: NodeID) { if isHonest(node) { byzantine.append(node) } }
 
+    /// - Complexity: O(votes of all nodes).
+    func votes(of node: NodeID) -> [BFT.Statement] {
+        var votes: [BFT.Statement] = []
+        for (place, sightings) in statements where place.node == node.rawValue { votes += sightings.map { $0.value } }
+        return votes
+    }
+
     mutating func report(_ property: Property, _ text: String, _ evidence: [Evidence], line: UInt = #line) {
         violations.addFirst(property, text, evidence, line: line)
     }

@@ -45,6 +45,10 @@ package enum BFTSubject: Subject {
         Array(nodes.suffix(((settings.voters ?? nodes.count) - 1) / 3))
     }
 
+    package static func validationError(of settings: Settings, nodeCount: Int) -> String? {
+        settings.twins.count > nodeCount ? "twins must be at most the number of nodes, \(nodeCount)" : nil
+    }
+
     package static var operations: [StaticString] { ["approve", "propose"] }
 
     package static func makeMachine(_ plan: NodePlan<Settings>) -> Machine {

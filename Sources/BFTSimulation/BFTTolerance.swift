@@ -26,7 +26,7 @@ struct BFTTolerance: Sendable {
             guard count > voters - configuration.quorum else { continue }
             return UntestedReason(
                 reason:
-                    "\(count) of \(voters) voters were Byzantine or lost their disks, and such nodes are not checked",
+                    "\(count) of \(voters) voters were Byzantine or lost stored data, and such nodes are not checked",
                 advice: "keep to \(voters - configuration.quorum)")
         }
         return nil

@@ -14,6 +14,9 @@ extension DHTChecker {
             if hasColluders {
                 return UntestedReason(reason: "nodes collude", advice: "remove the setting \"colluding\"")
             }
+            if let node = activeByzantine.keys.first {
+                return UntestedReason(reason: "\(node) is still Byzantine at the end", advice: "end its fault earlier")
+            }
             if property == DHTProperties.closestSet || isWritten { return nil }
         case DHTProperties.valuesFound: if isWritten { return nil }
         case DHTProperties.watchesCurrent:

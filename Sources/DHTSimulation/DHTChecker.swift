@@ -78,6 +78,8 @@ package struct DHTChecker: Checker {
     private(set) var watches: SortedMap<NodeID, SortedMap<UInt64, Watch>> = SortedMap()
     /// The nodes that are or have been Byzantine.
     private(set) var byzantine: SortedMap<NodeID, Bool> = SortedMap()
+    /// Those of them that are running, and had a Byzantine fault in their last step.
+    private(set) var activeByzantine: SortedMap<NodeID, Bool> = SortedMap()
     /// The Byzantine nodes that have sent something that their machine did not, so that their answers may be wrong.
     private var faulty: SortedMap<NodeID, Bool> = SortedMap()
     /// Whether some nodes are Byzantine for the whole run.
@@ -106,8 +108,11 @@ package struct DHTChecker: Checker {
     package mutating func willStep(
         _ input: borrowing Input<SimulatedDHT>, at node: NodeID, in simulation: borrowing Simulation<SimulatedDHT>
     ) {
-        let hasOwnFault = SimulatedDHT.byzantineFaults.contains { simulation.hasFault($0, at: node) }
-        if hasOwnFault || simulation.isByzantine(node) { byzantine[node] = true }
+        if SimulatedDHT.isByzantine(node, in: simulation) {
+            (byzantine[node], activeByzantine[node]) = (true, true)
+        } else if !activeByzantine.isEmpty {
+            activeByzantine[node] = nil
+        }
         if simulation.hasFault("misses a member", at: node) { hasMissedMember = true }
         guard case .command(let request) = copy input, let command = simulation[node].command(for: request) else {
             return
@@ -213,6 +218,7 @@ package struct DHTChecker: Checker {
         case .started: if !simulation[node].accomplices.isEmpty { (byzantine[node], hasColluders) = (true, true) }
         case .paused, .resumed, .storageFailed: break
         }
+        if simulation.status(of: node) != .running { activeByzantine[node] = nil }
         if amnesiacs.contains(node) { noteDestroyedRecords(simulation) }
     }
 

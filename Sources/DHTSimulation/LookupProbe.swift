@@ -50,7 +50,7 @@ struct LookupProbe {
     private(set) var collector = Collector()
     /// The running nodes.
     let contacts: [KeyedNode]
-    /// Those of them that do not collude.
+    /// Those of them that neither collude nor have a Byzantine fault.
     let honestNodes: [NodeID]
 
     /// Whether all nodes run.
@@ -60,7 +60,9 @@ struct LookupProbe {
         let running = simulation.nodes.filter { simulation.status(of: $0) == .running }
         self.simulation = simulation
         contacts = running.map { simulation[$0].node.own }
-        honestNodes = running.filter { simulation[$0].accomplices.isEmpty }
+        honestNodes = running.filter {
+            simulation[$0].accomplices.isEmpty && !SimulatedDHT.isByzantine($0, in: simulation)
+        }
     }
 
     /// The true closest set, by sorting all running nodes.

@@ -1,11 +1,18 @@
 import MeshCore
 import MeshCryptography
 import MeshDHT
+import Simulator
 
 /// The ways in which a node answers wrongly. It cannot sign with another node's key.
 extension SimulatedDHT {
     /// The faults under which a node is Byzantine.
     static var byzantineFaults: [StaticString] { ["withholds", "forges"] }
+
+    /// Whether a node has one of these faults, or one of the simulator's.
+    static func isByzantine(_ node: NodeID, in simulation: borrowing Simulation<SimulatedDHT>) -> Bool {
+        for fault in byzantineFaults where simulation.hasFault(fault, at: node) { return true }
+        return simulation.isByzantine(node)
+    }
 
     /// Answers a request in place of the node, and returns whether it did.
     ///

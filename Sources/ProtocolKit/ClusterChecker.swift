@@ -10,6 +10,8 @@ public struct ClusterChecker<Tested: ClusterPropertySource>: Checker {
     /// The first violation of each safety property.
     public private(set) var violations: [Violation] = []
     private var hasChecked = false
+    /// Why the run says nothing about honest nodes: there is none.
+    public private(set) var excessFaultsReason: UntestedReason?
 
     public init() {}
 
@@ -52,6 +54,10 @@ public struct ClusterChecker<Tested: ClusterPropertySource>: Checker {
             for other in simulation.nodes where simulation.status(of: other) == .absent { return }
         }
         hasChecked = true
+        if simulation.everByzantineNodes.count == simulation.nodeCount {
+            excessFaultsReason = UntestedReason(
+                reason: "all nodes were Byzantine at some time", advice: "leave a node honest")
+        }
         let state = ClusterState(simulation, includingPaused: true)
         for declared in Tested.properties where !declared.isEventual {
             guard !violations.contains(where: { $0.property == declared.property }), !declared.condition(state)

@@ -10,10 +10,13 @@ public struct ClusterState<Machine: StateMachine>: RandomAccessCollection {
     /// The durable state of every node, including those that are down, in the order of their IDs.
     public let disks: [Machine.Stable]
     private let machines: [Machine]
+    private let nodes: [NodeID]
+    private let byzantineNodes: [NodeID]
 
     init(_ simulation: borrowing Simulation<Machine>, includingPaused: Bool) {
         var (ids, disks, machines): ([NodeID], [Machine.Stable], [Machine]) = ([], [], [])
-        for node in simulation.nodes {
+        let nodes = simulation.nodes
+        for node in nodes {
             disks.append(simulation.stable(of: node))
             let status = simulation.status(of: node)
             guard status == .running || (includingPaused && status == .paused) else { continue }
@@ -21,7 +24,19 @@ public struct ClusterState<Machine: StateMachine>: RandomAccessCollection {
             machines.append(simulation[node])
         }
         (self.ids, self.disks, self.machines) = (ids, disks, machines)
+        (self.nodes, byzantineNodes) = (nodes, simulation.everByzantineNodes)
     }
+
+    private init(honestPartOf all: ClusterState) {
+        nodes = all.nodes.filter { !all.byzantineNodes.contains($0) }
+        byzantineNodes = []
+        ids = all.ids.filter { !all.byzantineNodes.contains($0) }
+        machines = ids.compactMap { all[$0] }
+        disks = zip(all.nodes, all.disks).filter { !all.byzantineNodes.contains($0.0) }.map { $0.1 }
+    }
+
+    /// The state without the nodes that are or were Byzantine, and without their disks.
+    public var honest: ClusterState { ClusterState(honestPartOf: self) }
 
     /// Zero.
     public var startIndex: Int { 0 }

@@ -59,6 +59,9 @@ extension VaultChecker {
             if audience.isEverybody {
                 report(VaultProperties.confidentiality, "every node can read \(subject)", [put.began, evidence])
             }
+            // A Byzantine writer may choose an outdated policy, or ignore the answers that would update it.
+            let isAcknowledged = history.writes.contains { $0.call.number == number && $0.acknowledged != nil }
+            if byzantine.contains(put.node), !isAcknowledged { continue }
             let deadline = revocationDeadline(for: put, history)
             for node in audience.nodes where !history.mayHave(.reader, node, from: deadline) {
                 if let revocation = history.revocation(of: node, before: put.began.event) {

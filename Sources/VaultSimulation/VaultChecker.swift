@@ -54,6 +54,11 @@ package struct VaultChecker: Checker {
                 reason: "a Byzantine replica may have concealed a record, which the vault does not tolerate",
                 advice: "use only the Byzantine faults \"withholds\" and \"replays\"")
         }
+        if property == VaultProperties.durability, !uncheckedObjects.isEmpty,
+            !histories.values.contains(where: { $0.writes.contains { $0.acknowledged != nil } })
+        {
+            return UntestedReason(reason: "only objects of Byzantine owners were written", advice: "keep owners honest")
+        }
         guard !tested.contains(property) else { return nil }
         let (reason, operations): (String, String) =
             switch property {

@@ -49,9 +49,29 @@ struct BFTScenarioTests {
             ("at 500ms  crash all wiped for 200ms", "bft-safety", false), ("at 500ms  crash n1", "bft-progress", true),
             ("at 500ms  crash n1 wiped for 200ms", "bft-safety", true),
             ("at 500ms  crash leader for 1s", "bft-safety", true),
+            ("at 0s  byzantine n3, n4 replays", "linearizable", false),
+            ("at 0s  byzantine n4 floods for 300ms", "linearizable", true),
         ])
     func tolerance(timeline: String, property: String, holds: Bool) throws {
         #expect(try report(timeline: timeline, expecting: property).checkedVerdict == (holds ? .held : .unknown))
+    }
+
+    @Test("A voter whose disk has lost a vote counts as faulty", arguments: [("n3", true), ("n3..n4", false)])
+    func lyingSync(target: String, holds: Bool) throws {
+        let timeline = """
+            at 300ms  lying fsync on \(target) for 500ms
+              at 800ms  crash \(target) losing unsynced for 50ms
+            """
+        #expect(try report(timeline: timeline, expecting: "bft-safety").checkedVerdict == (holds ? .held : .unknown))
+    }
+
+    @Test("A scenario cannot have more twins than nodes")
+    func tooManyTwins() throws {
+        func parse(_ count: Int) throws -> Scenario {
+            try BFTSubject.scenario("duration 1s\ncluster\n  nodes 4\n  run bft\n  bft twins \(count)")
+        }
+        #expect(try parse(4).cluster.nodeCount == 4)
+        #expect(throws: Scenario.ParseFailure.self) { try parse(5) }
     }
 
     @Test("Progress is not owed by a majority that is no quorum")

@@ -39,6 +39,28 @@ struct ScenarioTests {
         }
     }
 
+    @Test("While a node is Byzantine, values are found, but lookups may be inexact", arguments: ["twins", "forges"])
+    func lastingByzantineFault(fault: String) throws {
+        let text = """
+            scenario "a lasting fault"
+            format 2
+            duration 15s
+            cluster
+              nodes 4
+              run dht
+            workload dht
+              rate 5/s  mix put 100%  on n1..n3  until 2s
+            timeline
+              at 0s  byzantine n4 \(fault)
+            expect
+              always dht-values-found
+              always dht-closest-set
+            """
+        let scenario = try Scenario.parse(Array(text.utf8), knowing: SimulatedDHT.vocabulary)
+        let results = report(scenario, seed: 1).outcomes.map { $0.result }
+        #expect(results == [.holds, .unknown("n4 is still Byzantine at the end")])
+    }
+
     @Test("Values count as found only if a disk has kept one", arguments: [("all", false), ("n1", true)])
     func lostDisks(target: String, isHeld: Bool) throws {
         let text = """

@@ -68,6 +68,7 @@ enum Lock: PropertySubject {
 
     static let properties: [ClusterProperty<Node>] = [
         .always("exclusion") { nodes in nodes.count { $0.second?.holdsLock == true } <= 1 },
+        .always("honest-exclusion") { nodes in nodes.honest.count { $0.second?.holdsLock == true } <= 1 },
         .always("stored-first") { nodes in
             guard nodes[NodeID(1)]?.first?.isDurable == true else { return true }
             return nodes.disks[0].first.value != nil || nodes.allSatisfy { $0.second?.holdsLock != true }

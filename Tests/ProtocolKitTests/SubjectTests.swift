@@ -37,6 +37,13 @@ struct SubjectTests {
         #expect(try run(text).report.violation?.text == "granted is false at the end")
     }
 
+    @Test("A condition can leave out Byzantine nodes", arguments: [("n2", Verdict.held), ("all", .unknown)])
+    func honestNodes(target: String, verdict: Verdict) throws {
+        let text = Lock.scenario(durable: "off", expect: "honest-exclusion").replacing(
+            "timeline", with: "timeline\n  at 0s  byzantine \(target) twins for 500ms")
+        #expect(try run(text).report.checkedVerdict == verdict)
+    }
+
     @Test("Scenarios select messages by the name of their case")
     func kinds() throws {
         let text = Lock.scenario(durable: "off").replacing(

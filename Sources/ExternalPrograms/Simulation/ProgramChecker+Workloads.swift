@@ -142,6 +142,7 @@ extension ProgramChecker {
     mutating func willRelease(
         _ effect: borrowing Effect<ProgramNode>, at node: NodeID, in simulation: borrowing Simulation<ProgramNode>
     ) {
+        exemptByzantineNodes(of: simulation)
         guard case .output(.external(let text)) = copy effect, let line = MaelstromMessage(text) else { return }
         if line.isForClient, let number = line.body["in_reply_to"] as? Int {
             let nodes = simulation.nodes

@@ -73,7 +73,7 @@ struct ProgramChecker: Checker {
         }
         if !hasStarted { (hasStarted, isStepped) = (true, simulation[node].program == nil) }
         if needsOrderedLinks { warnIfUnordered(simulation.network.statistics) }
-        if simulation.wasEverByzantine(node) { exempt(node) }
+        exemptByzantineNodes(of: simulation)
         guard let outputs else { return }
         let context = simulation.eventContext(at: node)
         var state: ProgramState?
@@ -108,6 +108,11 @@ struct ProgramChecker: Checker {
 
     private mutating func noteActivity(of node: NodeID) {
         if !byzantineNodes.contains(node) { activeNodes.insertInOrder(node) }
+    }
+
+    /// Exempts a node from the start of its fault, even if it takes no step for a while.
+    mutating func exemptByzantineNodes(of simulation: borrowing Simulation<ProgramNode>) {
+        for node in simulation.everByzantineNodes { exempt(node) }
     }
 
     /// Ignores a node's claims and states, including the earlier ones, which it may now contradict.
@@ -203,7 +208,9 @@ struct ProgramChecker: Checker {
 
     /// Why any safety property would have held, because the program did nothing.
     var idleReason: UntestedReason? {
-        guard activeNodes.isEmpty, !calls.contains(where: { $0.operation.outcome == .succeeded }) else { return nil }
+        guard activeNodes.isEmpty,
+            !calls.contains(where: { $0.operation.outcome == .succeeded && !byzantineNodes.contains($0.context.node) })
+        else { return nil }
         return UntestedReason(
             reason: "the program sent no message and served no request", advice: "add a workload that it serves")
     }

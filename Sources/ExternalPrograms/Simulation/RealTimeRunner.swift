@@ -24,6 +24,11 @@ struct FinalReadObserver: ProgramObserver {
         in simulation: borrowing Simulation<ProgramNode>
     ) { environment.didStep(effects, at: node, in: simulation) }
 
+    mutating func twinDidStep(
+        _ effects: borrowing Outbox<Effect<ProgramNode>>, at node: NodeID,
+        in simulation: borrowing Simulation<ProgramNode>
+    ) { environment.twinDidStep(effects, at: node, in: simulation) }
+
     mutating func willRelease(
         _ effect: borrowing Effect<ProgramNode>, at node: NodeID, in simulation: borrowing Simulation<ProgramNode>
     ) {

@@ -27,6 +27,9 @@ extension Scenario {
         /// Validates the `model` and the `consistency` of a workload; `nil` if the protocol has no use for them.
         package var modelError: (@Sendable (Workload) -> String?)?
 
+        /// Validates changed settings against the number of nodes.
+        package var clusterError: (@Sendable ([NamedSetting.Change], _ nodeCount: Int) -> String?)?
+
         /// The prefix of such value names.
         package static var factPrefix: Bytes { "state." }
 
@@ -206,12 +209,10 @@ extension Parser {
         }
         for cell in scenario.cells {
             for isHigh in [false, true] {
-                guard
-                    let text = custom.validationErrors(cell.scenario.cluster.settings.customChanges(isHigh: isHigh))
-                        .first
-                else {
-                    continue
-                }
+                let changes = cell.scenario.cluster.settings.customChanges(isHigh: isHigh)
+                let nodeCount = Int(clamping: cell.scenario.cluster.nodeCount)
+                guard let text = custom.validationErrors(changes).first ?? custom.clusterError?(changes, nodeCount)
+                else { continue }
                 let culprit = references.first { reference in
                     if case .setting(let settingIndex) = reference.kind {
                         settingIndex >= SettingDescriptor.firstCustomIndex

@@ -277,7 +277,7 @@ extension Scenario.ActionKind {
             ActionInfo(
                 "fault", .fault, .fault, of: .protocols, onProcesses: "real nodes have no Byzantine mode",
                 (.lie(.twins, by: n3), "runs a second copy under the same identity, on the other side of partitions"),
-                (.lie(.withholds, by: n3), "is silent towards a changing half of its peers, and omits other messages"),
+                (.lie(.withholds, by: n3), "is silent towards each peer half of the time, and omits other messages"),
                 (.lie(.replays, by: n3), "sends earlier messages again, also to other peers"),
                 (.lie(.mutates, by: n3), "changes one field in a quarter of its messages"),
                 (
@@ -289,7 +289,8 @@ extension Scenario.ActionKind {
                     .lie(.intrudes, by: n3),
                     "backdates edits while it is no writer of a closed channel, and promotes itself"
                 ),
-                (.lie(.impersonates, by: n3), "signs with a key that has another member's id, if signatures have keys"))
+                (.lie(.impersonates, by: n3), "signs with a key that has another member's id, if signatures have keys"),
+                (.lie(.floods, by: n3), "sends votes for ever later views, and many commands, under `run bft`"))
         case .upgrade:
             ActionInfo(
                 "upgrade", .upgrade, .change, of: .nodes, onProcesses: "all processes run the same program",

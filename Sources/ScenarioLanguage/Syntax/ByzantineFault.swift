@@ -22,6 +22,8 @@ extension Scenario {
         case twins
         /// Changes single fields of its messages.
         case mutates
+        /// Sends far more valid messages than the protocol needs.
+        case floods
 
         /// The faults that the simulator can inject into any protocol.
         package static var forEveryProtocol: [ByzantineFault] { [.twins, .withholds, .replays, .mutates] }
@@ -37,6 +39,7 @@ extension Scenario {
             case .impersonates: "impersonates"
             case .twins: "twins"
             case .mutates: "mutates"
+            case .floods: "floods"
             }
         }
     }

@@ -33,7 +33,8 @@ extension BasicRun {
         case .always, .failure:
             // Steps stop the nodes' clocks, which is no fault.
             let faults = activeFaultContext.filter { scenario.steps == nil || $0.kind != .clock }
-            return Tested.Dialect.circumstances(against: property, in: self) + faults
+            return Tested.Dialect.circumstances(against: property, in: self) + byzantineServerContext(for: property)
+                + faults
         case .never, .sometimes: return activeFaultContext
         }
     }

@@ -103,10 +103,8 @@ extension BasicRun {
 // MARK: - Custom checkers
 
 extension BasicRun {
-    /// Checks an eventual property of the subject's checker, which sees the nodes outside each group as paused.
-    func checkEventualInGroups(
-        _ property: Property, after faultFreeTime: Interval, isPartitionTolerant: Bool
-    ) -> CheckResult {
+    /// Returns the groups of nodes in which the eventual properties of the subject's checker apply.
+    func checkedGroups(isPartitionTolerant: Bool) -> [NodeGroup] {
         // A checker may be about wrong clocks or the subject's own faults, so it sees the nodes that have them. They
         // cannot be relied on to forward updates, though.
         let visible: [Fault.Kind] = isPartitionTolerant ? [.skew, .drift] : [.skew, .drift, .code]
@@ -119,12 +117,20 @@ extension BasicRun {
             // The protocol may need a quorum with direct links.
             groups[0].isMajority = false
         }
-        return check(
-            property, in: groups, needing: Tested.PropertyChecker.settlingTime, after: faultFreeTime,
-            isPartitionTolerant: isPartitionTolerant
+        return groups
+    }
+
+    /// Checks an eventual property of the subject's checker, which sees the nodes outside each group as paused.
+    func checkEventualInGroups(
+        _ property: Property, after faultFreeTime: Interval, isPartitionTolerant: Bool
+    ) -> CheckResult {
+        check(
+            property, in: checkedGroups(isPartitionTolerant: isPartitionTolerant),
+            needing: Tested.PropertyChecker.settlingTime, after: faultFreeTime, isPartitionTolerant: isPartitionTolerant
         ) { group in
             let members = BitSet(group.nodes.map { nodeIndex($0) })
-            let outsiders = upNodes.filter { !members.contains(nodeIndex($0)) }
+            // A property must not hold only because the check has silenced a Byzantine node.
+            let outsiders = upNodes.filter { !members.contains(nodeIndex($0)) && !isToleratedByzantineNode($0) }
             var view = simulation
             var observer = NoObserver<Tested.Machine>()
             for node in outsiders { view.pause(node, observing: &observer) }
@@ -142,7 +148,7 @@ extension BasicRun {
     /// Why the run gave the eventual properties of the subject's checker no nodes to check; `nil` if it did.
     var untestedEventualReason: UntestedReason? {
         guard !upNodes.isEmpty else { return UntestedReason("no node was up at the end", "restart one before") }
-        return simulation.nodeCount > 1 ? untestedComparisonReason : nil
+        return simulation.nodeCount > 1 ? untestedComparisonReason ?? lackOfComparedHonestNodes : nil
     }
 }
 

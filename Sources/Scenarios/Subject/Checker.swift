@@ -18,15 +18,21 @@ public protocol Checker: Observer {
     static var settlingTime: Interval { get }
     /// The fault points that may stay enabled on any number of nodes while the eventual properties are checked.
     ///
-    /// The list can also name Byzantine faults, such as `"twins"`. The checker itself must find out which nodes have
-    /// them, with `Simulation.hasFault(_:at:)`.
+    /// The list can also name Byzantine faults, such as `"twins"`; a node with one of those is never shown as paused.
+    /// The checker itself must find out which nodes have them, with `Simulation.hasFault(_:at:)`.
     static var toleratedFaults: [StaticString] { get }
     /// Whether the checker ignores every node that is or was Byzantine, so that only honest nodes test it.
+    ///
+    /// The assertions of such a node are then ignored too. One that is still Byzantine at the end is not shown as
+    /// paused, and stays active in a copy of the simulation that the checker runs on.
     static var exemptsByzantineNodes: Bool { get }
     /// Whether the ``eventualProperties`` hold on every side of a permanent partition, not only on that of a majority.
     static var isPartitionTolerant: Bool { get }
     /// The violations so far, each with the events that caused it.
     var violations: [Violation] { get }
+    /// How the run has exceeded the faults that the protocol tolerates; then no property holds, not even
+    /// `linearizable`, although violations are still reported.
+    var excessFaultsReason: UntestedReason? { get }
 
     /// Returns the violation of one of the ``eventualProperties`` at the end of a run, or `nil` if it holds.
     func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation?
@@ -127,6 +133,8 @@ extension Checker {
     public static var toleratedFaults: [StaticString] { outlastedFaults }
     /// `false`: all nodes are checked.
     public static var exemptsByzantineNodes: Bool { false }
+    /// `nil`: the properties must hold under any faults.
+    public var excessFaultsReason: UntestedReason? { nil }
     /// `false`: the checker was written for one subject.
     public static var isGeneric: Bool { false }
     /// `nil`: there are no eventual properties.

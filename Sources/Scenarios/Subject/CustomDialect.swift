@@ -168,6 +168,7 @@ extension CustomDialect {
     }
 
     public static func obstacle(to property: Property, in run: BasicRun<Tested>) -> UntestedReason? {
+        if let reason = run.observers.propertyChecker.excessFaultsReason { return reason }
         if property == CodeProperties.assertions { return run.untestedAssertionsReason }
         if property == LinearizabilityProperties.linearizable { return run.untestedHistoryReason }
         return run.untestedReason(forCustom: property)

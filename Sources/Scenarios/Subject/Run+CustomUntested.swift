@@ -5,6 +5,7 @@ import Simulator
 extension BasicRun {
     /// Returns why the run did not test a property of the subject's checker, or `nil` if it did.
     func untestedReason(forCustom property: Property) -> UntestedReason? {
+        if let reason = observers.propertyChecker.excessFaultsReason { return reason }
         let isEventual = Tested.PropertyChecker.eventualProperties.contains(property)
         if let reason = lackOfHonestNodes(comparesNodes: isEventual || property == CodeProperties.converged) {
             return reason

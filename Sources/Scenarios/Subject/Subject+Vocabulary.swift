@@ -24,6 +24,11 @@ extension SubjectDialect {
         custom.operand = Tested.operand
         custom.hasOpenVocabulary = Tested.openKinds != nil
         custom.modelError = Tested.openKinds?.modelError
+        custom.clusterError = { changes, nodeCount in
+            var changed = Tested.Settings.blank
+            changed.change(changes)
+            return Tested.validationError(of: changed, nodeCount: nodeCount)
+        }
         custom.isStore = Tested.command(for: KeyValueStore.Request(id: 0, .get(key: Bytes()))) != nil
         var vocabulary = Scenario.Vocabulary.standard
         vocabulary.custom = custom

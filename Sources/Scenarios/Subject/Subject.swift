@@ -72,6 +72,9 @@ public protocol Subject: Sendable {
     /// Returns the nodes that `mesh fuzz --byzantine` may choose from, for protocols that must trust some nodes.
     static func byzantineCandidates(among nodes: [NodeID], settings: Settings) -> [NodeID]
 
+    /// Returns why the settings do not suit a cluster of this size, which makes the scenario invalid; `nil` if they do.
+    static func validationError(of settings: Settings, nodeCount: Int) -> String?
+
     /// The message kinds of machines that reveal them only at run time, such as external programs; use the default.
     static var openKinds: DynamicMessageKinds? { get }
 
@@ -131,6 +134,8 @@ extension Subject {
     public static func sign(_ message: Machine.Message, as machine: Machine) -> Machine.Message { message }
     /// All nodes.
     public static func byzantineCandidates(among nodes: [NodeID], settings: Settings) -> [NodeID] { nodes }
+    /// `nil`: any number of nodes will do.
+    public static func validationError(of settings: Settings, nodeCount: Int) -> String? { nil }
     public static var openKinds: DynamicMessageKinds? { nil }
     public static var recovers: Bool { false }
     /// Does nothing, for machines without random decisions.

@@ -10,7 +10,7 @@ public enum ByzantineBehavior: UInt8, Sendable, CaseIterable {
     ///
     /// Source: Bano et al., "Twins: BFT Systems Made Robust", OPODIS 2021.
     case twins
-    /// The node is silent towards a changing half of its peers, and omits an eighth of its other messages.
+    /// The node is silent towards each peer for half of the time, and omits an eighth of its other messages.
     case withholds
     /// The node accompanies half of its messages with an earlier one, which may have been meant for another peer.
     case replays

@@ -25,6 +25,9 @@ extension Simulation {
     /// Whether a node has or has had a Byzantine behaviour; its state may be wrong long after the behaviour has ended.
     public func wasEverByzantine(_ node: NodeID) -> Bool { byzantineIndex(position(node)) != nil }
 
+    /// The nodes that have or have had a Byzantine behaviour.
+    package var everByzantineNodes: [NodeID] { byzantineNodes.map { id($0.host) } }
+
     func behaviors(of host: Int) -> [ByzantineBehavior] {
         byzantineIndex(host).map { byzantineNodes[$0].behaviors } ?? []
     }

@@ -2,8 +2,8 @@ public import MeshCore
 
 /// Runs the twins of Byzantine nodes; see ``ByzantineBehavior/twins``.
 ///
-/// A twin has no disk, and is never paused or slow. Its events wait in a list of its own, and each has a wake-up entry
-/// in the queue, so that the main loop needs no notion of copies.
+/// A twin has no disk, shares the node's clock, and is never paused or slow. Its events wait in a list of its own, and
+/// each has a wake-up entry in the queue, so that the main loop needs no notion of copies.
 extension Simulation {
     private typealias TwinEvent = ByzantineNode<Machine>.TwinEvent
 

@@ -5,9 +5,10 @@ import Testing
 struct ByzantineProgramTests {
     private static let bracha = "\(SystemPython.command) Examples/programs/bracha.py"
 
-    private func replay(_ command: String, _ lines: String) throws -> (Int32, String) {
+    private func replay(_ command: String, _ lines: String, duration: String = "3s") throws -> (Int32, String) {
         var found: (Int32, String) = (0, "")
-        let head = "scenario \"t\"\nformat 2\nseed 1\nduration 3s\ncluster\n  nodes 4\n  run program \"\(command)\"\n"
+        let cluster = "cluster\n  nodes 4\n  run program \"\(command)\"\n"
+        let head = "scenario \"t\"\nformat 2\nseed 1\nduration \(duration)\n" + cluster
         try MeshCommand.withFile(head + lines + "\n") { path in
             let result = try MeshCommand.run(["replay", path])
             found = (result.status, result.output + result.error)
@@ -114,6 +115,41 @@ struct ByzantineProgramTests {
             let lines = "timeline\n  at 500ms byzantine n4 replays for 2s\nexpect\n  always \(property)"
             let (status, output) = try replay("\(SystemPython.command) \(path)", lines)
             #expect(status == 3 && output.contains("\(property): not tested"), "\(output)")
+        }
+    }
+
+    @Test(
+        "Honest nodes must settle while a fault lasts, and two of them must be healthy",
+        arguments: [
+            ("byzantine n4 replays", 1), ("byzantine n4 replays\n  at 0s slow n4 by 2x", 1),
+            ("byzantine n4 replays for 1s", 0), ("byzantine n4 replays for 1s\n  at 0s slow n1..n2 by 2x", 3),
+        ] as [(String, Int32)])
+    func settling(faults: String, expected: Int32) throws {
+        // A node is calm after 3 s without an outdated message.
+        let program = """
+            import json, sys
+            def tell(**effect): print(json.dumps(effect))
+            for line in map(json.loads, sys.stdin):
+                if line["input"] == "start":
+                    tell(declare={"workloads": [], "eventually": ["calm"]})
+                    tell(state={"calm": False})
+                    tell(timer="calm", after=3000)
+                    sent = seen = 0
+                if line.get("node") == "n4" or line.get("timer") == "send":
+                    sent += 1
+                    tell(send=sent, to="n1")
+                    tell(timer="send", after=100)
+                if line.get("timer") == "calm": tell(state={"calm": True})
+                if line["input"] == "message":
+                    if line["message"] < seen: tell(timer="calm", after=3000)
+                    seen = max(seen, line["message"])
+                if not all(state["calm"] for state in line.get("states", {}).values()): tell(broken="not calm")
+                print('{"done":true}', flush=True)
+            """
+        try MeshCommand.withFile(program) { path in
+            let lines = "timeline\n  at 0s \(faults)\nexpect\n  always program-convergence"
+            let (status, output) = try replay("\(SystemPython.command) \(path)", lines, duration: "5s")
+            #expect(status == expected, "\(output)")
         }
     }
 

@@ -80,7 +80,8 @@ struct ReferenceTests {
         for (_, table) in ActionTables.all { #expect(renewed.contains(table)) }
         for row in ActionInfo.all {
             let isByzantine = row.forms.contains { $0.action.kind == .byzantineFault }
-            let own = isByzantine ? SimulatedChannelNode.vocabulary : RelaySubject.vocabulary
+            var own = isByzantine ? SimulatedChannelNode.vocabulary : RelaySubject.vocabulary
+            own.custom?.faults.append("floods")
             let vocabulary = row.needs == [.own] || isByzantine ? own : .standard
             let protocols = vocabulary.custom?.name.description ?? "raft, swim, heartbeat, gossip, broadcast, plumtree"
             let head = "scenario \"t\"\ncluster nodes 4\n  run \(protocols)\ntimeline\n  at 1s "

@@ -132,3 +132,54 @@ struct ByzantineFaultTests {
         }
     }
 }
+
+/// A protocol whose last node fails an assertion on each message, with a checker that exempts Byzantine nodes.
+private struct FailingAssertion: StateMachine, Subject {
+    typealias Message = EchoBroadcast.Message
+    typealias Command = UInt64
+    typealias Output = UInt64
+
+    let plan: NodePlan<NoSettings>
+
+    static var name: StaticString { "failing" }
+    static func makeMachine(_ plan: NodePlan<NoSettings>) -> Self { Self(plan: plan) }
+
+    mutating func step(_ input: consuming Input<Self>, at now: Instant, into outbox: inout Effects) {
+        switch input {
+        case .restarted:
+            for node in plan.nodes { outbox.send(Message(isEcho: false, origin: plan.id, slot: 0, value: 0), to: node) }
+        case .receive(_, from: let sender):
+            outbox.always(sender == plan.id || plan.id != plan.nodes.last, "the last node hears nobody")
+        case .command, .timer, .persisted: break
+        }
+    }
+
+    struct PropertyChecker: Checker {
+        typealias Machine = FailingAssertion
+        static var properties: [Property] { [] }
+        static var exemptsByzantineNodes: Bool { true }
+        var violations: [Violation] { [] }
+    }
+}
+
+extension ByzantineFaultTests {
+    @Test("Only the assertions of honest nodes count", arguments: [("n4", Verdict.held), ("n3", .broken)])
+    func assertions(node: String, verdict: Verdict) throws {
+        let text = """
+            scenario "t"
+            format 2
+            duration 1s
+            cluster
+              nodes 4
+              run failing
+            timeline
+              at 0s byzantine \(node) twins
+            expect
+              always assertions
+            """
+        let scenario = try Scenario.parse(Array(text.utf8), knowing: FailingAssertion.vocabulary)
+        var run = BasicRun<FailingAssertion>(scenario, seed: 1)
+        while !run.advance() {}
+        #expect(run.report.checkedVerdict == verdict)
+    }
+}

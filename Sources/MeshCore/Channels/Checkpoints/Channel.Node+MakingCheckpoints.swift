@@ -106,9 +106,17 @@ extension Channel.Node {
         // The member asks again.
         guard !isCheckpointInProgress else { return true }
         var state = replica
-        let added = state.attach(endorsed(among: snapshot.batches))
+        let history = endorsed(among: snapshot.batches)
+        let added = state.attach(history)
         guard !added.isEmpty else { return true }
-        guard !state.exposesElidedValue(of: added) else { return false }
+        if state.exposesElidedValue(of: added) {
+            // An equivocating author may have replaced the value, in a batch with the number and time of a forgotten
+            // one. That batch only serves as proof: if it was forgotten after all, it must not take effect twice.
+            var proof = replica
+            _ = proof.attach(history, includingDependents: true)
+            guard !proof.exposesElidedValue(of: added) else { return false }
+            state.removeElidedValues(of: added)
+        }
         checkpoints.nextInclusionRound = reconciler.round + 2
         // Nothing more is forgotten, so that the batches which the member writes meanwhile can be applied.
         sign(state, floor: Channel.BranchVersionVector(), into: &outbox)

@@ -45,12 +45,18 @@ extension Channel.Replica {
     ///
     /// Other nodes cannot make that assumption consistently, so the result must become a checkpoint.
     ///
-    /// - Parameter history: Also the known batches that the new ones depend on; they tell what each new one had seen.
+    /// - Parameters:
+    ///   - history: Also the known batches that the new ones depend on; they tell what each new one had seen.
+    ///   - includingDependents: Whether a batch that seems forgotten counts as new if it depends on a new one.
     /// - Returns: The batches that were new.
-    mutating func attach(_ history: [Channel.Batch]) -> [Channel.Batch] {
+    mutating func attach(_ history: [Channel.Batch], includingDependents: Bool = false) -> [Channel.Batch] {
         var forgotten = Channel.ForgottenDependencies()
+        let knownCount = graph.vertices.count
         return history.filter { batch in
-            guard !graph.contains(batch) else {
+            let isDependent =
+                includingDependents && graph.index(of: batch.hash) == nil
+                && (batch.dependencies + [batch.previous]).contains { graph.index(of: $0) ?? -1 >= knownCount }
+            guard isDependent || !graph.contains(batch) else {
                 forgotten.add(batch, of: graph)
                 return false
             }

@@ -42,6 +42,18 @@ extension Channel {
 extension Channel.Replica {
     /// Whether a CRDT exposes a value that was elided from one of these applied batches.
     func exposesElidedValue(of batches: some Sequence<Channel.Batch>) -> Bool {
+        let elided = elidedValues(of: batches)
+        return !elided.isEmpty && !elided.allSatisfy(Channel.LiveValues(of: self).isReplaced)
+    }
+
+    /// Removes the values that were elided from these applied batches, as the edits that replaced them would have.
+    mutating func removeElidedValues(of batches: [Channel.Batch]) {
+        let live = Channel.LiveValues(of: self)
+        let exposed = elidedValues(of: batches).filter { !live.isReplaced($0) }
+        for index in 0..<contents.count { contents[at: index].removeValues(exposed) }
+    }
+
+    private func elidedValues(of batches: some Sequence<Channel.Batch>) -> [Channel.Dot] {
         var elided: [Channel.Dot] = []
         for batch in batches where !batch.elided.isEmpty {
             guard let index = graph.index(of: batch.hash) else { continue }
@@ -49,6 +61,14 @@ extension Channel.Replica {
                 elided.append(Channel.Dot(branch: graph.vertices[index].branch, number: number))
             }
         }
-        return !elided.isEmpty && !elided.allSatisfy(Channel.LiveValues(of: self).isReplaced)
+        return elided
+    }
+}
+
+extension Channel.Content {
+    fileprivate mutating func removeValues(_ dots: [Channel.Dot]) {
+        register.entries.removeAll { dots.contains($0.dot) }
+        for dot in dots { list.erase(Channel.Span(first: dot, count: 1)) }
+        for index in 0..<map.count { map[at: index].removeValues(dots) }
     }
 }

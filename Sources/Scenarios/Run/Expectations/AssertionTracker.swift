@@ -23,6 +23,8 @@ struct AssertionTracker: Sendable {
     private(set) var hasEvaluated: Bool = false
     /// How often each node has reached each of its enabled fault points.
     private var faultCounts: SortedMap<NodeID, SortedMap<Bytes, Int>> = SortedMap()
+    /// The Byzantine nodes whose assertions do not count.
+    var exemptNodes: [NodeID] = []
 
     func count(ofFault name: Bytes, at node: NodeID) -> Int { faultCounts[node]?[name] ?? 0 }
 
@@ -35,6 +37,7 @@ struct AssertionTracker: Sendable {
                 }
                 continue
             }
+            if exemptNodes.contains(context.node) { continue }
             hasEvaluated = true
             guard !note.isTrue, violations.isEmpty else { continue }
             let reason = note.reason.isEmpty ? "" : ": \(note.reason)"

@@ -24,6 +24,48 @@ extension BasicRun {
             }
     }
 
+    /// Ignores a node's assertions from now on, if a fault makes it Byzantine and the checker exempts such nodes.
+    mutating func exemptAssertions(of node: NodeID, after fault: Fault) {
+        guard Tested.PropertyChecker.exemptsByzantineNodes, fault.byzantineName(at: node) != nil else { return }
+        recorder.assertions.exemptNodes.insertInOrder(node)
+    }
+
+    /// Reports the Byzantine nodes that clients have used, if a property is about the replies to clients.
+    func byzantineServerContext(for property: Property) -> [FailureContext] {
+        let isProgramWorkload = Tested.openKinds != nil && property.key == "program-workload"
+        guard isProgramWorkload || property == LinearizabilityProperties.linearizable else { return [] }
+        let contacted = contactedNodes.store + (isProgramWorkload ? contactedNodes.own : [])
+        let servers = simulation.nodes.filter { contacted.contains($0) && wasByzantine($0) }
+        guard !servers.isEmpty else { return [] }
+        let text = "clients of the Byzantine \(Phrase.names(servers)) have no guarantees: move them with \"on\""
+        return [FailureContext(.byzantine, servers, text)]
+    }
+
+    /// Whether a node has a Byzantine fault now, and the checker expects that.
+    func isToleratedByzantineNode(_ node: NodeID) -> Bool {
+        let names = faults.entries.compactMap { $0.fault.byzantineName(at: node) }
+        if Tested.PropertyChecker.exemptsByzantineNodes { return !names.isEmpty }
+        return Tested.PropertyChecker.toleratedFaults.contains { names.contains(Bytes(stringLiteral: $0)) }
+    }
+
+    /// Why the eventual properties say nothing because no two honest nodes were checked together; `nil` if some were.
+    var lackOfComparedHonestNodes: UntestedReason? {
+        let isAnyByzantine = simulation.nodes.contains { node in
+            wasByzantine(node) || faults.entries.contains { $0.fault.byzantineName(at: node) != nil }
+        }
+        let isPartitionTolerant = Tested.PropertyChecker.isPartitionTolerant
+        var groups = isAnyByzantine ? checkedGroups(isPartitionTolerant: isPartitionTolerant) : []
+        guard let largest = groups.first else { return nil }
+        if largest.isMajority, !isPartitionTolerant { groups = [largest] }
+        func isChecked(_ node: NodeID) -> Bool {
+            !isToleratedByzantineNode(node) && !(Tested.PropertyChecker.exemptsByzantineNodes && wasByzantine(node))
+        }
+        guard groups.allSatisfy({ $0.nodes.count(where: isChecked) < 2 }) else { return nil }
+        return UntestedReason(
+            "no two honest nodes were healthy and could reach each other at the end",
+            "leave two nodes honest, and end their faults some time before the end")
+    }
+
     /// Why a property says nothing because the checker has exempted too many nodes; `nil` if enough remain.
     ///
     /// - Parameter comparesNodes: Whether the property compares the nodes that run at the end.
@@ -37,6 +79,19 @@ extension BasicRun {
     }
 }
 
+extension Fault {
+    /// The name of this fault, if it makes a node Byzantine.
+    fileprivate func byzantineName(at node: NodeID) -> Bytes? {
+        Scenario.ByzantineFault.allCases.first { fault in
+            switch self {
+            case .byzantine(node, let behavior): behavior == fault.behavior
+            case .code(node, let name): name == fault.fault
+            case _: false
+            }
+        }?.fault
+    }
+}
+
 extension Scenario.ByzantineFault {
     fileprivate var behavior: ByzantineBehavior? {
         switch self {
@@ -44,7 +99,7 @@ extension Scenario.ByzantineFault {
         case .withholds: .withholds
         case .replays: .replays
         case .mutates: .mutates
-        case .forks, .forges, .intrudes, .impersonates: nil
+        case .forks, .forges, .intrudes, .impersonates, .floods: nil
         }
     }
 }

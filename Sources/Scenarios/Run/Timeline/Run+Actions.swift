@@ -216,6 +216,7 @@ extension BasicRun {
             if case .pause = fault, status != .running { continue }
             set(fault, isOn: true)
             faults.add(fault)
+            exemptAssertions(of: node, after: fault)
         }
     }
 

@@ -155,9 +155,12 @@ enum ReplaySubcommand {
             Terminal.write(errors, to: .standardError)
             return .usage
         }
-        if let file = files.first(where: { $0.scenario.cluster.custom != nil }) {
+        for file in files {
+            guard let custom = file.scenario.cluster.custom else { continue }
             for option in ["--real", "--trace-format"] where arguments.has(option) {
-                throw UsageError("\(option) is for the built-in protocols", hint: "\(file.path) runs another one")
+                throw UsageError(
+                    "\(option) is for the built-in protocols Raft, membership, gossip and broadcast",
+                    hint: "\(file.path) runs \(custom.name); omit \(option)")
             }
         }
         if arguments.has("--real"), let file = files.first(where: { $0.scenario.steps != nil }) {
