@@ -35,6 +35,12 @@ package struct ViewPage {
         bytes = Self.page(Diagram.text(graph.diagram(title: title)))
     }
 
+    /// Renders the records of a diagram that has this many events.
+    package init(_ records: [Diagram.Record], events: UInt64) {
+        self.events = events
+        bytes = Self.page(Diagram.text(records))
+    }
+
     private static func page(_ diagram: [UInt8]) -> [UInt8] {
         var page: [UInt8] = []
         let parts = [

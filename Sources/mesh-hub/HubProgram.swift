@@ -13,7 +13,10 @@ enum HubProgram {
             return Console.print("mesh-hub does the work of \"mesh hub\", see \"mesh hub --help\"")
         }
         do throws(SocketError) {
-            if words.first == "replay" { exit(try TabReplay.run(Array(words.dropFirst()))) }
+            #if !WITHOUT_REPLAY
+            if words.first == "replay" { exit(try TabReplay.replay(Array(words.dropFirst()))) }
+            if words.first == "view" { return try TabReplay.view(Array(words.dropFirst())) }
+            #endif
             let options = try HubOptions(words)
             let listener = try Listener(host: options.host, port: options.port)
             let origin = options.url ?? origin(for: options, port: listener.port)

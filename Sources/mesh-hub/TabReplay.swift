@@ -1,47 +1,136 @@
 import Glibc
 import MeshCore
-import MeshTab
+import MeshPages
 import MeshWebSocket
+import RoomReplay
+import Scenarios
+import Simulator
 
-/// The work of `mesh replay` for a tab's recording: runs it through the same machine, under the recorded clock.
-enum TabReplay {
-    /// Takes `FILE [--trace OUT]`, and returns the exit status of `mesh replay`.
-    static func run(_ words: [String]) throws(SocketError) -> Int32 {
-        guard let path = words.first, words.count == 1 || words.count == 3 && words[1] == "--trace" else {
-            throw SocketError("write \"mesh replay FILE.recording\", with --trace OUT.jsonl for every step")
-        }
-        let (bytes, tracePath) = (Bytes(try System.contents(of: path)), words.count == 3 ? words[2] : nil)
-        var (count, trace) = (0, [UInt8]())
-        let outcome = Tab.Recording.replay(bytes) { input, output in
-            count += 1
-            guard tracePath != nil else { return }
-            let step = JSON.object([
-                ("step", .count(count)), ("inputs", texts(of: input[at: 2])), ("outputs", texts(of: output[at: 1])),
-            ])
-            trace += "\(step.description)\n".utf8
-        }
-        guard outcome != .foreign else { throw SocketError("\(path) is not a recording of a tab of this version") }
-        if let tracePath { try write(trace, to: tracePath) }
-        switch outcome {
-        case .identical, .foreign: break
-        case .truncated(let step):
-            Console.warn("mesh: \(path) ends within step \(step); using the \(count) steps before it")
-        case .diverged(let step):
-            Console.warn("mesh: step \(step) of \(path) has another output than in the tab")
-            Console.warn("the recording is from another build of the library, or the tab is not deterministic")
-            return 4
-        }
-        if tracePath != "-" { Console.print("replayed \(count) steps, with the same outputs as in the tab") }
-        return 0
+/// The work of `mesh replay` and `mesh view` for the recordings of tabs.
+struct TabReplay {
+    private let paths: [String]
+    private let options: [String: String]
+    private var recordings: [TabRecording] = []
+
+    /// Takes `FILE... [--trace OUT]`, and returns the exit status of `mesh replay`.
+    static func replay(_ words: [String]) throws(SocketError) -> Int32 {
+        let command = try TabReplay(words, options: ["--trace"])
+        var replay = try command.makeReplay()
+        let tracePath = command.options["--trace"]
+        let trace = try tracePath.map { path throws(SocketError) in try OutputFile(path) }
+        if trace != nil { replay.beginTrace() }
+        while replay.step() { try trace?.write(replay.takeTrace()) }
+        if command.warnOfDivergence(in: replay) { return 4 }
+        if tracePath != "-" { command.report(replay) }
+        return replay.violation == nil ? 0 : 1
     }
 
-    private static func texts(of items: CBOR) -> JSON { .list(items.elements.map { .text("\($0)") }) }
+    /// Takes `FILE... [-o OUT] [--from NANOSECONDS] [--to NANOSECONDS]`, and writes the page of `mesh view`.
+    static func view(_ words: [String]) throws(SocketError) {
+        let command = try TabReplay(words, options: ["-o", "--from", "--to"])
+        var replay = try command.makeReplay(until: try command.instant("--to"))
+        let path = command.options["-o"] ?? "run.html"
+        let (records, count) = replay.diagram(
+            title: command.paths.joined(separator: " "), from: try command.instant("--from"),
+            eventLimit: Int(ViewPage.eventLimit))
+        command.warnOfDivergence(in: replay)
+        guard count > 0 else { throw SocketError("the recordings have no event in this period") }
+        let page = ViewPage(records, events: UInt64(count))
+        try OutputFile(path).write(page.bytes)
+        if path != "-" {
+            Console.print("\(path): \(count) events, \(page.bytes.count / 1_024) KB; open it in a browser")
+        }
+    }
 
-    /// Writes to standard output for `-`; a new file is private, because a trace contains the link's secret.
-    private static func write(_ bytes: [UInt8], to path: String) throws(SocketError) {
+    /// Parses a command line, and reads its recordings.
+    private init(_ words: [String], options allowed: [String]) throws(SocketError) {
+        var (paths, options, rest) = ([String](), [String: String](), words[...])
+        while let word = rest.popFirst() {
+            if allowed.contains(word), let value = rest.popFirst() { options[word] = value } else { paths.append(word) }
+        }
+        (self.paths, self.options) = (paths, options)
+        guard !paths.isEmpty else { throw SocketError("write \"mesh replay FILE.recording\"") }
+        for path in paths { recordings.append(try Self.read(path)) }
+    }
+
+    private func instant(_ option: String) throws(SocketError) -> Instant? {
+        guard let text = options[option] else { return nil }
+        guard let number = Int64(text) else { throw SocketError("\(option) takes nanoseconds; use \"mesh view\"") }
+        return Instant(nanoseconds: number)
+    }
+
+    private static func read(_ path: String) throws(SocketError) -> TabRecording {
+        guard let recording = TabRecording(Bytes(try System.contents(of: path))) else {
+            throw SocketError("\(path) is not a recording of a tab of this version")
+        }
+        guard recording.stepCount > 0 else { throw SocketError("\(path) has no complete step") }
+        let rest = "using the \(recording.stepCount) steps before it"
+        switch recording.damage {
+        case .truncated(let step): Console.warn("mesh: \(path) ends within step \(step); \(rest)")
+        case .malformed(let step): Console.warn("mesh: \(path) is damaged in step \(step); \(rest)")
+        case nil: break
+        }
+        return recording
+    }
+
+    private func makeReplay(until end: Instant? = nil) throws(SocketError) -> RoomReplay {
+        do { return try RoomReplay(recordings, until: end) } catch {
+            switch error {
+            case .differentRooms(let first, let second):
+                throw SocketError("\(paths[first]) and \(paths[second]) are of different rooms; replay each by itself")
+            case .overlapping(let first, let second):
+                throw SocketError(
+                    "\(paths[first]) and \(paths[second]) are of the same tab at the same time; use the longer one")
+            }
+        }
+    }
+
+    @discardableResult
+    private func warnOfDivergence(in replay: borrowing RoomReplay) -> Bool {
+        guard let (index, step) = replay.divergence else { return false }
+        Console.warn("mesh: step \(step) of \(paths[index]) has another output than in the tab")
+        Console.warn("the file was altered or is from another build of the library, or the tab is not deterministic")
+        return true
+    }
+
+    private func report(_ replay: borrowing RoomReplay) {
+        let tabs = paths.count == 1 ? "tab" : "tabs"
+        Console.print("replayed \(replay.stepCount) steps, with the same outputs as in the \(tabs)")
+        guard let violation = replay.violation else {
+            for (property, reason) in replay.properties {
+                Console.print(reason.map { "  not tested  \(property): \($0)" } ?? "  held        \(property)")
+            }
+            return
+        }
+        Console.print("  broken  \(violation.property): \(violation.text)")
+        for evidence in violation.evidence {
+            Console.print("    event \(evidence.event) at \(evidence.time): \(evidence.node) \(evidence.text)")
+        }
+        let names = replay.names
+        for (path, recording) in zip(paths, recordings) {
+            Console.print("  \(names.short(recording.node)) is \(recording.node), recorded in \(path)")
+        }
+        Console.print("  \"mesh view\" with the same files draws the events")
+    }
+}
+
+/// A file that only its owner can read, because it is made from recordings; `-` is standard output.
+private final class OutputFile {
+    private let path: String
+    private let file: Int32
+
+    init(_ path: String) throws(SocketError) {
         let file = path == "-" ? dup(STDOUT_FILENO) : unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw SocketError("cannot write \(path)", number: errno) }
-        defer { _ = close(file) }
+        (self.path, self.file) = (path, file)
+        var status = stat()
+        guard path != "-", unsafe fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return }
+        guard fchmod(file, 0o600) == 0 else { throw SocketError("cannot make \(path) private", number: errno) }
+    }
+
+    deinit { _ = close(file) }
+
+    func write(_ bytes: [UInt8]) throws(SocketError) {
         var rest = bytes[...]
         while !rest.isEmpty {
             let part = Array(rest.prefix(1 << 16))

@@ -183,21 +183,4 @@ struct SessionTests {
             #expect(Small(link: text, secretKey: secretKey).failure == "bad-link")
         }
     }
-
-    @Test("A recording replays, and a replay notices another input")
-    func recording() throws {
-        let tab = Whole()
-        tab.edit("append", .word("needle"))
-        tab.welcome().call("recording")
-        tab.call("storage.create")
-        tab.call("vault.put", .field("name", .word("n")), .field("value", .word("v")))
-        let bytes = try #require(tab.call("recording")?.content)
-        var count = 0
-        #expect(Tab.Recording.replay(bytes) { _, _ in count += 1 } == .identical(stepCount: count) && count > 8)
-        #expect(Tab.Recording.replay(bytes.part(0..<bytes.count - 1)) == .truncated(step: count))
-        #expect(Tab.Recording.replay("mesh rec") == .foreign)
-        var altered = bytes
-        altered.storage[try #require(bytes.storage.firstRange(of: Array("needle".utf8))).lowerBound] ^= 1
-        #expect(Tab.Recording.replay(altered) == .diverged(step: 3))
-    }
 }

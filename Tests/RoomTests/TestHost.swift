@@ -17,10 +17,13 @@ final class TestHost<Services: TabServices> {
     var isStalled: Bool = false
     /// The items for the application.
     private(set) var items: [CBOR] = []
+    /// How far the wall clock is ahead of the monotonic one, in microseconds.
+    var skew: Int64 = 0
 
     init(
         link: Bytes = ownerLink, secretKey: PeerKey = SimulatedKeys.issuer, stored: [Bytes] = [],
-        seconds: Int64 = 1_000, key: PeerKey = TestRoom.key(0), signalling: StaticString = "hub"
+        seconds: Int64 = 1_000, key: PeerKey = TestRoom.key(0), signalling: StaticString = "hub",
+        hasMedia: Bool = false
     ) {
         keys = SimulatedKeys(key: key, secretKey: secretKey)
         (self.stored, microseconds) = (stored, seconds * 1_000_000)
@@ -28,7 +31,7 @@ final class TestHost<Services: TabServices> {
             .field("link", .text(link)), .field("secretKey", .bytes(Bytes(secretKey.bytes))),
             .field("key", .bytes(Bytes(key.bytes))), .field("seed", .bytes("12345678")),
             .field("stored", .list(stored.map { .bytes($0) })), .field("record", .flag(true)),
-            .field("signalling", .word(signalling)),
+            .field("signalling", .word(signalling)), .field("media", .flag(hasMedia)),
         ]
         step([.item("start", [.object(options)])])
     }
@@ -71,7 +74,7 @@ final class TestHost<Services: TabServices> {
         var inputs = first
         repeat {
             microseconds += 100
-            let input = CBOR.list([.integer(microseconds), .integer(microseconds), .list(inputs)])
+            let input = CBOR.list([.integer(microseconds + skew), .integer(microseconds), .list(inputs)])
             let output = CBOR(decoding: Bytes(session.step(input.encoding))) ?? .null
             inputs = []
             for item in output[at: 1].elements {

@@ -68,7 +68,8 @@ enum Recordings {
         var nodes: [RecordedNode] = []
         for path in paths {
             guard !TabRecording.isAt(path) else {
-                throw UsageError("\(path) is a tab's recording", hint: "only \"mesh replay\" reads it")
+                throw UsageError(
+                    "\(path) is a tab's recording", hint: "only \"mesh replay\" and \"mesh view\" read it")
             }
             let bytes = try Files.bytes(path)
             do throws(Recording.Damage) {

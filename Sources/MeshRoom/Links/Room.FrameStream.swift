@@ -2,7 +2,7 @@ import MeshCore
 
 extension Room {
     /// The first byte of a data channel's message.
-    enum MessageTag: UInt8 {
+    package enum MessageTag: UInt8 {
         /// A piece of a frame, and its last piece.
         case piece, lastPiece
         /// The total cost of the pieces that the sender has processed.

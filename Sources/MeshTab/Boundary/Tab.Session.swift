@@ -1,4 +1,4 @@
-import MeshCore
+package import MeshCore
 import MeshCryptography
 import MeshDriver
 import MeshPortable
@@ -65,6 +65,19 @@ extension Tab {
                 recording.map { CBOR.done(call, .bytes($0.bytes)) } ?? .error(call, absent)
             }
             return CBOR.list([deadline, .list(items + replies)]).encoding
+        }
+
+        /// Returns the hash of the applied edits of each channel that has no local edit in progress.
+        package mutating func channelHashes() -> SortedMap<Bytes, UInt64> {
+            var hashes = SortedMap<Bytes, UInt64>()
+            driver?.configure { node in
+                for name in node.channels.names {
+                    if let channel = node.channels[name], channel.unreportedCount == 0 {
+                        hashes[name] = channel.stateHash
+                    }
+                }
+            }
+            return hashes
         }
 
         private static func instant(_ value: CBOR) throws(Failure) -> Instant {

@@ -81,6 +81,11 @@ public enum Diagram {
         public var end: Instant
         /// The number of earlier events.
         public var event: UInt64
+
+        package init(title: String, seed: UInt64?, nodeCount: Int, start: Instant, end: Instant, event: UInt64) {
+            (self.title, self.seed, self.nodeCount) = (title, seed, nodeCount)
+            (self.start, self.end, self.event) = (start, end, event)
+        }
     }
 
     /// The inputs of a node other than messages.
@@ -137,6 +142,8 @@ public enum Diagram {
         public var name: String
         public var value: Value
 
+        package init(name: String, value: Value) { (self.name, self.value) = (name, value) }
+
         /// The value of a field.
         public enum Value: Equatable, Sendable {
             /// The field has no value.
@@ -188,6 +195,10 @@ public enum Diagram {
         /// Whether the scenario expects the property to hold.
         public var isDemanded: Bool
         /// The context of the failure, most relevant first.
-        public var circumstances: [FailureContext] = []
+        public var circumstances: [FailureContext]
+
+        package init(violation: Violation, isDemanded: Bool, circumstances: [FailureContext] = []) {
+            (self.violation, self.isDemanded, self.circumstances) = (violation, isDemanded, circumstances)
+        }
     }
 }

@@ -41,7 +41,10 @@ enum ModuleGraph {
         "MeshHub": ["MeshCore", "MeshCryptography", "MeshSignalling"],
         "mesh-hub": [
             "MeshCore", "MeshCryptography", "MeshSignalling", "MeshHub", "MeshHTTP", "MeshWebSocket", "CLinux",
-            "COpenSSL", "MeshTab",
+            "COpenSSL", "RoomReplay", "Simulator", "Scenarios", "MeshPages",
+        ],
+        "RoomReplay": [
+            "MeshCore", "MeshCryptography", "MeshSignalling", "MeshRoom", "MeshTab", "Simulator", "Scenarios",
         ],
         "MeshTab": [
             "MeshCore", "MeshCryptography", "MeshDriver", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshDHT",
@@ -124,7 +127,7 @@ enum ModuleGraph {
     static let platformTargets: [String] = [
         "MeshCommand", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime", "MeshTables",
         "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub", "ModelChecking", "MeshCodable",
-        "GuidedFuzzing",
+        "GuidedFuzzing", "RoomReplay",
     ]
 
     /// The modules that a file imports, with their line numbers.

@@ -39,6 +39,10 @@ enum ViewSubcommand {
         run: { try run($0) })
 
     static func run(_ arguments: Arguments) throws -> ExitStatus {
+        if arguments.operands.contains(where: TabRecording.isAt) {
+            let (from, to) = try period(in: arguments)
+            try TabRecording.view(arguments, from: from, to: to)
+        }
         let isRecorded = try Recordings.areRecordings(arguments.operands)
         guard let operand = arguments.operands.first, isRecorded || arguments.operands.count == 1 else {
             throw UsageError(
@@ -54,11 +58,7 @@ enum ViewSubcommand {
                 Array(try CampaignFolder.read(campaign).plot.svg.utf8), to: arguments.value("-o") ?? "campaign.svg")
             return .success
         }
-        let from = try arguments.value("--from").map(OptionValueParser.instant)
-        let to = try arguments.value("--to").map(OptionValueParser.instant)
-        if let from, let to, from >= to {
-            throw UsageError("the period from \(from) to \(to) is empty", hint: "--from must be before --to")
-        }
+        let (from, to) = try period(in: arguments)
         let isSVG = arguments.has("--svg")
         let out = arguments.value("-o") ?? (isSVG ? "run.svg" : "run.html")
         guard Traces.isScenario(path) else {
@@ -85,6 +85,15 @@ enum ViewSubcommand {
             return try write(StaticDiagram(from: from, to: to) { file.scenario.run(seed: seed, until: $0) }, to: out)
         }
         return try write(file.scenario.run(seed: seed, until: to).page(from: from), to: out)
+    }
+
+    private static func period(in arguments: Arguments) throws -> (from: Instant?, to: Instant?) {
+        let from = try arguments.value("--from").map(OptionValueParser.instant)
+        let to = try arguments.value("--to").map(OptionValueParser.instant)
+        if let from, let to, from >= to {
+            throw UsageError("the period from \(from) to \(to) is empty", hint: "--from must be before --to")
+        }
+        return (from, to)
     }
 
     /// The path of a campaign's record, if the operand is such a record or its folder.
