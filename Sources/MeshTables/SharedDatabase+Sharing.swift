@@ -48,7 +48,7 @@ extension SharedDatabase {
         }
     }
 
-    /// Returns the requested rules for columns that may be the renamed ones which had these rules.
+    /// Returns the requested rules for columns that may be the renamed ones which had these rules, or have their names.
     @_optimize(none)
     private func movedRules(in requests: [SharedTable]) throws(TablesError) -> [(Table, Int, MergeRule)] {
         var rules: [(Table, Int, MergeRule)] = []
@@ -56,6 +56,12 @@ extension SharedDatabase {
             guard let table = sharedTable(named: request.name) else { continue }
             for id in table.presentColumns where table.columns[id].rule == .lastWriterWins {
                 let rule = request.rule(of: table.columns[id].names.current)
+                if table.records[id].addTime > .zero, table.columns[id].names.former.isEmpty,
+                    table.hasRenamedColumn(with: rule, from: table.columns[id].names)
+                {
+                    rules.append((table, id, rule))
+                    continue
+                }
                 let dropped = table.columns.filter { $0.presence == .dropped && $0.rule == rule }
                 guard rule != .lastWriterWins, !dropped.isEmpty else { continue }
                 // A restored file may have the column under its former name.
@@ -86,6 +92,8 @@ extension SharedDatabase {
             let hasSameRules = table.presentColumns.allSatisfy { id in
                 let column = table.columns[id]
                 return table.key.contains(id)
+                    || column.rule == .lastWriterWins
+                        && table.hasRenamedColumn(with: request.rule(of: column.names.current), from: column.names)
                     || ([column.names.current] + (column.rule == .lastWriterWins ? [] : column.names.former))
                         .contains { request.rule(of: $0) == column.rule }
             }

@@ -13,8 +13,25 @@ extension SharedDatabase {
             if case .sqlite = error { throw error }
             errors.append(error)
         }
-        for table in tables { errors += try connection.validationErrors(for: table) }
+        let shared = try connection.triggers().filter { $0.owner != nil }.map { $0.table.folded }
+        for table in tables {
+            errors += try connection.validationErrors(for: table)
+            if !shared.contains(table.name.folded) { errors += try connection.collationErrors(for: table) }
+        }
         return errors
+    }
+
+    /// Throws if a table that is not shared yet has a merge rule that the collation of its key would defeat.
+    ///
+    /// ``share(_:)`` accepts such a table, because released programs depend on that.
+    @_optimize(none)
+    package func checkKeyCollations(of requests: [SharedTable]) throws(TablesError) {
+        try withCurrentState { () throws(TablesError) in
+            for request in requests
+            where !tables.contains(where: { $0.isShared && $0.description.names.overlaps(Names(request.name)) }) {
+                if let error = try connection.collationErrors(for: request).first { throw error }
+            }
+        }
     }
 
     /// Returns what the application should know about tables that can be shared, without changing the file.
@@ -98,6 +115,22 @@ extension SharedDatabase {
 }
 
 extension Connection {
+    /// Returns an error for each merge rule of a table whose keys can be equal without being identical.
+    ///
+    /// Such keys belong to different rows, of which one is parked, so the rule would not combine their values.
+    @_optimize(none)
+    fileprivate func collationErrors(for table: SharedTable) throws(TablesError) -> [TablesError] {
+        guard let definition = try TableDefinition(table.name, self),
+            let (key, collation) = zip(definition.keyNames, definition.keyCollations).first(where: { $1 != .binary })
+        else { return [] }
+        let reason =
+            "keys that are equal only under \(collation.rawValue.uppercased()) would be different rows; "
+            + "remove the rule, or normalize \(key) and remove its collation"
+        return definition.columns.filter { table.rule(of: $0.name) != .lastWriterWins }.map {
+            .noMerge(table: table.name, column: $0.name, reason)
+        }
+    }
+
     @_optimize(none)
     func validationErrors(for table: SharedTable) throws(TablesError) -> [TablesError] {
         guard let definition = try TableDefinition(table.name, self) else { return [.noTable(table.name)] }

@@ -81,10 +81,11 @@ enum Attach {
         let gone = try tables.filter { try database.wasShared($0.name) }
         for table in gone { Console.print("--tables names \(table.name), which was renamed or dropped") }
         let (present, known) = (tables.filter { !gone.contains($0) }, try database.sharedTables)
+        try database.checkKeyCollations(of: present)
         try database.share(present)
         // Taking the write lock now spares the application's first commit.
         try database.flushBookkeeping()
-        let new = present.filter { !known.contains($0.name) }
+        let new = present.filter { table in !known.contains { $0.folded == table.name.folded } }
         if !new.isEmpty {
             for warning in try SharedDatabase.warnings(for: new, in: path) { Console.print("note: \(warning)") }
         }

@@ -61,6 +61,13 @@ class VerificationTests(NotesTest):
         self.assertIn("notes differs", self.log("a"))
         self.assertEqual(self.status("a")["differing_rows"], 100)
 
+    def test_verify_ignores_the_case_of_a_table_name(self):
+        self.execute("b", "ALTER TABLE notes RENAME TO other; ALTER TABLE other RENAME TO Notes")
+        self.attach_notes("--verify-interval", "0")
+        self.lose_rows("b", "id = 'n1'")
+        self.assertIn("equal in", self.command("b", "--verify"))
+        self.await_rows(NOTES, [("n1", "milk")])
+
     def test_a_running_attachment_repairs_by_itself(self):
         self.attach_notes("--verify-interval", "0")
         self.lose_rows("b", "id = 'n1'")
@@ -202,6 +209,13 @@ class FileTests(NotesTest):
     def test_a_merge_rule_may_quote_a_semicolon(self):
         rules = "notes.title = a || ';' || b; tags.data = max(a, b);"
         self.assertIn("can be shared", self.command("a", "--tables", "notes,tags", "--merges", rules, "--dry-run"))
+
+    def test_a_counter_is_refused_if_its_key_has_a_collation(self):
+        self.execute("a", "CREATE TABLE words (word TEXT COLLATE NOCASE PRIMARY KEY, uses INTEGER)")
+        options = ["--tables", "words", "--counters", "words.uses"]
+        self.assertIn("equal only under NOCASE", self.command("a", *options, "--dry-run", status=1))
+        self.assertIn("equal only under NOCASE", self.command("a", *options, status=2))
+        self.assertEqual(self.rows("a", "SELECT name FROM sqlite_schema WHERE type = 'trigger'"), [])
 
     def test_the_command_line_survives_a_renamed_table(self):
         self.attach_notes()

@@ -25,6 +25,9 @@ struct CaptureTriggers {
         case restoration
     }
 
+    /// Increase this when ``statements`` changes, so that a file gets the new triggers when it is next opened.
+    static let version: Int64 = 1
+
     /// The message with which the triggers of an append-only table refuse a statement, before the table's name.
     static let refusal: String = "rows of this table can only be added: "
 

@@ -260,12 +260,14 @@ extension SharedDatabase {
                 do throws(TablesError) {
                     // No batch contains what triggers write for a declared action on a concurrent child.
                     let isNew = shared != nil && !action.isPlaceholder && !action.cause.isRenumbering
+                    let isAuthor = isNew ? try hasWrittenReference(of: action, key, shared) : false
+                    let lastNote = isAuthor ? try connection.integer("SELECT max(n) FROM mesh_notes") : 0
                     hooks.hasSkippedWrite = false
                     let isDone = try runWithTriggers(
                         action.reference == nil ? deletion : update, (action.reference ?? []) + action.locator,
-                        on: child, isTarget: shared?.layout?.isTriggerTarget == true,
-                        writesSharedTables: isNew ? try hasWrittenReference(of: action, key, shared) : false)
+                        on: child, isTarget: shared?.layout?.isTriggerTarget == true, writesSharedTables: isAuthor)
                     guard isDone else { continue }
+                    if isAuthor { try listDeletionsByTriggers(after: lastNote, of: action, shared) }
                     if isNew, hooks.hasSkippedWrite {
                         notify(
                             "\(child.name) \(child.key.map { action.values[$0] }.listed) follows \(key.parent) without "
@@ -303,6 +305,30 @@ extension SharedDatabase {
         else { return false }
         let writes = row.writes(of: key.childColumns.compactMap { shared.description.column(named: $0) })
         return writes.max { $1.beats($0) }?.version.author == author
+    }
+
+    /// Lists the other shared rows that triggers have deleted during an action, which no application has asked for.
+    @_optimize(none)
+    private func listDeletionsByTriggers(after lastNote: Int64, of action: Action, _ shared: Table?) throws(TablesError)
+    {
+        let event = SQLValue.integer(CaptureTriggers.Event.deletion.rawValue)
+        var listed: Set<Row.Reference> = []
+        let query = "SELECT * FROM mesh_notes WHERE n > ? AND event = ?"
+        for note in try connection.all(query, [.integer(lastNote), event]) {
+            guard let table = self.table(note[1].integer ?? 0), let layout = table.layout else { continue }
+            let key = Array(note.dropFirst(4).prefix(table.key.count))
+            if table === shared, action.reference == nil, key == layout.key(of: action.values) { continue }
+            guard try connection.row(key, layout) == nil, let row = try shownRow(key, of: table),
+                listed.insert(row.reference).inserted
+            else { continue }
+            let all = try values(of: row.state, table)
+            try recordLostRow(all, row, state: row.state)
+            for loser in row.state.losers {
+                var lost = all
+                lost[loser.column] = try lostValue(of: loser, in: row.state)
+                try recordLostRow(lost, row)
+            }
+        }
     }
 
     /// Lists a child that had to keep its reference to a deleted row, unless it is listed as an orphan.

@@ -166,7 +166,8 @@ extension SharedDatabase {
         }
         try recordMoves(moves, context: context)
         // An insertion with the same tag continues the row, as it does for an orphan whose key gets a placeholder.
-        for (row, source) in moves {
+        // All rows from before the sharing have the same tag, but their insertions have a lower rank.
+        for (row, source) in moves where row.state.insertion?.rank == .write {
             guard let state = edited[Row.Reference(table: row.table.id, id: source)], let tag = state.insertion?.tag,
                 row.state.insertion?.tag == tag, row.id != source
             else { continue }

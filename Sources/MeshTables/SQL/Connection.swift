@@ -179,7 +179,7 @@ func placeholders(_ count: Int) -> String { repeatElement("?", count: count).joi
 
 extension String {
     /// The form in which SQLite compares names, which ignores the case of ASCII letters only.
-    var folded: String { String(decoding: utf8.map { (65...90).contains($0) ? $0 + 32 : $0 }, as: UTF8.self) }
+    package var folded: String { String(decoding: utf8.map { (65...90).contains($0) ? $0 + 32 : $0 }, as: UTF8.self) }
 
     /// Returns the string with each occurrence of a quotation mark doubled, as SQL escapes it.
     func doubling(_ mark: UInt8) -> String {

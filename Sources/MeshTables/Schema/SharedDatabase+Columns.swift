@@ -28,8 +28,8 @@ extension SharedDatabase {
             guard ids[index] == nil, !ids.contains(id) else { return nil }
             (ids[index], isKeyRenamed) = (id, true)
         }
-        let vanished = old.filter { !ids.contains($0) }
-        guard tracked == nil, isKeyRenamed || !vanished.isEmpty && ids.contains(nil),
+        // Peers match equal lists of names one to one, so values that have moved between those are writes.
+        guard tracked == nil, recorded.map({ $0.folded }) != definition.columns.map({ $0.name.folded }),
             try definition.readError(connection) == nil
         else { return ids }
         // A rebuild leaves no trace of a rename but the values.
@@ -44,6 +44,8 @@ extension SharedDatabase {
             // The rows have other keys, unless they were all deleted.
             if try connection.hasRows("\(layout.selectAll) LIMIT 1") { return nil }
         }
+        try followMovedValues(in: table, definition, &ids, sample)
+        let vanished = old.filter { !ids.contains($0) }
         for id in vanished {
             var matches: [Int] = []
             for index in ids.indices where ids[index] == nil {
@@ -65,7 +67,7 @@ extension SharedDatabase {
     }
 
     /// A row before and after a rebuild.
-    private struct SampledRow {
+    struct SampledRow {
         let before: Row
         let after: [SQLValue]
         /// Whether the application changed the row before the rebuild, so that any of its values may differ.

@@ -172,13 +172,16 @@ extension SharedDatabase {
             for remoteID in open where ids[remoteID] == nil {
                 let column = remote.columns[remoteID]
                 // A sender that rebuilt its table may have taken a renamed column for a dropped one.
+                // It may also await a column that has taken the name of one that it has yet to rename.
                 let isExclusive =
                     column.presence == .present
+                    || column.presence == .awaited && remote.column(named: column.names.current) != nil
                     || column.presence == .dropped && remote.columns.contains { $0.names.follows(column.names) }
                 ids[remoteID] = local.first { !(isExclusive && taken.contains($0)) && test(table.columns[$0], column) }
                 if let id = ids[remoteID], column.presence == .present { taken.insert(id) }
             }
         }
+        let known = table.columns
         for remoteID in open {
             let column = remote.columns[remoteID]
             let id = ids[remoteID] ?? table.add(TableDescription.Column(names: column.names, presence: .awaited))
@@ -190,6 +193,13 @@ extension SharedDatabase {
             let names = remote.columns[remoteID].names
             for other in local where !ids.contains(other) {
                 let column = table.columns[other]
+                // The sender may not have heard yet that a new column has taken the name.
+                if column.presence == .awaited, id < known.count, known[id].presence == .present,
+                    known[id].names.overlaps(column.names), !names.sharesToken(with: column.names),
+                    remote.columns.count(where: { $0.names.overlaps(names) }) == 1
+                {
+                    continue
+                }
                 if column.presence == .awaited && column.names.overlaps(names)
                     || column.presence == .dropped && names.follows(column.names)
                 {

@@ -155,13 +155,15 @@ extension Connection {
     /// Returns a digest of the schema, or of one table with its indices and triggers.
     ///
     /// It includes root pages, which tell a rebuilt table from the original even if the triggers were copied. It also
-    /// includes the order of the triggers, because one that was created again runs before those of this module.
+    /// includes the order of the triggers, because one that was created again runs before those of this module,
+    /// and the version of the capture triggers.
     func schemaDigest(of table: String? = nil) throws(TablesError) -> UInt64 {
         let query = """
             SELECT name, rootpage, sql FROM sqlite_schema
             WHERE (?1 IS NULL OR tbl_name = ?1 COLLATE NOCASE) AND name NOT LIKE 'sqlite_stat_'
             ORDER BY CASE type WHEN 'trigger' THEN rowid END, name, type
             """
-        return try all(query, [table.map { SQLValue($0) } ?? .null]).flatMap { $0 }.digest
+        let objects = try all(query, [table.map { SQLValue($0) } ?? .null]).flatMap { $0 }
+        return (objects + [.integer(CaptureTriggers.version)]).digest
     }
 }

@@ -79,6 +79,12 @@ final class Table {
         }
     }
 
+    /// Whether a present column has a merge rule, and had the name that another has now.
+    func hasRenamedColumn(with rule: MergeRule, from names: Names) -> Bool {
+        rule != .lastWriterWins
+            && columns.contains { $0.presence == .present && $0.rule == rule && $0.names.follows(names) }
+    }
+
     /// Adds a column and returns its ID.
     func add(_ column: TableDescription.Column) -> Int {
         columns.append(column)

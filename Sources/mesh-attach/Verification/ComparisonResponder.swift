@@ -33,14 +33,19 @@ final class ComparisonResponder {
             }
             guard let digests else { return .unavailable }
             guard digests.progress == progress else { return .ahead(digests.progress) }
-            let mine = theirs.compactMap { other in digests.tables.first { $0.table == other.table } }
+            var mine: [TableDigest] = []
+            for name in theirs.map({ $0.table }) {
+                guard let own = digests.tables.first(where: { $0.table.folded == name.folded }) else { continue }
+                comparedTables.insert(own.table)
+                // The reply uses the initiator's spelling of the name.
+                mine.append(TableDigest(table: name, columns: own.columns, rowCount: own.rowCount, hash: own.hash))
+            }
             hasMismatch = hasMismatch || mine != theirs
-            comparedTables.formUnion(mine.map { $0.table })
             let isComplete = try comparedTables.count == digests.tables.count && database.unreadableTables.isEmpty
             isEqual = isLast ? !hasMismatch && isComplete && !comparedTables.isEmpty : nil
             return .digests(mine)
         case .encode(let table, let first, let count):
-            guard try database.sharedTables.contains(table), first == 0 || rows?.table == table else {
+            guard try shares(table, database), first == 0 || rows?.table == table else {
                 return .unavailable
             }
             if first == 0 { rows = try RowSketch(of: table, in: database, salt: session) }
@@ -48,12 +53,16 @@ final class ComparisonResponder {
             activeTime = Clocks.now
             return rows.map { .symbols(Array($0.sketch.symbols[first..<(first + count)])) }
         case .resend(let table, let hashes):
-            guard try database.sharedTables.contains(table) else { return .unavailable }
+            guard try shares(table, database) else { return .unavailable }
             var resent = TableRepair.Resent()
             try resent.resend(hashes, of: table, in: database)
             activeTime = Clocks.now
             return .resent(count: resent.count, keys: resent.keys)
         case .digests, .unavailable, .ahead, .symbols, .resent: return .unavailable
         }
+    }
+
+    private func shares(_ table: String, _ database: SharedDatabase) throws -> Bool {
+        try database.sharedTables.contains { $0.folded == table.folded }
     }
 }

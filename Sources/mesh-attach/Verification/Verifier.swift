@@ -218,7 +218,9 @@ final class Verifier {
             fail("\(table) still differs from that of \(peer): \(advice)", isLogged: !previous.contains(table))
         }
         for table in outcome.otherColumns { fail("\(table) was not compared: it has other columns in \(peer)") }
-        for table in outcome.unshared { fail("\(table) was not compared: \(peer) does not share it") }
+        for table in outcome.unshared {
+            fail("\(table) was not compared: \(peer) does not share it, or has another name for it")
+        }
         for table in outcome.unreadable { fail("\(table) was not compared: it is paused or cannot be read here") }
         if outcome.equal.isEmpty, outcome.different.isEmpty { return fail("no table was compared with \(peer)") }
         guard !outcome.equal.isEmpty else { return }

@@ -159,6 +159,24 @@ import Testing
         #expect(try computers["a"].conflicts.map { $0.lost.last } == [2])
     }
 
+    @Test(arguments: [
+        "k TEXT COLLATE NOCASE PRIMARY KEY, n INT", "j, k, n INT, PRIMARY KEY (j, k COLLATE RTRIM)",
+    ])
+    func `The dry run refuses merge rules if keys have a collation, unless the table is shared`(columns: String) throws
+    {
+        let computers = try Computers()
+        try computers.run("a", "CREATE TABLE t (\(columns))")
+        func errors(_ table: SharedTable) throws -> [String] {
+            try SharedDatabase.validationErrors(for: [table], in: computers.path("a")).map { "\($0)" }
+        }
+        for table in Self.tables + [SharedTable("t", sets: ["n"]), SharedTable("t", merges: ["n": "max(a, b)"])] {
+            #expect(try errors(table).map { $0.hasPrefix("values of t.n cannot be merged: keys that are") } == [true])
+        }
+        #expect(try errors("t").isEmpty)
+        try computers["a"].share(Self.tables)
+        #expect(try errors(Self.tables[0]).isEmpty)
+    }
+
     @Test func `Changing a key brings back the parked row with an equal one`() throws {
         let computers = try computersWithEqualKeys("NOCASE", "Tea")
         try computers.run("a", "UPDATE t SET k = 'chai'")
