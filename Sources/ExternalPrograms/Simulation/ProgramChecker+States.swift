@@ -162,7 +162,8 @@ extension ProgramChecker {
             return UntestedReason(reason: "the program declares no invariant", advice: "declare \"invariants\"")
         }
         guard !published.hasCheckedInvariants else { return idleReason }
-        return UntestedReason(reason: "no node published a state", advice: "write the effect \"state\"")
+        let node = byzantineNodes.isEmpty ? "node" : "honest node"
+        return UntestedReason(reason: "no \(node) published a state", advice: "write the effect \"state\"")
     }
 
     var untestedConvergenceReason: UntestedReason? {

@@ -46,7 +46,7 @@ struct ProgramChecker: Checker {
     var eventCounts = SortedMap<NodeID, Int>()
     /// The same for the latest twin of each node, with the twin's number.
     var twinEventCounts: SortedMap<NodeID, (twin: UInt64, count: Int)> = SortedMap()
-    private var byzantineNodes: [NodeID] = []
+    private(set) var byzantineNodes: [NodeID] = []
     /// The Maelstrom services, and their in-flight replies in order of arrival.
     var services = MaelstromServices()
     var serviceReplies: [(due: Instant, node: NodeID, line: Bytes)] = []
@@ -200,6 +200,11 @@ struct ProgramChecker: Checker {
         case CodeProperties.converged: return published?.declaration.converging == nil ? nil : untestedConvergenceReason
         case Self.agreement:
             guard comparisons.values.allSatisfy(\.isEmpty) else { return nil }
+            guard byzantineNodes.isEmpty else {
+                return UntestedReason(
+                    reason: "honest nodes reported no name twice with \"agree\"",
+                    advice: "leave two nodes honest, and let them report what they decide")
+            }
             return UntestedReason(
                 reason: "no name was reported twice with \"agree\"", advice: "let the nodes report what they decide")
         case _: return idleReason

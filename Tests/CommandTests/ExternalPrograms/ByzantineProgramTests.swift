@@ -123,6 +123,8 @@ struct ByzantineProgramTests {
         arguments: [
             ("byzantine n4 replays", 1), ("byzantine n4 replays\n  at 0s slow n4 by 2x", 1),
             ("byzantine n4 replays for 1s", 0), ("byzantine n4 replays for 1s\n  at 0s slow n1..n2 by 2x", 3),
+            ("byzantine n4 replays\n  at 0s partition {n1, n4} | {n2, n3}", 3),
+            ("byzantine n4 replays for 1s\n  at 0s partition {n1, n4} | {n2, n3}", 3),
         ] as [(String, Int32)])
     func settling(faults: String, expected: Int32) throws {
         // A node is calm after 3 s without an outdated message.

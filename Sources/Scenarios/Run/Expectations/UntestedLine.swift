@@ -137,7 +137,10 @@ extension BasicRun {
             if let line = lines.ineffective.first(where: { $0.index == index }) {
                 found.append(line)
             } else if didComplete, lines.hasPendingFault(index) {
-                found.append(untestedLine(index, statement.unaffectedReason(isProgram: Tested.openKinds != nil)))
+                let mutatesItself = Tested.faults.contains { Bytes(stringLiteral: $0) == "mutates" }
+                let reason = statement.unaffectedReason(
+                    isProgram: Tested.openKinds != nil, mutatesItself: mutatesItself)
+                found.append(untestedLine(index, reason))
             } else if didComplete, index >= actionCounter.countsByLine.count || actionCounter.countsByLine[index] == 0,
                 !isForbidden(statement)
             {
@@ -247,8 +250,8 @@ extension Scenario.Action {
 
 extension Scenario.TimelineStatement {
     /// The reason why the line's fault affected nothing.
-    fileprivate func unaffectedReason(isProgram: Bool) -> UntestedReason {
-        if case .event(let event) = self, case .lie(.mutates, _) = event.action {
+    fileprivate func unaffectedReason(isProgram: Bool, mutatesItself: Bool) -> UntestedReason {
+        if case .event(let event) = self, case .lie(.mutates, _) = event.action, !mutatesItself {
             let condition =
                 isProgram
                 ? "its messages must have a number, a Boolean or a string besides \"type\""

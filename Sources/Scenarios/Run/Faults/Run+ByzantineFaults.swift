@@ -48,22 +48,36 @@ extension BasicRun {
         return Tested.PropertyChecker.toleratedFaults.contains { names.contains(Bytes(stringLiteral: $0)) }
     }
 
-    /// Why the eventual properties say nothing because no two honest nodes were checked together; `nil` if some were.
+    /// Why the eventual properties say nothing because Byzantine nodes left honest ones uncompared; `nil` if not.
     var lackOfComparedHonestNodes: UntestedReason? {
-        let isAnyByzantine = simulation.nodes.contains { node in
-            wasByzantine(node) || faults.entries.contains { $0.fault.byzantineName(at: node) != nil }
-        }
-        let isPartitionTolerant = Tested.PropertyChecker.isPartitionTolerant
-        var groups = isAnyByzantine ? checkedGroups(isPartitionTolerant: isPartitionTolerant) : []
-        guard let largest = groups.first else { return nil }
-        if largest.isMajority, !isPartitionTolerant { groups = [largest] }
+        func hasFault(_ node: NodeID) -> Bool { faults.entries.contains { $0.fault.byzantineName(at: node) != nil } }
         func isChecked(_ node: NodeID) -> Bool {
             !isToleratedByzantineNode(node) && !(Tested.PropertyChecker.exemptsByzantineNodes && wasByzantine(node))
         }
-        guard groups.allSatisfy({ $0.nodes.count(where: isChecked) < 2 }) else { return nil }
-        return UntestedReason(
-            "no two honest nodes were healthy and could reach each other at the end",
-            "leave two nodes honest, and end their faults some time before the end")
+        guard simulation.nodes.contains(where: { wasByzantine($0) || hasFault($0) }) else { return nil }
+        let isPartitionTolerant = Tested.PropertyChecker.isPartitionTolerant
+        let groups = checkedGroups(isPartitionTolerant: isPartitionTolerant)
+        guard let largest = groups.first else { return nil }
+        let honest = groups.map { $0.nodes.filter(isChecked) }
+        let decisive = largest.isMajority && !isPartitionTolerant ? [honest[0]] : honest
+        if decisive.allSatisfy({ $0.count < 2 }) {
+            return UntestedReason(
+                "no two honest nodes were healthy and could reach each other at the end",
+                "leave two nodes honest, and end their faults some time before the end")
+        }
+        guard !isPartitionTolerant else { return nil }
+        // Without its Byzantine nodes, each of these components would have been checked as a whole.
+        for component in connectedGroups(excluding: []).map({ $0.nodes })
+        where component.contains(where: { hasFault($0) || !isChecked($0) })
+            && (!largest.isMajority || component.contains(largest.nodes[0]))
+        {
+            let parts = honest.filter { part in part.contains { component.contains($0) } }
+            guard let last = parts.last, parts.count > 1 || last.count == 1 else { continue }
+            return UntestedReason(
+                "only Byzantine nodes connected \(Phrase.names(last)) to the others at the end",
+                "end the faults some time before the end")
+        }
+        return nil
     }
 
     /// Why a property says nothing because the checker has exempted too many nodes; `nil` if enough remain.
