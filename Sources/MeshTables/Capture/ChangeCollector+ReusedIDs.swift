@@ -60,6 +60,26 @@ extension ChangeCollector {
         try recordDoubtfulRows(doubtful, of: table, layout)
     }
 
+    /// Records the rows as doubtful that were deleted, and inserted with their ids but mostly other values.
+    ///
+    /// They count as updated, because an application may save a row in this way.
+    func recordExplicitlyReusedIDs(of table: Table) throws(TablesError) {
+        guard let layout = table.layout, let rows = touched[table.id], layout.choosesIDs, !table.isAppendOnly else {
+            return
+        }
+        var ids: [Int64] = []
+        for touch in rows.touches
+        where touch.wasDeleted && touch.insertion != nil && touch.origin == nil && touch.formerKey == nil {
+            guard let id = touch.key[0].integer, let row = try database.shownRow(touch.key, of: table),
+                try row.id.hasOrigin, let values = try database.connection.row(touch.key, layout)
+            else { continue }
+            let cells = layout.cells.filter { values[$0] != .null }
+            let equal = cells.count { row[shown: layout.fields[$0].id] == .some(values[$0]) }
+            if equal * 2 < cells.count { ids.append(id) }
+        }
+        if !ids.isEmpty { try database.recordDoubtfulRows(ids, of: table) }
+    }
+
     /// Whether triggers saw all rows deleted and several are there again, as after a migration that had copied them.
     private func wereCopiedBack(_ ids: [Int64], _ rows: TouchedRows, _ layout: TableLayout) throws(TablesError) -> Bool
     {

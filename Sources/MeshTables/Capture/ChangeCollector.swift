@@ -75,6 +75,7 @@ final class ChangeCollector {
             try identifyMovedRows(of: table)
             try identifyReinsertedRows(of: table)
             try identifyReusedIDs(of: table)
+            try recordExplicitlyReusedIDs(of: table)
         }
         for table in database.tables {
             guard let layout = table.layout, let touches = touched[table.id]?.touches else { continue }

@@ -1,6 +1,6 @@
 import MeshCore
 
-/// Rows that count as updated, although SQLite may have given their ids to new rows while no trigger was watching.
+/// Rows that count as updated, although new rows may have taken their ids.
 struct DoubtfulRows {
     /// The range of their ids.
     let ids: ClosedRange<Int64>
@@ -18,14 +18,14 @@ extension SharedDatabase {
         writer.signed(first)
         writer.signed(last)
         version().encode(into: &writer)
-        try connection.set("doubtful \(table.id)", to: .blob(Bytes(writer.take())))
+        try set("doubtful \(table.id)", to: .blob(Bytes(writer.take())))
         transaction.doubtfulRows[table.id] = nil
     }
 
     private func doubtfulRows(of table: Table) throws(TablesError) -> DoubtfulRows? {
         if let known = transaction.doubtfulRows[table.id] { return known }
         var rows: DoubtfulRows?
-        if case .blob(let bytes) = try connection.setting("doubtful \(table.id)") {
+        if case .blob(let bytes) = try setting("doubtful \(table.id)") {
             var reader = WireReader(bytes)
             rows = try decoded { () throws(WireError) in
                 let (first, last) = (try reader.signed(), try reader.signed())

@@ -162,10 +162,13 @@ extension SharedDatabase {
         var action = change.new == nil ? key.onDelete : key.onUpdate
         if change.isRenumbering { action = .cascade } else if change.isArrival { action = .none }
         var isTaken = false
-        if shared != nil {
+        if let shared {
             isTaken = try connection.hasRows(
                 "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", old)
-            if isTaken, change.origin == nil { return [] }
+            if isTaken, change.origin == nil {
+                try listChildren(rows, ofReplaced: old, by: change, key, shared)
+                return []
+            }
         }
         var (reference, alternative): ([SQLValue]?, [SQLValue]?)
         switch action {
@@ -207,6 +210,30 @@ extension SharedDatabase {
                     alternative: alternative, isPlaceholder: alternative != nil))
         }
         return actions
+    }
+
+    /// Lists the concurrently written children of a row that has given up their reference to another row.
+    ///
+    /// They stay as they are, because a reference without an origin does not say which row its author meant.
+    @_optimize(none)
+    private func listChildren(
+        _ rows: [[SQLValue]], ofReplaced reference: [SQLValue], by change: ParentChange, _ key: ForeignKey,
+        _ shared: Table
+    ) throws(TablesError) {
+        guard !change.isLocal, !change.isRenumbering, change.context != nil, change.row?.wasDuplicate != true,
+            let layout = shared.layout
+        else { return }
+        if let new = change.new {
+            // The row itself may still match, under a collation or an affinity.
+            let condition = "\(key.parentColumns.condition) AND \(change.table.keyCondition)"
+            let query = "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(condition)"
+            if try connection.hasRows(query, reference + change.table.key.map { new[$0] }) { return }
+        }
+        for values in rows where try isConcerned(values, of: shared, by: change, key, isTaken: false) {
+            guard let row = try shownRow(layout.key(of: values), of: shared) else { continue }
+            try recordConflict(
+                row, explanation: "it refers to \(reference.listed), which another row of \(key.parent) has now taken")
+        }
     }
 
     /// Whether a shared child came to refer to its parent concurrently with the parent's change.

@@ -65,8 +65,9 @@ extension SharedDatabase {
 
     func mappings(for changes: Changes) throws(TablesError) -> [Int64: TableMapping] {
         var mappings: [Int64: TableMapping] = [:]
+        let all = Array(changes.tables.values)
         for id in changes.tables.keys.sorted() {
-            if let remote = changes.tables[id] { mappings[id] = try mapping(for: remote) }
+            if let remote = changes.tables[id] { mappings[id] = try mapping(for: remote, among: all) }
         }
         return mappings
     }

@@ -41,15 +41,25 @@ extension SharedDatabase {
         }
     }
 
-    func mapping(for remote: TableDescription) throws(TablesError) -> TableMapping {
+    /// - Parameter others: The descriptions that have arrived from the same sender together with this one.
+    func mapping(for remote: TableDescription, among others: [TableDescription] = []) throws(TablesError)
+        -> TableMapping
+    {
+        // After a swap of names, the table with the same name may be known as the counterpart of another.
+        let taken = tables.filter { table in
+            let names = table.description.names
+            guard !remote.namesakes.isEmpty, !names.sharesToken(with: remote.names) else { return false }
+            return others.contains { $0.presence == .present && $0.names.sharesToken(with: names) }
+        }
+        .map { $0.id }
         var candidates = tables.filter {
             $0.description.presence != .retired && $0.description.names.overlaps(remote.names)
-                && $0.description.hasSameKey(as: remote)
+                && $0.description.hasSameKey(as: remote) && !taken.contains($0.id)
         }
         func hasName(_ table: Table) -> Bool { table.description.names.folded == remote.names.folded }
         func isPresent(_ table: Table) -> Bool { table.description.presence == .present }
         let absent = candidates.filter { !isPresent($0) && $0.isShared }
-        if let known = counterpart(of: remote) {
+        if let known = counterpart(of: remote), !taken.contains(known.id) {
             candidates = [known] + candidates.filter { !isPresent($0) && !$0.isShared }
         } else if remote.namesakes.isEmpty {
             // Here a new table has taken the name of one that the sender has not renamed yet.

@@ -15,25 +15,39 @@ extension SharedDatabase {
     package func match(reusedNames bytes: Bytes) throws(TablesError) {
         var reader = WireReader(bytes)
         let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
-        try withTransaction { () throws(TablesError) in try matchReusedNames(in: changes) }
+        try withTransaction { () throws(TablesError) in
+            try matchReusedNames(in: changes.tables, among: Array(changes.tables.values))
+        }
     }
 
     /// Matches the descriptions with reused names in some batches, starting with the latest.
     func matchReusedNames(in batches: [Batch]) throws(TablesError) {
         guard batches.count > 1 else { return }
+        var described: [(author: NodeID, tables: [Int64: TableDescription])] = []
         for batch in batches.sorted(by: { $0.stamp > $1.stamp }) {
             guard !batch.isLegacy, batch.stamp > transaction.progress[batch.author] else { continue }
             var reader = try batch.body().changes
-            try matchReusedNames(in: try decoded { () throws(WireError) in try Changes(from: &reader) })
+            let tables = try decoded { () throws(WireError) in try Changes(from: &reader) }.tables
+                .filter { hasReusedNames($0.value) }
+            if !tables.isEmpty { described.append((batch.author, tables)) }
         }
+        var distinct: [NodeID: [TableDescription]] = [:]
+        for (author, tables) in described {
+            for table in tables.values where distinct[author]?.contains(table) != true {
+                distinct[author, default: []].append(table)
+            }
+        }
+        for (author, tables) in described { try matchReusedNames(in: tables, among: distinct[author] ?? []) }
     }
 
-    private func matchReusedNames(in changes: Changes) throws(TablesError) {
-        for id in changes.tables.keys.sorted() {
-            guard let remote = changes.tables[id], hasReusedNames(remote),
+    private func matchReusedNames(in described: [Int64: TableDescription], among others: [TableDescription])
+        throws(TablesError)
+    {
+        for id in described.keys.sorted() {
+            guard let remote = described[id], hasReusedNames(remote),
                 sharedTable(named: remote.names.current)?.description.columnsDigest == remote.columnsDigest
             else { continue }
-            _ = try mapping(for: remote)
+            _ = try mapping(for: remote, among: others)
         }
     }
 

@@ -113,7 +113,10 @@ extension SharedDatabase {
                 transaction.touchedTables.insert(row.integer(0))
                 try connection.run(Bookkeeping.saveRow, row.row)
             }
-            let settings = "SELECT name, value FROM mesh_state WHERE name LIKE 'rows %' OR name LIKE 'orphans %'"
+            let settings = """
+                SELECT name, value FROM mesh_state
+                WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %'
+                """
             for row in try journal.connection.all(settings) {
                 try connection.set(row[0].string ?? "", to: row[1])
             }

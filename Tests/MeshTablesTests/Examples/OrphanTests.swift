@@ -92,6 +92,42 @@ import Testing
         try computers.expect(Self.parents, "old|")
     }
 
+    @Test(arguments: [
+        ("UPDATE u SET name = 'c' WHERE id = 1; UPDATE u SET name = 'a' WHERE id = 2", true),
+        ("UPDATE u SET name = 'A' WHERE id = 1", false),
+    ])
+    func `A child is listed if another row takes the unique value to which it refers`(edit: String, isListed: Bool)
+        throws
+    {
+        let schema = """
+            CREATE TABLE u (id INTEGER PRIMARY KEY, name TEXT COLLATE NOCASE UNIQUE);
+            CREATE TABLE p (id TEXT PRIMARY KEY, u TEXT REFERENCES u (name) ON UPDATE CASCADE)
+            """
+        let computers = try Computers(schema, ["u", "p"])
+        try computers.run("a", "INSERT INTO u VALUES (1, 'a'), (2, 'b'); INSERT INTO p VALUES ('seen', 'a')")
+        try computers.sync()
+        try computers.run("a", edit)
+        try computers.run("b", "INSERT INTO p VALUES ('new', 'a')")
+        try computers.sync()
+        #expect(try computers["b"].conflicts.map { $0.key } == (isListed ? [["new"]] : []))
+    }
+
+    @Test(arguments: [("'rye', 'bread'", true), ("'milk', 'warm'", false)], [false, true])
+    func `A change is listed if an application has given the id of its row to another`(
+        insertion: (values: String, isListed: Bool), isDeferred: Bool
+    ) throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, name, kind, flag)", ["t"])
+        try computers["a"].defersBookkeeping = isDeferred
+        try computers.run("a", "INSERT INTO t (name, kind, flag) VALUES ('milk', 'drink', 0)")
+        try computers.sync()
+        try computers["a"].flushBookkeeping()
+        try computers.commit("a", "DELETE FROM t; INSERT INTO t VALUES (1, \(insertion.values), 0)")
+        #expect(try computers["a"].hasDeferredBookkeeping == isDeferred)
+        try computers.run("b", "UPDATE t SET flag = 1")
+        try computers.sync()
+        #expect(try computers["a"].conflicts.map { $0.key } == (insertion.isListed ? [[1]] : []))
+    }
+
     @Test func `Inserting the missing id on purpose gives an orphan a parent`() throws {
         let computers = try computers(Self.plain)
         try makeOrphan(computers)

@@ -3,7 +3,7 @@ import MeshCore
 import MeshTables
 import Testing
 
-/// Migrations that give a column the name of another, and that rebuild the table before Mesh sees the renames.
+/// Migrations that give a column or table the name of another, mostly in a rebuild that hides the renames from Mesh.
 @Suite struct ReusedNameTests {
     /// The columns of the table in their order.
     ///
@@ -98,6 +98,20 @@ import Testing
         try computers.sync()
         try computers.run("b", "UPDATE t SET x = 'edited';" + Self.rebuild(Self.migrated[0]))
         try computers.expect("SELECT old, x FROM t", "edited|new")
+    }
+
+    @Test(arguments: ["t", "u"])
+    func `Two tables swap their names, although one has never had a row`(filled: String) throws {
+        let schema = "CREATE TABLE t (id TEXT PRIMARY KEY, v); CREATE TABLE u (id TEXT PRIMARY KEY, v)"
+        let swap = "ALTER TABLE t RENAME TO w; ALTER TABLE u RENAME TO t; ALTER TABLE w RENAME TO u"
+        let (computers, other) = (try Computers(schema, ["t", "u"]), filled == "t" ? "u" : "t")
+        try computers.run("a", "INSERT INTO \(filled) VALUES ('k', 'old')")
+        try computers.sync()
+        try computers.commit("a", swap)
+        try computers.run("a", "INSERT INTO \(filled) VALUES ('k', 'new')")
+        try computers.sync()
+        try computers.run("b", "UPDATE \(filled) SET v = v || '!';" + swap)
+        try computers.expect("SELECT \(other).v, \(filled).v FROM t, u", "old!|new")
     }
 
     @Test func `The rules of a former command line are accepted after a swap`() throws {
