@@ -56,7 +56,7 @@ package struct SimulatedCryptography: Sendable {
     /// Returns the signature that a key's holder would make; a Byzantine node must pass only its own key.
     package static func signature(of bytes: Bytes, context: Bytes, by signer: PeerKey) -> Bytes {
         let tag = Self.tag(bytes, context, KeyedHash.Key(signer.id.word0, signer.id.word1))
-        var writer = WireWriter()
+        var writer = WireWriter(capacity: Cryptography.signatureByteCount)
         for _ in 0..<Cryptography.signatureByteCount / 8 { writer.fixed64(tag) }
         return Bytes(writer.take())
     }
@@ -110,7 +110,7 @@ package struct SimulatedCryptography: Sendable {
 
     private static func length(in bytes: Bytes, at start: Int) -> Int? {
         let room = bytes.count - start - headerByteCount - 8
-        guard room >= 0 else { return nil }
+        guard room >= 0, bytes[start] == UInt8(truncatingIfNeeded: magic) else { return nil }
         var reader = WireReader(bytes.part(start..<start + 9))
         guard (try? reader.fixed32()) == magic, let kind = try? reader.byte(), kind <= 1,
             let count = try? reader.fixed32(), count <= UInt32(room)

@@ -47,7 +47,7 @@ public func fuzz<Tested: Subject>(
                 let signature = FailureSignature(branch.report)
                 guard !failures.contains(signature) else { continue }
                 failures.append(signature)
-                recordBroken(branch.report, Tested.self, branch.scenario, sourceLocation)
+                recordBroken(branch.report, Tested.self, branch.scenario, pinned: pinned?.indices ?? [], sourceLocation)
                 guard failures.count < 5 else { return }
             }
         }

@@ -37,6 +37,9 @@ struct PinnedSettings: Sendable {
         self.custom = custom
     }
 
+    /// The indices of the settings, which shrinking keeps.
+    var indices: [Int] { settings.entries.map { $0.settingIndex } }
+
     /// Returns a generated scenario with these settings, and without its random ones if the two conflict.
     func applied(to scenario: Scenario, seed: UInt64) -> Scenario {
         var scenario = scenario

@@ -86,7 +86,7 @@ func recordExternalCalls<Tested: Subject>(_ subject: Tested.Type, atEnd: Bool, _
 
 /// Records a failure, attaching the shrunk scenario and its run.
 func recordBroken<Tested: Subject>(
-    _ report: Report, _ subject: Tested.Type, _ scenario: Scenario, _ location: SourceLocation
+    _ report: Report, _ subject: Tested.Type, _ scenario: Scenario, pinned: [Int] = [], _ location: SourceLocation
 ) {
     let seed = report.seed
     guard let violation = report.violation ?? report.otherViolations.first else {
@@ -94,7 +94,8 @@ func recordBroken<Tested: Subject>(
         return
     }
     var observer = UnlimitedShrinkObserver()
-    let smallest = Tested.shrink(scenario, seed: seed, budget: 500, observing: &observer)?.scenario ?? scenario
+    let shrunk = Tested.shrink(scenario, seed: seed, budget: 500, pinned: pinned, observing: &observer)
+    let smallest = shrunk?.scenario ?? scenario
     let seedOfSmallest = smallest == scenario ? seed : smallest.seeds[0]
     var run = BasicRun<Tested>(smallest, seed: seedOfSmallest, trace: .jsonLines)
     _ = run.advance()

@@ -28,6 +28,10 @@ public struct NodeTable: Hashable, Sendable {
         return low < ids.count && ids[low] == node ? low : -1
     }
 
+    /// The first `count` nodes.
+    @usableFromInline
+    func nodes(count: Int) -> [NodeID] { (0..<count).map { node(at: $0) } }
+
     /// The node at a zero-based index.
     @inlinable
     public func node(at index: Int) -> NodeID {

@@ -22,9 +22,16 @@ extension Simulation {
     }
 
     /// Whether a node has the fault injection point or the ``ByzantineBehavior`` of this name enabled.
+    @inlinable
     public func hasFault(_ name: StaticString, at node: NodeID) -> Bool {
-        let fault = CodeFault(Bytes(stringLiteral: name), host: position(node))
-        return codeFaults.contains(fault) || behaviors(of: fault.host).contains { $0.name == fault.name }
+        let host = position(node)
+        return !(codeFaults.isEmpty && byzantineNodes.isEmpty) && hasFault(name, ofHost: host)
+    }
+
+    @usableFromInline
+    func hasFault(_ name: StaticString, ofHost host: Int) -> Bool {
+        codeFaults.contains { $0.host == host && $0.name.equals(name) }
+            || behaviors(of: host).contains { $0.name.equals(name) }
     }
 
     /// Steps a machine whose code may query fault injection points and make assertions.
@@ -34,11 +41,12 @@ extension Simulation {
         _ input: consuming Input<Machine>, at host: Int, _ local: Instant, _ outbox: inout Outbox<Effect<Machine>>
     ) {
         var probe = Probe()
-        probe.time = now
+        swap(&probe, &self.probe)
+        probe.reset(at: now)
         for fault in codeFaults where fault.host == host { probe.faults.append(fault.name) }
         // A closure cannot consume what it captures.
         let input = copy input
         outbox.probe(&probe) { outbox in hosts[host].machine.step(input, at: local, into: &outbox) }
-        stepNotes = probe.notes
+        swap(&probe, &self.probe)
     }
 }

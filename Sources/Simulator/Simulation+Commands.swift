@@ -31,7 +31,7 @@ extension Simulation {
         }
         digestInput(DigestTag.command, host, 0, 0)
         command.digest(into: &runningDigest)
-        var outbox = Outbox<Effect<Machine>>()
+        var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         perform(.command(command), at: host, &outbox, &observer)
     }
 

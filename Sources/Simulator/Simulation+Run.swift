@@ -38,7 +38,7 @@ extension Simulation {
     @discardableResult
     public mutating func run<Watcher: Observer>(until end: Instant, observing observer: inout Watcher) -> Bool
     where Watcher.Machine == Machine {
-        var outbox = Outbox<Effect<Machine>>()
+        var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         while !observer.wantsStop, let entry = queue.popFirst(before: end.nanoseconds) {
             currentTime = Instant(nanoseconds: entry.time)
             handle(entry, &outbox, &observer)
@@ -62,7 +62,7 @@ extension Simulation {
     @discardableResult
     public mutating func runNext<Watcher: Observer>(observing observer: inout Watcher) -> Bool
     where Watcher.Machine == Machine {
-        var outbox = Outbox<Effect<Machine>>()
+        var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         let before = eventCount
         while eventCount == before {
             guard let entry = queue.popFirst(before: Int64.max) else { return false }

@@ -6,7 +6,7 @@ extension Simulation {
     /// The simulation itself takes a kilobyte, which is copied for each function to which an observer passes it. A view
     /// takes 56 bytes and is passed by borrowing.
     public struct View: Sendable {
-        @usableFromInline let hosts: [Host<Machine>]
+        @usableFromInline let hosts: HostTable<Machine>
         @usableFromInline let blocked: LinkMatrix
         public let nodeTable: NodeTable
         public let now: Instant
@@ -34,7 +34,7 @@ extension Simulation.View {
     @inlinable public var nodeCount: Int { hosts.count }
 
     /// The ids of the nodes, in ascending order.
-    public var nodes: [NodeID] { (0..<hosts.count).map { nodeTable.node(at: $0) } }
+    @inlinable public var nodes: [NodeID] { nodeTable.nodes(count: hosts.count) }
 
     /// Whether the simulation has a node of this id.
     @inlinable

@@ -33,7 +33,7 @@ extension Random.Purpose {
 /// - Complexity: An event costs O(log n) in the number of pending events. Memory is proportional to the pending events
 ///   and the links with a message in flight.
 public struct Simulation<Machine: StateMachine>: Sendable {
-    @usableFromInline var hosts: [Host<Machine>] = []
+    @usableFromInline var hosts: HostTable<Machine> = HostTable()
     @usableFromInline var queue = EventQueue<Machine.Message>()
     @usableFromInline var clogged: [EventQueue<Machine.Message>.Delivery] = []
     @usableFromInline var staleTimerCount = 0
@@ -64,7 +64,8 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     public var isProbing = false
     /// The enabled fault injection points.
     @usableFromInline var codeFaults: [CodeFault] = []
-    @usableFromInline var stepNotes: [Probe.Note] = []
+    /// The probe of the last step.
+    @usableFromInline var probe: Probe = Probe()
     /// The nodes that are or were Byzantine; see ``switchBehavior(_:of:isOn:signing:)``.
     @usableFromInline var byzantineNodes: [ByzantineNode<Machine>] = []
 
@@ -84,7 +85,7 @@ public struct Simulation<Machine: StateMachine>: Sendable {
 
     /// The fault injection points and assertions that the last step reached; see ``isProbing``.
     @inlinable
-    public var notes: [Probe.Note] { stepNotes }
+    public var notes: [Probe.Note] { probe.notes }
 
     /// The fingerprint of all events: every input with its time and node, and every effect.
     @inlinable
@@ -175,10 +176,12 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     }
 
     /// The number of nodes.
+    @inlinable
     public var nodeCount: Int { hosts.count }
 
     /// The ids of the nodes, in ascending order.
-    public var nodes: [NodeID] { (0..<hosts.count).map { nodeTable.node(at: $0) } }
+    @inlinable
+    public var nodes: [NodeID] { nodeTable.nodes(count: hosts.count) }
 
     public internal(set) var nodeTable = NodeTable()
 

@@ -82,6 +82,7 @@ struct SubjectTests {
             try fuzz(Lock.self, seeds: 1...3, settings: ["durable=off", "retry=4s"])
         } matching: {
             $0.description.contains("breaks exclusion") && $0.description.contains("durable off")
+                && $0.description.contains("retry 4s")
         }
     }
 

@@ -44,16 +44,19 @@ public struct Bytes: Sendable, Comparable, ExpressibleByStringLiteral, CustomStr
     }
 
     public init(stringLiteral value: StaticString) {
-        var bytes: [UInt8] = []
         if value.hasPointerRepresentation {
-            value.withUTF8Buffer { buffer in
-                bytes.reserveCapacity(buffer.count)
-                for index in 0..<buffer.count { bytes.append(unsafe buffer[index]) }
-            }
+            self.init(value.withUTF8Buffer { unsafe Array($0) })
         } else {
-            bytes = Array(String(value.unicodeScalar).utf8)
+            self.init(Array(String(value.unicodeScalar).utf8))
         }
-        self.init(bytes)
+    }
+
+    /// Compares with a literal without allocating.
+    package func equals(_ literal: StaticString) -> Bool {
+        guard literal.hasPointerRepresentation else { return self == Bytes(stringLiteral: literal) }
+        guard literal.utf8CodeUnitCount == count else { return false }
+        for index in 0..<count where unsafe literal.utf8Start[index] != self[index] { return false }
+        return true
     }
 
     /// The bytes as a separate array.

@@ -25,7 +25,7 @@ extension Array {
     @inlinable
     @inline(__always)
     func lowerBound(_ isBefore: (Element) -> Bool) -> Int {
-        indices.partitionPoint { isBefore(self[$0]) }
+        (0..<count).partitionPoint { isBefore(self[$0]) }
     }
 }
 
@@ -41,6 +41,7 @@ extension Array where Element: Comparable {
         return (index, index < count && !(element < self[index]))
     }
 
+    @inlinable
     package mutating func insertInOrder(_ element: Element) {
         let (index, isPresent) = position(of: element)
         if !isPresent { insert(element, at: index) }

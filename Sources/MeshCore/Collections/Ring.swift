@@ -57,7 +57,9 @@ public struct Ring<Element> {
         // The last element is moved out; the others must be copied because an array cannot have holes.
         if head == elements.count - 1 {
             let element = elements.removeLast()
-            if head > 0 { removeAll() }
+            // Usually one element is left, for which `removeAll` would call into the runtime.
+            while !elements.isEmpty { elements.removeLast() }
+            head = 0
             return element
         }
         let element = elements[head]

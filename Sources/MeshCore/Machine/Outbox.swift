@@ -29,6 +29,10 @@ public struct Outbox<Element>: ~Copyable {
         self.startIndex = 0
     }
 
+    /// The capacity of a short-lived outbox: up to a kilobyte, which allocators serve from their fastest cache.
+    @inlinable
+    package static var smallCapacity: Int { max(8, 1_024 / MemoryLayout<Element>.stride) }
+
     @inlinable
     deinit {
         unsafe (elements + startIndex).deinitialize(count: endIndex - startIndex)
@@ -169,8 +173,8 @@ extension Outbox {
             unsafe self.elements = memory.bindMemory(to: Element.self, capacity: capacity)
         } else {
             unsafe lent.memory?.deallocate()
-            self.capacity = 32
-            unsafe self.elements = UnsafeMutablePointer<Element>.allocate(capacity: 32)
+            self.capacity = Self.smallCapacity
+            unsafe self.elements = UnsafeMutablePointer<Element>.allocate(capacity: Self.smallCapacity)
         }
         unsafe self.scratch = Scratch(memory: nil, byteCount: 0)
         unsafe self.probe = nil

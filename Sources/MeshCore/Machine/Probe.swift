@@ -12,6 +12,19 @@ public struct Probe: Sendable {
 
     public init(faults: [Bytes] = []) { self.faults = faults }
 
+    /// Forgets the faults and notes of a step, and keeps their memory for the next one.
+    @inlinable
+    package mutating func reset(at time: Instant) {
+        self.time = time
+        if !faults.isEmpty { faults.removeAll(keepingCapacity: true) }
+        if !notes.isEmpty { removeNotes() }
+    }
+
+    @usableFromInline
+    mutating func removeNotes() {
+        while !notes.isEmpty { notes.removeLast() }
+    }
+
     /// A fault point or an assertion that a step reached.
     public struct Note: Equatable, Sendable {
         public var kind: Kind
@@ -82,7 +95,7 @@ extension Outbox {
 
     @usableFromInline
     mutating func evaluateFault(_ name: StaticString) -> Bool {
-        let isOn = unsafe probe?.pointee.faults.contains(Bytes(stringLiteral: name)) ?? false
+        let isOn = unsafe probe?.pointee.faults.contains { $0.equals(name) } ?? false
         note(.fault, name, isOn)
         return isOn
     }

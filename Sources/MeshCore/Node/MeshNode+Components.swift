@@ -33,17 +33,21 @@ extension MeshNode {
         outbox.takeBack(inner)
     }
 
+    /// An input other than a message.
+    enum LocalInput {
+        case timer(Timer)
+        case command(Command)
+        case persisted(Ticket)
+        case restarted
+    }
+
     /// Steps a component if the input concerns it.
     ///
     /// - Returns: Whether the input was consumed, so that no other component needs it.
     mutating func dispatch<Part: Component>(
-        _ input: Input<MeshNode>, to part: Part.Type, _ now: Instant,
-        _ outbox: inout Outbox<Effect<MeshNode>>
+        _ input: LocalInput, to part: Part.Type, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>
     ) -> Bool {
         switch input {
-        case .receive(let message, from: let peer):
-            guard let message = Part.unwrap(message) else { return false }
-            step(part, .receive(message, from: peer), now, &outbox)
         case .timer(let timer):
             guard let timer = Part.unwrap(timer) else { return false }
             step(part, .timer(timer), now, &outbox)

@@ -7,11 +7,11 @@ extension MeshNode {
         if case .readReady(let number, let index) = output { return answerRead(number, index, &outbox) }
         if case .readRefused(let number, let reason) = output { return rejectRead(number, reason, &outbox) }
         outbox.output(.raft(output))
-        guard store != nil else { return }
+        guard keepsStore else { return }
         switch output {
         case .apply(let entries):
             for entry in entries { apply(entry, &outbox) }
-            guard let raft, raft.settings.maxUnappliedBytes > 0, let last = entries.last else { return }
+            guard raft?.settings.maxUnappliedBytes ?? 0 > 0, let last = entries.last else { return }
             step(Raft.Node.self, .command(.applied(upTo: last.index)), now, &outbox)
         case .snapshotWanted(upTo: let index):
             guard let state = store?.snapshot else { return }

@@ -18,6 +18,8 @@ public struct MeshNode: StateMachine {
     /// The built-in replicated state machine, if enabled; see ``Configuration/keepsStore``.
     public internal(set) var store: KeyValueStore?
 
+    /// Whether there is a ``store``; comparing that with `nil` would copy it.
+    let keepsStore: Bool
     let near: Gossip.PeerList
     var writes = PendingWrites()
     var pendingReads = PendingReads()
@@ -30,6 +32,7 @@ public struct MeshNode: StateMachine {
     public init(_ configuration: Configuration, random: Random) {
         self.id = configuration.id
         self.near = Gossip.PeerList(configuration.near.sorted(), without: id)
+        self.keepsStore = configuration.raft != nil && configuration.keepsStore
         self.raft = Self.component(configuration, random)
         self.swim = Self.component(configuration, random)
         self.heartbeat = Self.component(configuration, random)
@@ -37,7 +40,7 @@ public struct MeshNode: StateMachine {
         self.broadcast = Self.component(configuration, random)
         self.hyparview = Self.component(configuration, random)
         self.plumtree = Self.component(configuration, random)
-        if raft != nil, configuration.keepsStore { store = KeyValueStore(sessionLimit: configuration.sessionLimit) }
+        if keepsStore { store = KeyValueStore(sessionLimit: configuration.sessionLimit) }
     }
 
     /// Uses another generator for all later decisions.
@@ -56,6 +59,10 @@ public struct MeshNode: StateMachine {
         Self.reseed(&plumtree, random)
     }
 
+    package var runsProtocolBesidesRaft: Bool {
+        swim != nil || heartbeat != nil || gossip != nil || broadcast != nil || hyparview != nil || plumtree != nil
+    }
+
     /// Restores every protocol from disk.
     public mutating func restore(_ stable: Stable) {
         raft?.restore(stable.raft)
@@ -66,20 +73,49 @@ public struct MeshNode: StateMachine {
     public mutating func step(
         _ input: consuming Input<MeshNode>, at now: Instant, into outbox: inout Outbox<Effect<MeshNode>>
     ) {
-        switch input {
-        // Reads go through the node, which tracks them for the store.
-        case .command(.raft(.read(let id))): return requestReadIndex(PendingReads.Read(id: id, key: nil), now, &outbox)
-        case .command(.read(let key, let id)): return read(key, id: id, now, &outbox)
-        case .receive, .timer, .command, .persisted, .restarted: break
+        switch consume input {
+        case .receive(let message, from: let peer): receive(message, from: peer, now, &outbox)
+        case .timer(let timer): dispatch(.timer(timer), now, &outbox)
+        case .command(let command): perform(command, now, &outbox)
+        case .persisted(let ticket):
+            dispatch(.persisted(ticket), now, &outbox)
+            writes.finish(upTo: ticket)
+        case .restarted: dispatch(.restarted, now, &outbox)
         }
+    }
+
+    /// Moves a message to its protocol; offering it to each in turn would copy it.
+    private mutating func receive(
+        _ message: consuming Message, from peer: NodeID, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>
+    ) {
+        switch consume message {
+        case .raft(let own): step(Raft.Node.self, .receive(own, from: peer), now, &outbox)
+        case .swim(let own): step(Swim.Node.self, .receive(own, from: peer), now, &outbox)
+        case .heartbeat(let own): step(Heartbeat.Node.self, .receive(own, from: peer), now, &outbox)
+        case .gossip(let own): step(Gossip.Node.self, .receive(own, from: peer), now, &outbox)
+        case .broadcast(let own): step(Broadcast.Node.self, .receive(own, from: peer), now, &outbox)
+        case .hyparview(let own): step(HyParView.Node.self, .receive(own, from: peer), now, &outbox)
+        case .plumtree(let own): step(Plumtree.Node.self, .receive(own, from: peer), now, &outbox)
+        }
+    }
+
+    private mutating func perform(_ command: Command, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>) {
+        // Reads go through the node, which tracks them for the store.
+        if case .raft(.read(let id)) = command {
+            return requestReadIndex(PendingReads.Read(id: id, key: nil), now, &outbox)
+        }
+        if case .read(let key, let id) = command { return read(key, id: id, now, &outbox) }
+        dispatch(.command(command), now, &outbox)
+    }
+
+    private mutating func dispatch(_ input: LocalInput, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>) {
         if dispatch(input, to: Raft.Node.self, now, &outbox) { return }
         if dispatch(input, to: Swim.Node.self, now, &outbox) { return }
         if dispatch(input, to: Heartbeat.Node.self, now, &outbox) { return }
         if dispatch(input, to: Gossip.Node.self, now, &outbox) { return }
         if dispatch(input, to: Broadcast.Node.self, now, &outbox) { return }
         if dispatch(input, to: HyParView.Node.self, now, &outbox) { return }
-        if dispatch(input, to: Plumtree.Node.self, now, &outbox) { return }
-        if case .persisted(let ticket) = input { writes.finish(upTo: ticket) }
+        _ = dispatch(input, to: Plumtree.Node.self, now, &outbox)
     }
 
     /// Visits every component, in the order of the numbers of their kinds of messages.
@@ -105,6 +141,22 @@ extension ComponentValue {
         if visit(as: Broadcast.Node.self, operation, on: &context) { return }
         if visit(as: HyParView.Node.self, operation, on: &context) { return }
         _ = visit(as: Plumtree.Node.self, operation, on: &context)
+    }
+}
+
+extension MeshNode.Message {
+    /// Applies an operation to the associated value, without the copy that unwrapping it would make.
+    @inline(__always)
+    func visit<Operation: ComponentOperation>(_ operation: Operation.Type, on context: inout Operation.Context) {
+        switch self {
+        case .raft(let own): Operation.perform(withMessage: own, of: Raft.Node.self, on: &context)
+        case .swim(let own): Operation.perform(withMessage: own, of: Swim.Node.self, on: &context)
+        case .heartbeat(let own): Operation.perform(withMessage: own, of: Heartbeat.Node.self, on: &context)
+        case .gossip(let own): Operation.perform(withMessage: own, of: Gossip.Node.self, on: &context)
+        case .broadcast(let own): Operation.perform(withMessage: own, of: Broadcast.Node.self, on: &context)
+        case .hyparview(let own): Operation.perform(withMessage: own, of: HyParView.Node.self, on: &context)
+        case .plumtree(let own): Operation.perform(withMessage: own, of: Plumtree.Node.self, on: &context)
+        }
     }
 }
 

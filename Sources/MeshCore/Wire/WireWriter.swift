@@ -11,7 +11,7 @@ public struct WireWriter: Sendable {
     public init() {}
 
     /// Creates a writer with room for this many bytes.
-    init(capacity: Int) { bytes.reserveCapacity(capacity) }
+    package init(capacity: Int) { bytes.reserveCapacity(capacity) }
 
     /// Creates a writer that appends to these bytes, reusing their storage; ``take()`` returns them.
     public init(appendingTo bytes: consuming [UInt8]) {
@@ -37,7 +37,10 @@ public struct WireWriter: Sendable {
     /// Writes one byte.
     public mutating func byte(_ value: UInt8) {
         count += 1
-        if !isCounting { bytes.append(value) }
+        guard !isCounting else { return }
+        // Avoid the first few reallocations of a growing array.
+        if bytes.capacity == 0 { bytes.reserveCapacity(56) }
+        bytes.append(value)
     }
 
     /// Writes a number in 1 to 10 bytes, seven bits a byte, the lowest first.

@@ -40,7 +40,8 @@ extension RunObservers {
         _ input: Input<Tested.Machine>, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willStep(input, at: node, in: simulation)
-        willStep(input, at: node, simulation.view)
+        checkers.willStep(input, at: node, simulation.view)
+        if recorder.isRecording { recorder.willStep(input, at: node, simulation.view) }
     }
 
     @inlinable
@@ -50,7 +51,7 @@ extension RunObservers {
         in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.didStep(effects, at: node, in: simulation)
-        if simulation.isProbing { note(simulation.notes, at: node, simulation.view) }
+        if !simulation.notes.isEmpty, simulation.isProbing { note(simulation.notes, at: node, simulation.view) }
         didStep(effects, at: node, simulation.view)
         if simulation.isProbing, recorder.isRecording { recordLog(simulation.notes, at: node, simulation.view) }
     }
@@ -61,7 +62,14 @@ extension RunObservers {
         _ effect: Effect<Tested.Machine>, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willRelease(effect, at: node, in: simulation)
-        willRelease(effect, at: node, simulation.view)
+        let context = simulation.eventContext(at: node)
+        if recorder.isRecording { record(effect, context, simulation.view) }
+        checkers.willRelease(effect, context, simulation.view, &recorder)
+        switch effect {
+        case .output(let output): didOutput(output, context)
+        case .send, .setTimer, .cancelTimer, .persist: break
+        }
+        checkForViolations()
     }
 
     @inlinable
@@ -115,12 +123,6 @@ extension RunObservers {
 
 extension RunObservers {
     @inlinable
-    mutating func willStep(_ input: Input<Tested.Machine>, at node: NodeID, _ simulation: borrowing View) {
-        checkers.willStep(input, at: node, simulation)
-        if recorder.isRecording { recorder.willStep(input, at: node, simulation) }
-    }
-
-    @inlinable
     mutating func didStep(
         _ effects: borrowing Outbox<Effect<Tested.Machine>>, at node: NodeID, _ simulation: borrowing View
     ) {
@@ -133,17 +135,11 @@ extension RunObservers {
     }
 
     @inlinable
-    mutating func willRelease(_ effect: Effect<Tested.Machine>, at node: NodeID, _ simulation: borrowing View) {
-        let context = EventContext(event: simulation.eventCount, time: simulation.now, node: node)
-        if recorder.isRecording { record(effect, context, simulation) }
-        checkers.willRelease(effect, context, simulation, &recorder)
-        if case .output(let output) = effect {
-            propertyChecker.didOutput(output, context)
-            activity.formUnion(.output)
-            let answer: (request: UInt64, result: KeyValueStore.Result?)? = Tested.answer(in: output)
-            if let answer { enqueue(answer, context) }
-        }
-        checkForViolations()
+    mutating func didOutput(_ output: Tested.Machine.Output, _ context: EventContext) {
+        propertyChecker.didOutput(output, context)
+        activity.formUnion(.output)
+        let answer: (request: UInt64, result: KeyValueStore.Result?)? = Tested.answer(in: output)
+        if let answer { enqueue(answer, context) }
     }
 
     @usableFromInline
@@ -179,7 +175,6 @@ extension RunObservers {
     /// Records the assertions and fault points that a step evaluated.
     @usableFromInline
     mutating func note(_ notes: [Probe.Note], at node: NodeID, _ simulation: borrowing View) {
-        guard !notes.isEmpty else { return }
         let context = EventContext(event: simulation.eventCount, time: simulation.now, node: node)
         recorder.assertions.note(notes, context)
     }
@@ -200,7 +195,7 @@ extension RunObservers {
         notices.append(.answered(answer, context))
         activity.note(answer.result)
         // The run must add the response to the diagram before the next event.
-        if recorder.diagram != nil { recorder.eventLimit = 0 }
+        if recorder.hasDiagram { recorder.eventLimit = 0 }
     }
 
     /// Records the signature of the current state after a relevant event.

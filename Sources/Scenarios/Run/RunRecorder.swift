@@ -18,9 +18,12 @@ public struct RunRecorder: Sendable {
     private var steppingNode: NodeID?
     /// Whether such a state or step has occurred.
     @usableFromInline var hasNewState = false
-    @usableFromInline var trace: TraceLog?
+    @usableFromInline var trace: TraceLog? { didSet { hasTrace = trace != nil } }
     var tracedFaults = FaultChangeTracker()
-    @usableFromInline var diagram: DiagramRecorder?
+    @usableFromInline var diagram: DiagramRecorder? { didSet { hasDiagram = diagram != nil } }
+    /// Whether there is a trace, and a diagram; comparing those with `nil` would copy them at every event.
+    @usableFromInline var hasTrace: Bool = false
+    @usableFromInline var hasDiagram: Bool = false
 
     /// The events that the run has not processed yet.
     @usableFromInline var pendingEvents: [ScenarioEvent] = []
@@ -54,7 +57,7 @@ public struct RunRecorder: Sendable {
     var leaderLostAt: Instant?
 
     /// Whether a trace or a diagram is being recorded, or a step is awaited.
-    @inlinable var isRecording: Bool { trace != nil || diagram != nil || awaitsStep }
+    @inlinable var isRecording: Bool { @inline(__always) get { hasTrace || hasDiagram || awaitsStep } }
 
     @inlinable var wantsStop: Bool {
         eventCount >= eventLimit || !pendingEvents.isEmpty || (isWaiting && isDirty) || isViolated || hasNewState

@@ -128,7 +128,7 @@ extension CustomDialect {
         }
         run.observers.activity.insert(.operation)
         run.contactedNodes.own.insertInOrder(node)
-        run.simulation.command(command, at: node, observing: &run.observers)
+        _ = Tested.submit(command, to: node, in: &run.simulation, observing: &run.observers)
     }
 
     public static func isTrue(_ condition: Scenario.Condition, since: Instant, in run: BasicRun<Tested>) -> Bool {
@@ -213,20 +213,24 @@ extension CustomDialect {
     /// maximum or not.
     public func signature(_ simulation: borrowing View) -> UInt64 {
         var greatest: [Int64] = []
-        for node in simulation.nodes {
-            for (index, fact) in Tested.facts(of: simulation[node]).enumerated() {
+        let nodes = simulation.nodes
+        var factsByNode: [[Fact]] = []
+        factsByNode.reserveCapacity(nodes.count)
+        for node in nodes { factsByNode.append(Tested.facts(of: simulation[node])) }
+        for facts in factsByNode {
+            for (index, fact) in facts.enumerated() {
                 while greatest.count <= index { greatest.append(.min) }
                 if case .number(let number) = fact.value { greatest[index] = max(greatest[index], number) }
             }
         }
         var details: UInt64 = 0
         var coarseClass: UInt64 = 0
-        for node in simulation.nodes {
+        for (node, facts) in zip(nodes, factsByNode) {
             var digest = Digest()
             digest.mix(UInt64(Self.number(of: simulation.status(of: node))))
             digest.mix(Tested.leads(simulation[node]) != nil)
             coarseClass |= 1 << (digest.value & 63)
-            for (index, fact) in Tested.facts(of: simulation[node]).enumerated() {
+            for (index, fact) in facts.enumerated() {
                 switch fact.value {
                 case .number(let number): digest.mix(number == greatest[index])
                 case .word(let word): digest.mix(word)

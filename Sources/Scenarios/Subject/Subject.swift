@@ -1,5 +1,5 @@
 public import MeshCore
-public import ScenarioLanguage
+import ScenarioLanguage
 public import Simulator
 
 /// A protocol under test: `run craq` in a scenario runs the state machines of the subject named `craq`.
@@ -101,6 +101,12 @@ public protocol Subject: Sendable {
         _ simulation: inout Simulation<Machine>, until end: Instant, observing observers: inout RunObservers<Self>
     ) -> Bool
 
+    /// Gives a node a command; use the default, which is specialised like that of ``simulate(_:until:observing:)``.
+    static func submit(
+        _ command: Machine.Command, to node: NodeID, in simulation: inout Simulation<Machine>,
+        observing observers: inout RunObservers<Self>
+    ) -> Bool
+
     // MARK: Released names
 
     /// The released name of ``PropertyChecker``, and its default.
@@ -147,6 +153,12 @@ extension Subject {
     public static func simulate(
         _ simulation: inout Simulation<Machine>, until end: Instant, observing observers: inout RunObservers<Self>
     ) -> Bool { simulation.run(until: end, observing: &observers) }
+
+    @inlinable
+    public static func submit(
+        _ command: Machine.Command, to node: NodeID, in simulation: inout Simulation<Machine>,
+        observing observers: inout RunObservers<Self>
+    ) -> Bool { simulation.command(command, at: node, observing: &observers) }
 }
 
 extension Subject where Machine.Command == KeyValueStore.Request {
@@ -211,46 +223,6 @@ public struct NodePlan<Settings: Sendable>: Sendable {
 
 extension Random.Purpose {
     fileprivate static var nonce: Random.Purpose { Random.Purpose(0x2006) }
-}
-
-/// A named value of a node's state that scenarios can refer to.
-public struct Fact: Equatable, Sendable {
-    public var name: Bytes
-    public var value: Scenario.FactValue
-
-    /// Creates a numeric fact.
-    public init(_ name: StaticString, _ number: Int64) {
-        self.name = Bytes(stringLiteral: name)
-        self.value = .number(number)
-    }
-
-    /// Creates a numeric fact from any integer, clamped to 64 bits.
-    public init<Number: BinaryInteger>(_ name: StaticString, _ number: Number) {
-        self.init(name, Int64(clamping: number))
-    }
-
-    /// Creates a fact whose value is a word, such as `head`.
-    public init(_ name: StaticString, _ word: Bytes) {
-        self.name = Bytes(stringLiteral: name)
-        self.value = .word(word)
-    }
-
-    /// Creates a fact whose value is a word, such as `head`.
-    public init(_ name: StaticString, _ word: String) { self.init(name, Bytes(word)) }
-
-    /// Creates a fact from a case of an enumeration such as `enum Role: String { case head, tail }`.
-    public init<Word: RawRepresentable>(_ name: StaticString, _ word: Word) where Word.RawValue == String {
-        self.init(name, Bytes(word.rawValue))
-    }
-
-    /// Creates a fact whose value is `yes` or `no`.
-    public init(_ name: StaticString, _ isTrue: Bool) { self.init(name, isTrue ? "yes" as Bytes : "no") }
-
-    /// Returns whether a word in a scenario names this fact, as `epoch` or as `state.epoch`.
-    func isCalled(_ word: Bytes) -> Bool {
-        guard word.count > name.count else { return word == name }
-        return word.storage == Scenario.CustomProtocol.factPrefix.storage + name.slice
-    }
 }
 
 /// A client operation of a custom protocol.

@@ -20,7 +20,11 @@ extension Simulation {
     }
 
     /// Whether a node has a Byzantine behaviour.
-    public func isByzantine(_ node: NodeID) -> Bool { !behaviors(of: position(node)).isEmpty }
+    @inlinable
+    public func isByzantine(_ node: NodeID) -> Bool {
+        let host = position(node)
+        return !byzantineNodes.isEmpty && !behaviors(of: host).isEmpty
+    }
 
     /// Whether a node has or has had a Byzantine behaviour; its state may be wrong long after the behaviour has ended.
     public func wasEverByzantine(_ node: NodeID) -> Bool { byzantineIndex(position(node)) != nil }
@@ -28,6 +32,7 @@ extension Simulation {
     /// The nodes that have or have had a Byzantine behaviour.
     package var everByzantineNodes: [NodeID] { byzantineNodes.map { id($0.host) } }
 
+    @usableFromInline
     func behaviors(of host: Int) -> [ByzantineBehavior] {
         byzantineIndex(host).map { byzantineNodes[$0].behaviors } ?? []
     }
@@ -37,7 +42,9 @@ extension Simulation {
         byzantineIndex(position(node)).map { byzantineNodes[$0].messageCounts[Int(behavior.rawValue)] } ?? 0
     }
 
-    func byzantineIndex(_ host: Int) -> Int? { byzantineNodes.firstIndex { $0.host == host } }
+    func byzantineIndex(_ host: Int) -> Int? {
+        byzantineNodes.isEmpty ? nil : byzantineNodes.firstIndex { $0.host == host }
+    }
 
     /// Puts a message on the network of a simulation that has Byzantine nodes.
     @usableFromInline

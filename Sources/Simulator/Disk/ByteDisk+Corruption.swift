@@ -5,7 +5,7 @@ extension ByteDisk {
     /// The number of written, durable bytes in all files that have a name.
     var durableByteCount: Int64 {
         var count: Int64 = 0
-        for inode in names.values { count += Int64(inodes[inode].bytes.count) }
+        for inode in names.values { count += Int64(inodes[inode].content.count) }
         return count
     }
 
@@ -15,7 +15,7 @@ extension ByteDisk {
     func location(ofDurableByte number: Int64) -> (file: Storage.File, offset: Int64)? {
         var rest = number
         for index in 0..<names.count {
-            let size = Int64(inodes[names.values[index]].bytes.count)
+            let size = Int64(inodes[names.values[index]].content.count)
             if rest < size { return (names.keys[index], rest) }
             rest -= size
         }
@@ -34,7 +34,7 @@ extension ByteDisk {
         byteCount -= inodes[inode].size - size
         inodes[inode].size = size
         inodes[inode].durableSize = size
-        if Int64(inodes[inode].bytes.count) > size { inodes[inode].bytes.removeSubrange(Int(size)...) }
+        if Int64(inodes[inode].content.count) > size { inodes[inode].content.bytes.removeSubrange(Int(size)...) }
     }
 
     /// Overwrites durable bytes.
@@ -44,8 +44,8 @@ extension ByteDisk {
     mutating func overwriteDurable(_ bytes: [UInt8], in file: Storage.File, at offset: Int64) -> Bool {
         guard let inode = names[file] else { return false }
         let end = offset + Int64(bytes.count)
-        let stored = inodes[inode].bytes.count
-        if end <= Int64(stored), inodes[inode].bytes[Int(offset)..<Int(end)] == bytes[...] { return false }
+        let stored = inodes[inode].content.count
+        if end <= Int64(stored), inodes[inode].content.bytes[Int(offset)..<Int(end)] == bytes[...] { return false }
         inodes[inode].persist(bytes, at: offset)
         if inodes[inode].durableSize < end { inodes[inode].durableSize = end }
         if inodes[inode].size < end {

@@ -27,7 +27,7 @@ public struct ByteDisk: Sendable {
 
     struct Inode: Sendable {
         /// The durable bytes; the rest of the file, up to its size, is zeros.
-        var bytes: [UInt8] = []
+        var content: FileContent = FileContent()
         /// The durable size, and the size that the running process sees.
         var durableSize: Int64 = 0
         var size: Int64 = 0
@@ -37,13 +37,10 @@ public struct ByteDisk: Sendable {
         /// Makes bytes durable.
         mutating func persist(_ new: [UInt8], at offset: Int64) {
             let start = Int(offset)
-            if start == bytes.count {
-                bytes.append(contentsOf: new)
-                return
-            }
+            if start == content.count { return content.append(new) }
             let end = start + new.count
-            if bytes.count < end { bytes.append(contentsOf: repeatElement(0, count: end - bytes.count)) }
-            bytes.replaceSubrange(start..<end, with: new)
+            if content.count < end { content.bytes.append(contentsOf: repeatElement(0, count: end - content.count)) }
+            content.bytes.replaceSubrange(start..<end, with: new)
         }
 
         mutating func sync() {
@@ -96,7 +93,7 @@ extension ByteDisk {
             // An earlier attempt may have removed the file already.
             if let inode = names[file] {
                 if recyclesSegments, case .segment = file {
-                    removedContent = inodes[inode].bytes
+                    removedContent = inodes[inode].content.bytes
                     isRemovalDurable = false
                 }
                 change(.remove(file))
@@ -115,8 +112,8 @@ extension ByteDisk {
         if inode == inodes.count { inodes.append(Inode()) }
         inodes[inode].size = room
         if isRemovalDurable, !removedContent.isEmpty, case .newSegment = file {
-            inodes[inode].bytes = Array(removedContent.prefix(Int(room)))
-            inodes[inode].durableSize = Int64(inodes[inode].bytes.count)
+            inodes[inode].content.bytes = Array(removedContent.prefix(Int(room)))
+            inodes[inode].durableSize = Int64(inodes[inode].content.count)
             removedContent = []
         }
         byteCount += room
@@ -185,7 +182,10 @@ public enum SectorOutcome: Hashable, Sendable {
 extension ByteDisk {
     /// Makes all pending writes durable, as the operating system does after a process exits.
     public mutating func flush() {
-        for inode in inodes.indices { inodes[inode].sync() }
+        for inode in inodes.indices {
+            inodes[inode].sync()
+            inodes[inode].content.expand()
+        }
         durableNames = names
         nameChanges.removeAll()
         releaseInodes()
@@ -234,6 +234,7 @@ extension ByteDisk {
                 }
             }
             inodes[inode].size = inodes[inode].durableSize
+            inodes[inode].content.expand()
         }
         for index in nameChanges.indices where keepsName(index) { Self.apply(nameChanges[index], to: &durableNames) }
         nameChanges.removeAll()
@@ -260,8 +261,8 @@ extension ByteDisk {
     /// - Returns: Whether the byte exists.
     @discardableResult
     public mutating func flipBit(_ bit: Int, ofByteAt offset: Int64, in file: Storage.File) -> Bool {
-        guard let inode = names[file], offset >= 0, offset < Int64(inodes[inode].bytes.count) else { return false }
-        inodes[inode].bytes[Int(offset)] ^= 1 << UInt8(truncatingIfNeeded: bit & 7)
+        guard let inode = names[file], offset >= 0, offset < Int64(inodes[inode].content.count) else { return false }
+        inodes[inode].content.bytes[Int(offset)] ^= 1 << UInt8(truncatingIfNeeded: bit & 7)
         return true
     }
 }
@@ -284,11 +285,12 @@ extension ByteDisk: StorageDirectory {
         guard offset < size else { return [] }
         let length = min(Int64(count), size - offset)
         let start = Int(offset)
-        let stored = max(0, min(inodes[inode].bytes.count - start, Int(length)))
-        if stored == Int(length) { return Array(inodes[inode].bytes[start..<start + stored]) }
+        let content = inodes[inode].content.bytes
+        let stored = max(0, min(content.count - start, Int(length)))
+        if stored == Int(length) { return Array(content[start..<start + stored]) }
         // Most of a log is preallocated space, so create its zeros in one allocation.
         var bytes = [UInt8](repeating: 0, count: Int(length))
-        if stored > 0 { bytes.replaceSubrange(0..<stored, with: inodes[inode].bytes[start..<start + stored]) }
+        if stored > 0 { bytes.replaceSubrange(0..<stored, with: content[start..<start + stored]) }
         return bytes
     }
 }

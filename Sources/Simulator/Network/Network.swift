@@ -375,6 +375,7 @@ extension Network {
 
     /// The conditions of one link for one message kind, or those common to all kinds (as for a byte stream) if `kind`
     /// is `nil`.
+    @inline(__always)
     public func conditions(from: Int, to: Int, kind: MessageKind? = nil) -> LinkConditions {
         var conditions = base
         if regionCount > 0, let latency = regionLatencies[regions[from] * regionCount + regions[to]] {

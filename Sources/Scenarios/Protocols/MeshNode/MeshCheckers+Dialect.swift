@@ -9,6 +9,8 @@ extension MeshCheckers: SubjectDialect {
         let retention = (settings.gossip ?? Gossip.Settings()).tombstoneRetention
         self.init(nodeCount: simulation.nodeCount, retention: retention)
         for id in simulation.nodes where group.isEmpty { group = simulation[id].raft?.configuration ?? group }
+        runsRaft = simulation.nodes.contains { simulation[$0].raft != nil }
+        runsOtherProtocols = simulation.nodes.contains { simulation[$0].runsProtocolBesidesRaft }
         runsSwim = scenario.cluster.protocols.swim
         broadcast.hopLimit = (settings.broadcast ?? Broadcast.Settings()).timeToLive
     }

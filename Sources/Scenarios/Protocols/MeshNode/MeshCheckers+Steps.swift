@@ -2,17 +2,25 @@ public import MeshCore
 public import Simulator
 
 extension MeshCheckers {
+    /// Always inlined, so that the run loop builds only the part of the view that is read.
+    @inline(__always)
     public mutating func willStep(_ input: Input<MeshNode>, at node: NodeID, _ simulation: borrowing View) {
         if etcdTrace != nil { willStepRaft(input, at: node, simulation) }
         isStarting = false
         switch input {
-        case .receive(.raft(.appendReply), from: let peer), .receive(.raft(.snapshotReply), from: let peer):
-            acknowledgingPeer = peer
+        case .receive(let message, from: let peer): willReceive(message, from: peer, at: node, simulation.now)
         case .restarted: isStarting = true
-        case .receive(.broadcast(let message), from: _): broadcast.arrives(message, at: simulation.now)
-        case .receive(.plumtree(.payload(let id, _, _, _)), from: _): broadcast.countCopy(id, at: simulation.now)
-        case .receive(.heartbeat, from: let peer): revivals.receivesHeartbeat(node, from: peer, at: simulation.now)
-        case .receive, .timer, .command, .persisted: break
+        case .timer, .command, .persisted: break
+        }
+    }
+
+    private mutating func willReceive(_ message: MeshNode.Message, from peer: NodeID, at node: NodeID, _ now: Instant) {
+        switch message {
+        case .raft(.appendReply), .raft(.snapshotReply): acknowledgingPeer = peer
+        case .broadcast(let message): broadcast.arrives(message, at: now)
+        case .plumtree(.payload(let id, _, _, _)): broadcast.countCopy(id, at: now)
+        case .heartbeat: revivals.receivesHeartbeat(node, from: peer, at: now)
+        case .raft, .plumtree, .swim, .gossip, .hyparview: break
         }
     }
 
@@ -25,9 +33,16 @@ extension MeshCheckers {
     ) {
         let index = simulation.nodeTable.index(of: context.node)
         if etcdTrace != nil { didStepRaft(effects, at: context.node, simulation) }
-        if let node = simulation[context.node].raft?.checkerView {
+        if runsRaft, let node = simulation[context.node].raft?.checkerView {
             observe(node, effects, context, index, simulation, &recorder)
         }
+        if runsOtherProtocols { observeOtherProtocols(effects, context, index, simulation, &recorder) }
+    }
+
+    private mutating func observeOtherProtocols(
+        _ effects: borrowing Outbox<Effect<MeshNode>>, _ context: EventContext, _ index: Int,
+        _ simulation: borrowing View, _ recorder: inout RunRecorder
+    ) {
         if let hash = simulation[context.node].gossip?.stateHash, hash != views[index].gossipHash {
             stateHashes.remove(views[index].gossipHash)
             stateHashes.add(hash)
@@ -56,21 +71,24 @@ extension MeshCheckers {
     }
 
     /// Checks an effect that leaves a node.
+    @inline(__always)
     public mutating func willRelease(
         _ effect: Effect<MeshNode>, _ context: EventContext, _ simulation: borrowing View, _ recorder: inout RunRecorder
     ) {
         switch effect {
-        case .send(.raft(let message), to: let peer):
-            raft.released(
-                message, to: peer, RaftChecker.DiskView(simulation.stable(of: context.node).raft), context)
+        case .send(let message, to: let peer):
+            guard case .raft(let message) = message else { return }
+            raft.released(message, to: peer, RaftChecker.DiskView(simulation.stable(of: context.node).raft), context)
             etcdTrace?.willRelease(message, from: context.node, to: peer, at: context.time)
-        case .output(.applied(let index, let request, let result, let isRepeat)):
-            raft.clientAcknowledged(index)
-            exactlyOnce?.applied(request, at: index, result, isRepeat: isRepeat, context)
-        case .output(.gossip(.stored(let key, let version))):
-            recorder.metrics.writes += 1
-            gossip.reported(key, version, simulation.stable(of: context.node).gossip, context)
-        case .send, .output, .setTimer, .cancelTimer, .persist: break
+        case .output(let output):
+            if case .applied(let index, let request, let result, let isRepeat) = output {
+                raft.clientAcknowledged(index)
+                exactlyOnce?.applied(request, at: index, result, isRepeat: isRepeat, context)
+            } else if case .gossip(.stored(let key, let version)) = output {
+                recorder.metrics.writes += 1
+                gossip.reported(key, version, simulation.stable(of: context.node).gossip, context)
+            }
+        case .setTimer, .cancelTimer, .persist: break
         }
     }
 }

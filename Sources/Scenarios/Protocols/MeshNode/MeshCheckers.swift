@@ -18,6 +18,9 @@ public struct MeshCheckers: Sendable {
     var hasClockJumped: Bool = false
     var runsSwim: Bool = false
     /// Checks broadcasts and direct messages.
+    /// Whether the nodes run Raft, and any protocol besides; the checkers of the rest skip every step.
+    var runsRaft: Bool = true
+    var runsOtherProtocols: Bool = true
     var broadcast: BroadcastChecker
     /// Present only if the scenario requires exactly-once execution.
     var exactlyOnce: ExactlyOnceChecker?
@@ -61,6 +64,8 @@ public struct MeshCheckers: Sendable {
 
     /// Gives every checker the mapping between node ids and indices.
     mutating func distribute(_ roll: NodeTable) {
+        // Recorded nodes bring their own configurations.
+        (runsRaft, runsOtherProtocols) = (true, true)
         raft.nodeTable = roll
         gossip.nodeTable = roll
         membership.nodeTable = roll

@@ -13,8 +13,15 @@ extension Scenario {
     /// - Throws: An error in the generated text; tests ensure that there is none.
     /// - Complexity: O(length of the text).
     public static func fuzzed(seed: UInt64, profile: FuzzProfile) throws(ParseFailure) -> Scenario {
+        try fuzzed(seed: seed, profile: profile, usesTemplates: true)
+    }
+
+    /// Generates a scenario; without templates, which are written for known bugs, it estimates what unknown ones meet.
+    package static func fuzzed(
+        seed: UInt64, profile: FuzzProfile, usesTemplates: Bool
+    ) throws(ParseFailure) -> Scenario {
         let chooser = SeededChooser(seed: seed)
-        let isTemplate = chooser.chance(25, "is a situation")
+        let isTemplate = usesTemplates && chooser.chance(25, "is a situation")
         var scenario: Scenario
         if isTemplate {
             scenario = try ScenarioTemplate.chosen(profile, chooser).scenario(

@@ -8,13 +8,17 @@ extension MeshCheckers {
         _ nodeIndex: Int,
         _ simulation: borrowing View, _ recorder: inout RunRecorder
     ) {
+        var hasOutput = false
         effects.forEach { effect in
             switch effect {
-            case .persist(.raft(let record), _):
+            case .persist(let record, _):
+                guard case .raft(let record) = record else { return }
                 raft.checkRemoval(by: record, in: node.term, context) { Self.isDurable($0, $1, $2, simulation) }
                 raft.wrote(record, node, context)
-            case .send(.raft(let message), to: let peer): raft.sent(message, to: peer, node, context)
-            case .persist, .send, .output, .setTimer, .cancelTimer: break
+            case .send(let message, to: let peer):
+                if case .raft(let message) = message { raft.sent(message, to: peer, node, context) }
+            case .output: hasOutput = true
+            case .setTimer, .cancelTimer: break
             }
         }
         raft.checkOrder(node, context)
@@ -36,11 +40,16 @@ extension MeshCheckers {
             raft.stepped(node, context) { Self.isDurable($0, $1, $2, simulation) }
             recorder.proposals.youngestCommit = raft.youngestCommit
         }
+        guard hasOutput else { return }
         effects.forEach { effect in
-            guard case .output(.raft(let output)) = effect else { return }
-            raft.emitted(output, node, context) { Self.isDurable($0, $1, $2, simulation) }
-            recorder.proposals.youngestCommit = raft.youngestCommit
-            handle(output, node, context, nodeIndex, &recorder)
+            switch effect {
+            case .output(let output):
+                guard case .raft(let output) = output else { return }
+                raft.emitted(output, node, context) { Self.isDurable($0, $1, $2, simulation) }
+                recorder.proposals.youngestCommit = raft.youngestCommit
+                handle(output, node, context, nodeIndex, &recorder)
+            case .send, .persist, .setTimer, .cancelTimer: break
+            }
         }
     }
 

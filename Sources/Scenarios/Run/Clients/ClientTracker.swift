@@ -128,10 +128,11 @@ struct ClientTracker: Sendable {
 
     /// Returns whether a client has no pending request, abandoning one that has timed out.
     mutating func isIdle(_ client: Int, at now: Instant) -> Bool {
-        guard let operation = clients[client].pending else { return true }
-        guard now - operation.startTime >= Self.requestTimeout else { return false }
+        guard let startTime = clients[client].pending?.startTime else { return true }
+        guard now - startTime >= Self.requestTimeout, let operation = clients[client].pending.take() else {
+            return false
+        }
         clients[client].tally.abandon(operation, at: now)
-        clients[client].pending = nil
         return true
     }
 

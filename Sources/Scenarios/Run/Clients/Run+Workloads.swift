@@ -5,10 +5,10 @@ struct WorkloadState: Sendable {
     var workload: Scenario.Workload
     var firstClient: Int
     var clientCount: Int
-    var keyCount: Int
-    /// The scaled cumulative sums of 1/k for a Zipf distribution; empty for a uniform one.
-    var zipf: [UInt64]
+    var keys: WorkloadKeys
     var interval: Interval
+    /// Whether it consists of reads that bypass the log.
+    var onlyReadsLocally: Bool
     var all: OperationCounts = OperationCounts()
     /// The operations that were due while no fault was active, and the cluster had had time to start or to recover.
     var steady: OperationCounts = OperationCounts()
@@ -23,15 +23,12 @@ struct WorkloadState: Sendable {
     var awaitsAnswers: Bool { workload.kind == .kv || workload.kind == .propose }
 
     /// Whether some of its operations go through the log.
-    var proposes: Bool {
-        guard workload.kind == .kv, workload.reads ?? .log != .log, !workload.mix.isEmpty else { return awaitsAnswers }
-        return workload.mix.contains { $0.operation != .get }
-    }
+    var proposes: Bool { awaitsAnswers && !onlyReadsLocally }
 
     /// Returns whether the clients may choose a key.
     func uses(_ key: Bytes) -> Bool {
         guard let number = Int(String(decoding: key.storage.dropFirst(), as: UTF8.self)) else { return false }
-        return (0..<keyCount).contains(number) && key == Bytes("k\(number)")
+        return (0..<keys.count).contains(number) && key == Bytes("k\(number)")
     }
 }
 
@@ -49,19 +46,13 @@ extension BasicRun {
             }
             let clients = Int(clamping: workload.clients?.value ?? 1)
             let keys = Int(clamping: workload.keys?.count.value ?? 10)
-            var zipf: [UInt64] = []
-            if workload.keys?.choice == .zipf {
-                var sum: UInt64 = 0
-                for key in 1...max(keys, 1) {
-                    sum += 1_000_000_000 / UInt64(UInt(bitPattern: key))
-                    zipf.append(sum)
-                }
-            }
             workloads.append(
                 WorkloadState(
                     workload: workload, firstClient: self.clients.add(clients), clientCount: clients,
-                    keyCount: max(keys, 1), zipf: zipf, interval: max(workload.effectiveRate.interval, .nanoseconds(1)))
-            )
+                    keys: WorkloadKeys(count: max(keys, 1), isZipf: workload.keys?.choice == .zipf),
+                    interval: max(workload.effectiveRate.interval, .nanoseconds(1)),
+                    onlyReadsLocally: workload.kind == .kv && workload.reads ?? .log != .log && !workload.mix.isEmpty
+                        && workload.mix.allSatisfy { $0.operation == .get }))
             agenda.add(.arrival(workloads.count - 1), at: .zero + (workload.from?.value ?? .zero))
         }
     }
@@ -104,6 +95,7 @@ extension BasicRun {
 
     /// Whether clients can expect responses: the cluster has had time to start, and no client can still be waiting for
     /// a request that a fault has lost.
+    @inline(__always)
     private var isSteady: Bool {
         wasClear && simulation.now - lastDisturbance >= (faultCount == 0 ? .seconds(1) : ClientTracker.requestTimeout)
     }
@@ -119,41 +111,37 @@ extension BasicRun {
     }
 
     /// Returns the random bits for one choice about the current operation of a workload.
+    @inline(__always)
     func bits(_ index: Int, _ label: UInt64) -> UInt64 {
         random.bits(.client, UInt64(UInt(bitPattern: index)), workloads[index].operationCount, label)
     }
 
     /// Chooses a running node for a client to contact.
+    ///
+    /// This and the other choices about an operation are always inlined, because a call would copy the whole run.
+    @inline(__always)
     private func node(for index: Int, _ bits: UInt64) -> NodeID? {
+        if let target = workloads[index].workload.target { return node(of: target, for: index, bits) }
+        return simulation.runningNode(chosenBy: bits)
+    }
+
+    private func node(of target: Scenario.Target, for index: Int, _ bits: UInt64) -> NodeID? {
         var scope = TargetScope(statement: -3 - index)
-        let nodes = resolve(workloads[index].workload.target ?? .all, &scope).filter {
-            simulation.status(of: $0) == .running
-        }
+        let nodes = resolve(target, &scope).filter { simulation.status(of: $0) == .running }
         return nodes.isEmpty ? nil : nodes[Random.index(below: nodes.count, from: bits)]
     }
 
-    func key(_ index: Int) -> Bytes {
-        let state = workloads[index]
-        let bits = bits(index, 2)
-        guard let total = state.zipf.last else { return Bytes("k\(Random.index(below: state.keyCount, from: bits))") }
-        let point = Random.number(below: total, from: bits)
-        var low = 0
-        var high = state.zipf.count - 1
-        while low < high {
-            let middle = (low + high) >> 1
-            if state.zipf[middle] <= point { low = middle + 1 } else { high = middle }
-        }
-        return Bytes("k\(low)")
-    }
+    @inline(__always)
+    func key(_ index: Int) -> Bytes { workloads[index].keys.key(chosenBy: bits(index, 2)) }
 
     /// A value that is unique in the run, padded to the stated size.
+    @inline(__always)
     func value(_ index: Int) -> Bytes {
-        var value = Bytes("v\(index).\(workloads[index].operationCount)")
         let size = Int(clamping: workloads[index].workload.valueSize?.value.bytes ?? 0)
-        while value.count < size { value.storage.append(46) }
-        return value
+        return Bytes(valueOfWorkload: index, operation: workloads[index].operationCount, paddedTo: size)
     }
 
+    @inline(__always)
     func operation(_ index: Int) -> Scenario.Operation {
         let mix = workloads[index].workload.mix
         guard !mix.isEmpty else {
@@ -164,18 +152,7 @@ extension BasicRun {
             }
             return Random.isHit(.percent(50), from: bits(index, 3)) ? .put : .get
         }
-        return mix[weightedChoice(of: mix.count, index) { mix[$0].share }].operation
-    }
-
-    /// Chooses one of several operations by weight; the last one takes the remainder.
-    private func weightedChoice(of count: Int, _ index: Int, _ share: (Int) -> Ratio) -> Int {
-        var point = Int64(Random.number(below: 1_000_000, from: bits(index, 3)))
-        var choice = 0
-        while choice < count - 1, point >= share(choice).millionths {
-            point -= share(choice).millionths
-            choice += 1
-        }
-        return choice
+        return mix[Random.weightedIndex(below: mix.count, from: bits(index, 3)) { mix[$0].share }].operation
     }
 
     private mutating func operate(_ index: Int, _ client: Int, _ node: NodeID) {
@@ -194,21 +171,17 @@ extension BasicRun {
 
     /// Sends an operation of a client to a node; in a workload with sessions, the session is opened first.
     private mutating func ask(_ wanted: KeyValueStore.Operation, _ index: Int, _ client: Int, _ node: NodeID) {
-        let workload = workloads[index].workload
-        let hasSession = workload.sessions == true && wanted.isWrite
+        let (path, retry) = (workloads[index].workload.reads ?? .log, workloads[index].workload.retry?.value)
+        let hasSession = workloads[index].workload.sessions == true && wanted.isWrite
         let operation = hasSession && clients.lacksSession(client) ? .openSession : wanted
         let stamp = hasSession ? clients.nextStamp(of: client) : nil
         let number = ClientTracker.request(client: client, operation: workloads[index].operationCount)
         let request = KeyValueStore.Request(id: number, operation, in: stamp)
         let context = EventContext(event: simulation.eventCount + 1, time: simulation.now, node: node)
-        clients.didRequest(
-            request, workload.reads ?? .log, retries: workload.retry != nil, faultCount: faultCount, isSteady: isSteady,
-            context)
+        clients.didRequest(request, path, retries: retry != nil, faultCount: faultCount, isSteady: isSteady, context)
         observers.checkers.asked(number, context)
         submit(client, node)
-        if let retry = workload.retry {
-            agenda.add(.retry(index, client: client, request: number), at: simulation.now + retry.value)
-        }
+        if let retry { agenda.add(.retry(index, client: client, request: number), at: simulation.now + retry) }
     }
 
     /// Retries a request if its client is still waiting.
@@ -235,7 +208,7 @@ extension BasicRun {
         if operation.request.operation.isWrite || operation.path == .log {
             recorder.proposals.lastMade = simulation.now
         }
-        simulation.command(command, at: node, observing: &observers)
+        _ = Tested.submit(command, to: node, in: &simulation, observing: &observers)
     }
 
     /// Delivers responses to clients, and releases the clients of crashed nodes.
@@ -254,7 +227,7 @@ extension BasicRun {
     private mutating func deliver(_ answer: ClientTracker.Answer, _ context: EventContext) {
         clients.record(answer, context, faultCount: faultCount, isOversized: recorder.refusal == .tooLarge)
         guard let ending = clients.accept(answer, context) else { return }
-        observers.recorder.diagram?.add(answer, to: ending.client, at: context.time)
+        if recorder.hasDiagram { observers.recorder.diagram?.add(answer, to: ending.client, at: context.time) }
         guard let asked = ending.asked, let result = answer.result else { return }
         observers.checkers.acknowledged(answer.request, result, context)
         recorder.metrics.committed += 1
@@ -270,7 +243,7 @@ extension BasicRun {
             let choice = Random.index(below: Tested.defaultOperations.count, from: bits(index, 3))
             name = Bytes(stringLiteral: Tested.defaultOperations[choice])
         } else {
-            name = mix[weightedChoice(of: mix.count, index) { mix[$0].share }].operation
+            name = mix[Random.weightedIndex(below: mix.count, from: bits(index, 3)) { mix[$0].share }].operation
         }
         return CustomOperation(
             name: name, key: key(index), value: value(index), client: client,

@@ -54,7 +54,7 @@ struct AssertionTracker: Sendable {
 
     private mutating func count(_ note: Probe.Note) {
         let isFault = note.kind == .fault
-        if let index = marks.firstIndex(where: { $0.isFault == isFault && $0.name == note.key }) {
+        if let index = marks.firstIndex(where: { $0.isFault == isFault && $0.name.equals(note.name) }) {
             if note.isTrue { marks[index].count += 1 }
         } else {
             marks.append(CodeMark(name: note.key, isFault: isFault, count: note.isTrue ? 1 : 0))
@@ -64,5 +64,5 @@ struct AssertionTracker: Sendable {
 
 extension Probe.Note {
     /// Whether the note is a line of the node's log, which has a text but no name.
-    var isLogLine: Bool { !reason.isEmpty && key.isEmpty }
+    var isLogLine: Bool { !reason.isEmpty && Bytes().equals(name) }
 }

@@ -200,7 +200,7 @@ extension BasicRun {
         }
         rolesBeforeEvent.leader = recorder.leader
         rolesBeforeEvent.previousLeader = recorder.previousLeader
-        observers.noteState(simulation.view)
+        if observers.recorder.states.isDue { observers.noteState(simulation.view) }
         if recorder.isDirty {
             recorder.isDirty = false
             evaluateConditions()

@@ -99,6 +99,8 @@ public struct RaftChecker: Sendable {
 
     public var nodeTable = NodeTable()
 
+    /// Always inlined: a call would copy the checker.
+    @inline(__always)
     func nodeIndex(_ node: NodeID) -> Int { nodeTable.index(of: node) }
 
     /// Converts an earlier event to evidence, if the event is known.

@@ -114,12 +114,8 @@ enum Build {
         }
         var digest = Digest()
         digest.mix(data.count)
-        unsafe data.withUnsafeBytes { bytes in
-            var offset = 0
-            while offset + 8 <= bytes.count {
-                digest.mix(unsafe bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
-                offset += 8
-            }
+        for start in stride(from: 0, to: data.count, by: 1 << 16) {
+            digest.mix(Bytes([UInt8](data[start..<min(start + 1 << 16, data.count)])))
         }
         return digest.description
     }()

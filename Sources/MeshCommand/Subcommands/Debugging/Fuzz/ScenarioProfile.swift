@@ -7,6 +7,10 @@ import Scenarios
 import Synchronization
 import VaultSimulation
 
+#if MUTANTS
+import Foundation
+#endif
+
 /// A family of generated scenarios, from which a campaign without files gets one scenario per seed.
 struct ScenarioProfile: Sendable {
     let name: String
@@ -32,10 +36,17 @@ struct ScenarioProfile: Sendable {
             + profiles.map { profile in
                 ScenarioProfile(name: profile.name) { seed in
                     if profile == .all, let chosen = standaloneProfile(for: seed) { return try chosen.generate(seed) }
-                    return try Scenario.fuzzed(seed: seed, profile: profile)
+                    return try Scenario.fuzzed(seed: seed, profile: profile, usesTemplates: usesTemplates)
                 }
             } + [channels] + overlayFamily + [bft]
     }
+
+    #if MUTANTS
+    /// scripts/blind-hunt turns the templates off.
+    private static let usesTemplates: Bool = ProcessInfo.processInfo.environment["MESH_NO_TEMPLATES"] == nil
+    #else
+    private static let usesTemplates: Bool = true
+    #endif
 
     private static let channels: ScenarioProfile = ScenarioProfile(name: "journal") {
         try SimulatedChannelNode.generateScenario(seed: $0)

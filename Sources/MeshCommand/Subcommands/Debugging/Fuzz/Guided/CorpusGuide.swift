@@ -16,7 +16,7 @@ struct CorpusGuide: FuzzGuide {
 
     func mutation(seed: UInt64, shouldStop: () -> Bool) throws -> FuzzPlan.Job? {
         let chooser = SeededChooser(seed: seed)
-        guard chooser.chance(75, "is a mutation"), let parent = corpus.parent(chooser.number(below: .max, "parent"))
+        guard chooser.chance(50, "is a mutation"), let parent = corpus.parent(chooser.number(below: .max, "parent"))
         else { return nil }
         var file = ""
         func save(_ scenario: Scenario) throws {
