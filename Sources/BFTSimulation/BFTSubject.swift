@@ -74,8 +74,12 @@ package enum BFTSubject: Subject {
 
     /// The term is the view, plus a million for each epoch.
     package static func leads(_ machine: borrowing Machine) -> UInt64? {
-        let node = machine.copies[0].node
-        return node.configuration.leader(of: node.view) == node.ownIndex ? node.epoch * 1_000_000 + node.view : nil
+        // This runs after every step, so it reads single fields instead of copying the node.
+        let view = machine.copies[0].node.view
+        guard machine.copies[0].node.configuration.leader(of: view) == machine.copies[0].node.ownIndex else {
+            return nil
+        }
+        return machine.copies[0].node.epoch * 1_000_000 + view
     }
 
     package static func facts(of machine: borrowing Machine) -> [Fact] {

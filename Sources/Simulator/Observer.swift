@@ -41,6 +41,16 @@ public protocol Observer<Machine>: Sendable {
     /// The twin of a Byzantine node has written these effects, of which only messages and timers are performed.
     mutating func twinDidStep(
         _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>)
+
+    /// Calls ``willRelease(_:at:in:)`` for a send; use the default.
+    ///
+    /// It lets the observers of a scenario read a message without the copy that an effect around it needs.
+    mutating func forwardRelease(
+        of message: Machine.Message, to peer: NodeID, at node: NodeID, in simulation: borrowing Simulation<Machine>)
+
+    /// Calls ``willRelease(_:at:in:)`` for an output; use the default.
+    mutating func forwardRelease(
+        of output: Machine.Output, at node: NodeID, in simulation: borrowing Simulation<Machine>)
 }
 
 /// An event that concerns a whole node.
@@ -106,6 +116,16 @@ extension Observer {
     public mutating func twinDidStep(
         _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
     ) {}
+    @inlinable
+    @inline(__always)
+    public mutating func forwardRelease(
+        of message: Machine.Message, to peer: NodeID, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) { willRelease(.send(message, to: peer), at: node, in: simulation) }
+    @inlinable
+    @inline(__always)
+    public mutating func forwardRelease(
+        of output: Machine.Output, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) { willRelease(.output(output), at: node, in: simulation) }
 }
 
 /// An observer that watches nothing.

@@ -13,6 +13,13 @@ struct CodeFault: Equatable, Sendable {
     }
 }
 
+extension [CodeFault] {
+    @usableFromInline
+    func contains(_ name: StaticString, onHost host: Int) -> Bool {
+        contains { $0.host == host && $0.name.equals(name) }
+    }
+}
+
 extension Simulation {
     /// Enables or disables a fault injection point in a machine's code; see `Outbox.fault(_:)`.
     public mutating func switchFault(_ name: Bytes, of node: NodeID, isOn: Bool) {
@@ -25,13 +32,13 @@ extension Simulation {
     @inlinable
     public func hasFault(_ name: StaticString, at node: NodeID) -> Bool {
         let host = position(node)
-        return !(codeFaults.isEmpty && byzantineNodes.isEmpty) && hasFault(name, ofHost: host)
+        if codeFaults.contains(name, onHost: host) { return true }
+        return !byzantineNodes.isEmpty && hasBehavior(name, onHost: host)
     }
 
     @usableFromInline
-    func hasFault(_ name: StaticString, ofHost host: Int) -> Bool {
-        codeFaults.contains { $0.host == host && $0.name.equals(name) }
-            || behaviors(of: host).contains { $0.name.equals(name) }
+    func hasBehavior(_ name: StaticString, onHost host: Int) -> Bool {
+        behaviors(of: host).contains { $0.name.equals(name) }
     }
 
     /// Steps a machine whose code may query fault injection points and make assertions.

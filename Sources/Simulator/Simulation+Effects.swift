@@ -13,7 +13,7 @@ extension Simulation {
             runningDigest.mix(fingerprint.value &+ DigestTag.send)
             runningDigest.mix(peer)
             if hosts[host].log.isIdle && hosts[host].deferredEffects.isEmpty {
-                release(.send(consume message, to: peer), fingerprint.value, at: host, &observer)
+                release(consume message, to: peer, fingerprint.value, at: host, &observer)
             } else {
                 deferEffect(.send(consume message, to: peer), fingerprint.value, at: host)
             }
@@ -21,7 +21,7 @@ extension Simulation {
             runningDigest.mix(DigestTag.output)
             output.digest(into: &runningDigest)
             if hosts[host].log.isIdle && hosts[host].deferredEffects.isEmpty {
-                release(.output(output), 0, at: host, &observer)
+                observer.forwardRelease(of: output, at: id(host), in: self)
             } else {
                 deferEffect(.output(output), 0, at: host)
             }
@@ -51,22 +51,28 @@ extension Simulation {
         hosts[host].deferredEffects.append(effect, .init(fingerprint: fingerprint, barrier: barrier))
     }
 
-    /// Releases a send or an output from the node.
+    /// Releases a deferred send or output from the node.
     @inlinable
     mutating func release<Watcher: Observer>(
         _ effect: consuming Effect<Machine>, _ fingerprint: UInt64, at host: Int, _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        observer.willRelease(effect, at: id(host), in: self)
         switch consume effect {
-        case .send(let message, to: let peer):
-            if byzantineNodes.isEmpty {
-                transmit(consume message, fingerprint, from: host, to: peer, &observer)
-            } else {
-                transmitWithByzantineFaults(consume message, fingerprint, from: host, to: peer, &observer)
-            }
-        // Moving the output out destroys it as its own type; destroying a whole effect would call into the runtime.
-        case .output(let output): _ = consume output
+        case .send(let message, to: let peer): release(consume message, to: peer, fingerprint, at: host, &observer)
+        case .output(let output): observer.forwardRelease(of: output, at: id(host), in: self)
         case .setTimer, .cancelTimer, .persist: break
+        }
+    }
+
+    @inlinable
+    mutating func release<Watcher: Observer>(
+        _ message: consuming Machine.Message, to peer: NodeID, _ fingerprint: UInt64, at host: Int,
+        _ observer: inout Watcher
+    ) where Watcher.Machine == Machine {
+        observer.forwardRelease(of: message, to: peer, at: id(host), in: self)
+        if byzantineNodes.isEmpty {
+            transmit(consume message, fingerprint, from: host, to: peer, &observer)
+        } else {
+            transmitWithByzantineFaults(consume message, fingerprint, from: host, to: peer, &observer)
         }
     }
 

@@ -101,6 +101,7 @@ public struct Simulation<Machine: StateMachine>: Sendable {
 
     /// The context of the current event at a node, for a checker's evidence.
     @inlinable
+    @inline(__always)
     public func eventContext(at node: NodeID) -> EventContext {
         EventContext(event: stepCount, time: currentTime, node: node)
     }
@@ -190,6 +191,7 @@ public struct Simulation<Machine: StateMachine>: Sendable {
 
     /// Whether the simulation has a node of this id.
     @inlinable
+    @inline(__always)
     public func hasNode(_ id: NodeID) -> Bool {
         guard nodeTable.ids.isEmpty else { return nodeTable.index(of: id) >= 0 }
         return id.rawValue >= 1 && id.rawValue <= UInt64(UInt(bitPattern: hosts.count))
@@ -205,10 +207,12 @@ public struct Simulation<Machine: StateMachine>: Sendable {
 
     /// Whether a node is absent, running, paused or crashed.
     @inlinable
+    @inline(__always)
     public func status(of id: NodeID) -> HostStatus { hosts[position(id)].status }
 
     /// The durable state of a node.
     @inlinable
+    @inline(__always)
     public func stable(of id: NodeID) -> Machine.Stable { hosts[position(id)].log.stable }
 
     /// A copy of a node's disk, byte for byte; changing it does not affect the simulation.
@@ -219,6 +223,7 @@ public struct Simulation<Machine: StateMachine>: Sendable {
 
     /// The zero-based index of a node.
     @inlinable
+    @inline(__always)
     func position(_ id: NodeID) -> Int {
         invariant(hasNode(id), "a simulation only knows its own nodes")
         return nodeTable.index(of: id)

@@ -145,3 +145,16 @@ extension Bytes: Hashable {
         for byte in slice { hasher.combine(byte) }
     }
 }
+
+extension StaticString {
+    /// Compares the bytes of two literals without allocating.
+    package func equals(_ other: StaticString) -> Bool {
+        guard hasPointerRepresentation, other.hasPointerRepresentation else {
+            return Bytes(stringLiteral: self).equals(other)
+        }
+        guard utf8CodeUnitCount == other.utf8CodeUnitCount else { return false }
+        if unsafe utf8Start == other.utf8Start { return true }
+        for index in 0..<utf8CodeUnitCount where unsafe utf8Start[index] != other.utf8Start[index] { return false }
+        return true
+    }
+}

@@ -90,11 +90,24 @@ public struct Outbox<Element>: ~Copyable {
 
     /// Calls `body` with every element, in order, without removing any.
     ///
-    /// A closure that switches over its element copies nothing; `copy` in one that takes it as `borrowing` does.
+    /// Each element is copied for the call.
     @inlinable
     public borrowing func forEach(_ body: (Element) -> Void) {
         for index in startIndex..<endIndex {
             unsafe body(elements[index])
+        }
+    }
+
+    /// Like ``forEach(_:)`` without the copies: each element is moved out for the call, and back afterwards.
+    ///
+    /// `body` must not read this outbox. It copies nothing if it switches over one level of cases only.
+    @inlinable
+    @inline(__always)
+    package borrowing func forEachInPlace(_ body: (Element) -> Void) {
+        for index in startIndex..<endIndex {
+            let element = unsafe (elements + index).move()
+            body(element)
+            unsafe (elements + index).initialize(to: element)
         }
     }
 

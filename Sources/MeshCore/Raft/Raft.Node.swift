@@ -206,27 +206,40 @@ extension Raft.Node: StateMachine {
     ) {
         self.now = now
         if isQuiescent || quiesceRound > 0 { wakeIfNeeded(for: input, &outbox) }
-        switch input {
+        // One level of cases moves the payloads; nested patterns would copy the input.
+        switch consume input {
         case .receive(let message, let from): receive(message, from: from, &outbox)
-        case .timer(.election): handleElectionTimer(&outbox)
-        case .timer(.heartbeat): handleHeartbeatTimer(&outbox)
-        case .timer(.lease(let slot)): handleLeaseTimer(slot, &outbox)
-        case .command(.propose(let command, let id)): handlePropose(command, id: id, &outbox)
-        case .command(.proposeAll(let commands, let firstID)): handleProposeAll(commands, firstID: firstID, &outbox)
-        case .command(.applied(let index)): handleApplied(upTo: index, &outbox)
-        case .command(.reportUnreachable(let peer)): handleUnreachable(peer, &outbox)
-        case .command(.compact(let index, let state)): handleCompact(upTo: index, state: state, &outbox)
-        case .command(.campaign): handleCampaign(&outbox)
-        case .command(.transfer(let target)): handleTransfer(to: target, &outbox)
-        case .command(.read(let id)): handleRead(id: id, &outbox)
-        case .command(.changeConfiguration(let changes, let id, let transition)):
-            handleChange(.change(changes, transition), id: id, &outbox)
-        case .command(.leaveJoint(let id)): handleChange(.leaveJoint, id: id, &outbox)
-        case .command(.peerDown(let node)): handlePeerDown(node, &outbox)
-        case .command(.peerUp(let node)): handlePeerUp(node, &outbox)
-        case .command(.acceptLoss): handleAcceptLoss(&outbox)
+        case .timer(let timer): handle(timer, &outbox)
+        case .command(let command): handle(command, &outbox)
         case .persisted(let ticket): handlePersisted(ticket, &outbox)
         case .restarted: handleRestarted(&outbox)
+        }
+    }
+
+    private mutating func handle(_ timer: Raft.Timer, _ outbox: inout Effects) {
+        switch timer {
+        case .election: handleElectionTimer(&outbox)
+        case .heartbeat: handleHeartbeatTimer(&outbox)
+        case .lease(let slot): handleLeaseTimer(slot, &outbox)
+        }
+    }
+
+    private mutating func handle(_ command: Raft.Command, _ outbox: inout Effects) {
+        switch command {
+        case .propose(let command, let id): handlePropose(command, id: id, &outbox)
+        case .proposeAll(let commands, let firstID): handleProposeAll(commands, firstID: firstID, &outbox)
+        case .applied(let index): handleApplied(upTo: index, &outbox)
+        case .reportUnreachable(let peer): handleUnreachable(peer, &outbox)
+        case .compact(let index, let state): handleCompact(upTo: index, state: state, &outbox)
+        case .campaign: handleCampaign(&outbox)
+        case .transfer(let target): handleTransfer(to: target, &outbox)
+        case .read(let id): handleRead(id: id, &outbox)
+        case .changeConfiguration(let changes, let id, let transition):
+            handleChange(.change(changes, transition), id: id, &outbox)
+        case .leaveJoint(let id): handleChange(.leaveJoint, id: id, &outbox)
+        case .peerDown(let node): handlePeerDown(node, &outbox)
+        case .peerUp(let node): handlePeerUp(node, &outbox)
+        case .acceptLoss: handleAcceptLoss(&outbox)
         }
     }
 

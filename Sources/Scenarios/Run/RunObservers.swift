@@ -61,14 +61,35 @@ extension RunObservers {
     public mutating func willRelease(
         _ effect: Effect<Tested.Machine>, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
-        propertyChecker.willRelease(effect, at: node, in: simulation)
-        let context = simulation.eventContext(at: node)
-        if recorder.isRecording { record(effect, context, simulation.view) }
-        checkers.willRelease(effect, context, simulation.view, &recorder)
         switch effect {
-        case .output(let output): didOutput(output, context)
-        case .send, .setTimer, .cancelTimer, .persist: break
+        case .send(let message, to: let peer): forwardRelease(of: message, to: peer, at: node, in: simulation)
+        case .output(let output): forwardRelease(of: output, at: node, in: simulation)
+        case .setTimer, .cancelTimer, .persist: break
         }
+    }
+
+    @inlinable
+    @inline(__always)
+    public mutating func forwardRelease(
+        of message: Tested.Machine.Message, to peer: NodeID, at node: NodeID,
+        in simulation: borrowing Simulation<Tested.Machine>
+    ) {
+        propertyChecker.willRelease(.send(message, to: peer), at: node, in: simulation)
+        if recorder.isRecording { recordSend(message, from: node, to: peer, simulation.view) }
+        checkers.willSend(message, to: peer, simulation.eventContext(at: node), in: simulation, &recorder)
+        checkForViolations()
+    }
+
+    @inlinable
+    @inline(__always)
+    public mutating func forwardRelease(
+        of output: Tested.Machine.Output, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
+    ) {
+        propertyChecker.willRelease(.output(output), at: node, in: simulation)
+        if recorder.isRecording { recordOutput(at: node) }
+        let context = simulation.eventContext(at: node)
+        checkers.willOutput(output, context, in: simulation, &recorder)
+        didOutput(output, context)
         checkForViolations()
     }
 
@@ -162,15 +183,16 @@ extension RunObservers {
         recorder.diagram?.add(facts, of: context.node)
     }
 
-    /// Records a message or an output that leaves its node.
     @usableFromInline
-    mutating func record(_ effect: Effect<Tested.Machine>, _ context: EventContext, _ simulation: borrowing View) {
-        guard case .send(let message, to: let peer) = effect else {
-            return recorder.noteStep(.output, at: context.node)
-        }
-        recorder.noteStep(.send, at: context.node, peer: peer)
-        recorder.diagram?.recordSend(message, from: context.node, to: peer, simulation)
+    mutating func recordSend(
+        _ message: Tested.Machine.Message, from node: NodeID, to peer: NodeID, _ simulation: borrowing View
+    ) {
+        recorder.noteStep(.send, at: node, peer: peer)
+        recorder.diagram?.recordSend(message, from: node, to: peer, simulation)
     }
+
+    @usableFromInline
+    mutating func recordOutput(at node: NodeID) { recorder.noteStep(.output, at: node) }
 
     /// Records the assertions and fault points that a step evaluated.
     @usableFromInline

@@ -44,13 +44,7 @@ public struct Fact: Equatable, Sendable {
 
     public static func == (left: Fact, right: Fact) -> Bool {
         guard left.value == right.value else { return false }
-        let (one, other) = (left.literalName, right.literalName)
-        if left.assignedName == nil, right.assignedName == nil, one.hasPointerRepresentation,
-            other.hasPointerRepresentation, one.utf8CodeUnitCount == other.utf8CodeUnitCount,
-            unsafe one.utf8Start == other.utf8Start
-        {
-            return true
-        }
+        if left.assignedName == nil, right.assignedName == nil { return left.literalName.equals(right.literalName) }
         return left.name == right.name
     }
 

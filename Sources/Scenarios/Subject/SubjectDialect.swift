@@ -41,6 +41,14 @@ public protocol SubjectDialect<Tested>: Sendable {
     mutating func willRelease(
         _ effect: Effect<Tested.Machine>, _ context: EventContext, _ simulation: borrowing View,
         _ recorder: inout RunRecorder)
+    /// Like ``willRelease(_:_:_:_:)`` for a send, which it calls by default; it needs no view and no effect.
+    mutating func willSend(
+        _ message: Tested.Machine.Message, to peer: NodeID, _ context: EventContext,
+        in simulation: borrowing Simulation<Tested.Machine>, _ recorder: inout RunRecorder)
+    /// Like ``willRelease(_:_:_:_:)`` for an output, which it calls by default.
+    mutating func willOutput(
+        _ output: Tested.Machine.Output, _ context: EventContext, in simulation: borrowing Simulation<Tested.Machine>,
+        _ recorder: inout RunRecorder)
     /// A node started, crashed, paused or resumed.
     mutating func didChange(
         _ change: HostChange, at node: NodeID, _ simulation: borrowing View, _ recorder: inout RunRecorder)
@@ -135,13 +143,25 @@ public protocol SubjectDialect<Tested>: Sendable {
 extension SubjectDialect {
     public static var renewsRandom: Bool { true }
     public static func samples(of metric: Bytes, in run: BasicRun<Tested>) -> Samples? { nil }
+    @inlinable
     public mutating func willStep(
         _ input: Input<Tested.Machine>, at node: NodeID, _ simulation: borrowing View
     ) {}
+    @inlinable
     public mutating func willRelease(
         _ effect: Effect<Tested.Machine>, _ context: EventContext, _ simulation: borrowing View,
         _ recorder: inout RunRecorder
     ) {}
+    @inlinable
+    public mutating func willSend(
+        _ message: Tested.Machine.Message, to peer: NodeID, _ context: EventContext,
+        in simulation: borrowing Simulation<Tested.Machine>, _ recorder: inout RunRecorder
+    ) { willRelease(.send(message, to: peer), context, simulation.view, &recorder) }
+    @inlinable
+    public mutating func willOutput(
+        _ output: Tested.Machine.Output, _ context: EventContext, in simulation: borrowing Simulation<Tested.Machine>,
+        _ recorder: inout RunRecorder
+    ) { willRelease(.output(output), context, simulation.view, &recorder) }
     public mutating func asked(_ request: UInt64, _ context: EventContext) {}
     public mutating func acknowledged(_ request: UInt64, _ result: KeyValueStore.Result, _ context: EventContext) {}
     public mutating func clockWasSet(of node: NodeID, at time: Instant) {}

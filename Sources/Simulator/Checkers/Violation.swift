@@ -16,7 +16,7 @@ public struct Property: Hashable, Sendable, CustomStringConvertible {
     public var key: Bytes { Bytes(stringLiteral: name) }
 
     /// The name identifies a property.
-    public static func == (left: Property, right: Property) -> Bool { left.key == right.key }
+    public static func == (left: Property, right: Property) -> Bool { left.name.equals(right.name) }
 
     /// Hashes the name.
     public func hash(into hasher: inout Hasher) { hasher.combine(key) }

@@ -14,6 +14,7 @@ extension MeshCheckers {
         }
     }
 
+    @inline(never)
     private mutating func willReceive(_ message: MeshNode.Message, from peer: NodeID, at node: NodeID, _ now: Instant) {
         switch message {
         case .raft(.appendReply), .raft(.snapshotReply): acknowledgingPeer = peer
@@ -49,7 +50,7 @@ extension MeshCheckers {
             views[index].gossipHash = hash
             recorder.isDirty = true
         }
-        effects.forEach { effect in
+        effects.forEachInPlace { effect in
             switch effect {
             case .persist(.gossip(let record), _): gossip.wrote(record, context)
             case .output(.swim(let output)): handle(output, context, simulation, &recorder)
@@ -71,24 +72,57 @@ extension MeshCheckers {
     }
 
     /// Checks an effect that leaves a node.
-    @inline(__always)
     public mutating func willRelease(
         _ effect: Effect<MeshNode>, _ context: EventContext, _ simulation: borrowing View, _ recorder: inout RunRecorder
     ) {
+        let stable = simulation.stable(of: context.node)
         switch effect {
-        case .send(let message, to: let peer):
-            guard case .raft(let message) = message else { return }
-            raft.released(message, to: peer, RaftChecker.DiskView(simulation.stable(of: context.node).raft), context)
-            etcdTrace?.willRelease(message, from: context.node, to: peer, at: context.time)
-        case .output(let output):
-            if case .applied(let index, let request, let result, let isRepeat) = output {
-                raft.clientAcknowledged(index)
-                exactlyOnce?.applied(request, at: index, result, isRepeat: isRepeat, context)
-            } else if case .gossip(.stored(let key, let version)) = output {
-                recorder.metrics.writes += 1
-                gossip.reported(key, version, simulation.stable(of: context.node).gossip, context)
-            }
+        case .send(let message, to: let peer): check(message, to: peer, RaftChecker.DiskView(stable.raft), context)
+        case .output(let output): check(output, stable.gossip, context, &recorder)
         case .setTimer, .cancelTimer, .persist: break
         }
+    }
+
+    @inline(__always)
+    public mutating func willSend(
+        _ message: MeshNode.Message, to peer: NodeID, _ context: EventContext,
+        in simulation: borrowing Simulation<MeshNode>, _ recorder: inout RunRecorder
+    ) {
+        guard runsRaft else { return }
+        check(message, to: peer, RaftChecker.DiskView(simulation.stable(of: context.node).raft), context)
+    }
+
+    @inline(__always)
+    public mutating func willOutput(
+        _ output: MeshNode.Output, _ context: EventContext, in simulation: borrowing Simulation<MeshNode>,
+        _ recorder: inout RunRecorder
+    ) {
+        guard runsOtherProtocols else { return checkStore(output, context) }
+        check(output, simulation.stable(of: context.node).gossip, context, &recorder)
+    }
+
+    @inline(never)
+    private mutating func check(
+        _ message: MeshNode.Message, to peer: NodeID, _ disk: RaftChecker.DiskView, _ context: EventContext
+    ) {
+        guard case .raft(let message) = message else { return }
+        raft.released(message, to: peer, disk, context)
+        etcdTrace?.willRelease(message, from: context.node, to: peer, at: context.time)
+    }
+
+    @inline(never)
+    private mutating func check(
+        _ output: MeshNode.Output, _ disk: Gossip.Stable, _ context: EventContext, _ recorder: inout RunRecorder
+    ) {
+        guard case .gossip(.stored(let key, let version)) = output else { return checkStore(output, context) }
+        recorder.metrics.writes += 1
+        gossip.reported(key, version, disk, context)
+    }
+
+    @inline(never)
+    private mutating func checkStore(_ output: MeshNode.Output, _ context: EventContext) {
+        guard case .applied(let index, let request, let result, let isRepeat) = output else { return }
+        raft.clientAcknowledged(index)
+        exactlyOnce?.applied(request, at: index, result, isRepeat: isRepeat, context)
     }
 }

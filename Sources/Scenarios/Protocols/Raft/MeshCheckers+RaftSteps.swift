@@ -9,14 +9,10 @@ extension MeshCheckers {
         _ simulation: borrowing View, _ recorder: inout RunRecorder
     ) {
         var hasOutput = false
-        effects.forEach { effect in
+        effects.forEachInPlace { effect in
             switch effect {
-            case .persist(let record, _):
-                guard case .raft(let record) = record else { return }
-                raft.checkRemoval(by: record, in: node.term, context) { Self.isDurable($0, $1, $2, simulation) }
-                raft.wrote(record, node, context)
-            case .send(let message, to: let peer):
-                if case .raft(let message) = message { raft.sent(message, to: peer, node, context) }
+            case .persist(let record, _): observe(record, node, context, simulation)
+            case .send(let message, to: let peer): observe(message, to: peer, node, context)
             case .output: hasOutput = true
             case .setTimer, .cancelTimer: break
             }
@@ -41,16 +37,42 @@ extension MeshCheckers {
             recorder.proposals.youngestCommit = raft.youngestCommit
         }
         guard hasOutput else { return }
-        effects.forEach { effect in
+        effects.forEachInPlace { effect in
             switch effect {
-            case .output(let output):
-                guard case .raft(let output) = output else { return }
-                raft.emitted(output, node, context) { Self.isDurable($0, $1, $2, simulation) }
-                recorder.proposals.youngestCommit = raft.youngestCommit
-                handle(output, node, context, nodeIndex, &recorder)
+            case .output(let output): observe(output, node, context, nodeIndex, simulation, &recorder)
             case .send, .persist, .setTimer, .cancelTimer: break
             }
         }
+    }
+
+    // These are never inlined, because a switch over two levels of cases would copy each effect.
+
+    @inline(never)
+    private mutating func observe(
+        _ record: MeshNode.Stable.Record, _ node: Raft.CheckerView, _ context: EventContext,
+        _ simulation: borrowing View
+    ) {
+        guard case .raft(let record) = record else { return }
+        raft.checkRemoval(by: record, in: node.term, context) { Self.isDurable($0, $1, $2, simulation) }
+        raft.wrote(record, node, context)
+    }
+
+    @inline(never)
+    private mutating func observe(
+        _ message: MeshNode.Message, to peer: NodeID, _ node: Raft.CheckerView, _ context: EventContext
+    ) {
+        if case .raft(let message) = message { raft.sent(message, to: peer, node, context) }
+    }
+
+    @inline(never)
+    private mutating func observe(
+        _ output: MeshNode.Output, _ node: Raft.CheckerView, _ context: EventContext, _ nodeIndex: Int,
+        _ simulation: borrowing View, _ recorder: inout RunRecorder
+    ) {
+        guard case .raft(let output) = output else { return }
+        raft.emitted(output, node, context) { Self.isDurable($0, $1, $2, simulation) }
+        recorder.proposals.youngestCommit = raft.youngestCommit
+        handle(output, node, context, nodeIndex, &recorder)
     }
 
     /// Returns whether a node's disk has an entry of this term at this index, or a snapshot that covers it.

@@ -49,6 +49,13 @@ struct ClientTracker: Sendable {
         var session: UInt64?
         var sequence: UInt64 = 1
         var tally: ClientTally = ClientTally()
+
+        mutating func isIdle(at now: Instant) -> Bool {
+            guard let startTime = pending?.startTime else { return true }
+            guard now - startTime >= ClientTracker.requestTimeout, let operation = pending.take() else { return false }
+            tally.abandon(operation, at: now)
+            return true
+        }
     }
 
     /// Whether a fault was active during an operation that has ended, or when one was due.
@@ -128,12 +135,7 @@ struct ClientTracker: Sendable {
 
     /// Returns whether a client has no pending request, abandoning one that has timed out.
     mutating func isIdle(_ client: Int, at now: Instant) -> Bool {
-        guard let startTime = clients[client].pending?.startTime else { return true }
-        guard now - startTime >= Self.requestTimeout, let operation = clients[client].pending.take() else {
-            return false
-        }
-        clients[client].tally.abandon(operation, at: now)
-        return true
+        clients[client].isIdle(at: now)
     }
 
     func lacksSession(_ client: Int) -> Bool { clients[client].session == nil }

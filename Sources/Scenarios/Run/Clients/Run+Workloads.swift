@@ -7,8 +7,6 @@ struct WorkloadState: Sendable {
     var clientCount: Int
     var keys: WorkloadKeys
     var interval: Interval
-    /// Whether it consists of reads that bypass the log.
-    var onlyReadsLocally: Bool
     var all: OperationCounts = OperationCounts()
     /// The operations that were due while no fault was active, and the cluster had had time to start or to recover.
     var steady: OperationCounts = OperationCounts()
@@ -20,10 +18,21 @@ struct WorkloadState: Sendable {
     var begunCount: UInt64 { all.begun }
     var clientRange: Range<Int> { firstClient..<firstClient + clientCount }
     /// Whether the clients wait for responses.
-    var awaitsAnswers: Bool { workload.kind == .kv || workload.kind == .propose }
+    let awaitsAnswers: Bool
 
     /// Whether some of its operations go through the log.
-    var proposes: Bool { awaitsAnswers && !onlyReadsLocally }
+    let proposes: Bool
+
+    init(_ workload: Scenario.Workload, clients: Range<Int>) {
+        self.workload = workload
+        (firstClient, clientCount) = (clients.lowerBound, clients.count)
+        let keyCount = Int(clamping: workload.keys?.count.value ?? 10)
+        keys = WorkloadKeys(count: max(keyCount, 1), isZipf: workload.keys?.choice == .zipf)
+        interval = max(workload.effectiveRate.interval, .nanoseconds(1))
+        awaitsAnswers = workload.kind == .kv || workload.kind == .propose
+        let bypassesLog = workload.kind == .kv && workload.reads ?? .log != .log && !workload.mix.isEmpty
+        proposes = bypassesLog ? workload.mix.contains { $0.operation != .get } : awaitsAnswers
+    }
 
     /// Returns whether the clients may choose a key.
     func uses(_ key: Bytes) -> Bool {
@@ -44,15 +53,9 @@ extension BasicRun {
             if workload.kind == .own, workload.customMix.isEmpty, let operand = scenario.cluster.custom?.operand {
                 workload.customMix = Tested.openKinds?.defaultMix(operand) ?? []
             }
-            let clients = Int(clamping: workload.clients?.value ?? 1)
-            let keys = Int(clamping: workload.keys?.count.value ?? 10)
-            workloads.append(
-                WorkloadState(
-                    workload: workload, firstClient: self.clients.add(clients), clientCount: clients,
-                    keys: WorkloadKeys(count: max(keys, 1), isZipf: workload.keys?.choice == .zipf),
-                    interval: max(workload.effectiveRate.interval, .nanoseconds(1)),
-                    onlyReadsLocally: workload.kind == .kv && workload.reads ?? .log != .log && !workload.mix.isEmpty
-                        && workload.mix.allSatisfy { $0.operation == .get }))
+            let count = Int(clamping: workload.clients?.value ?? 1)
+            let first = clients.add(count)
+            workloads.append(WorkloadState(workload, clients: first..<first + count))
             agenda.add(.arrival(workloads.count - 1), at: .zero + (workload.from?.value ?? .zero))
         }
     }

@@ -64,5 +64,5 @@ struct AssertionTracker: Sendable {
 
 extension Probe.Note {
     /// Whether the note is a line of the node's log, which has a text but no name.
-    var isLogLine: Bool { !reason.isEmpty && Bytes().equals(name) }
+    var isLogLine: Bool { !reason.isEmpty && name.equals("") }
 }

@@ -86,7 +86,10 @@ extension BasicRun {
     /// Credits the lines whose pending faults have taken effect.
     mutating func settlePendingFaults() {
         guard !lines.pending.isEmpty else { return }
-        lines.settle(lines.pending.indices.filter { !isPending(lines.pending[$0].fault) })
+        // A closure would copy the run.
+        var settled: [Int] = []
+        for index in lines.pending.indices where !isPending(lines.pending[index].fault) { settled.append(index) }
+        lines.settle(settled)
     }
 
     /// Returns those of the given faults that take effect only with a later message or disk operation.
