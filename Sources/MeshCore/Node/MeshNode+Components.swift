@@ -15,6 +15,9 @@ extension MeshNode {
     }
 
     /// Steps a component and translates its effects into those of the node.
+    ///
+    /// The attribute keeps the optimiser from borrowing the input, which would then be copied for the component.
+    @_semantics("optimize.sil.specialize.owned2guarantee.never")
     mutating func step<Part: Component>(
         _ part: Part.Type, _ input: consuming Input<Part>, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>
     ) {

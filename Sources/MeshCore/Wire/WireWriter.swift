@@ -8,6 +8,9 @@ public struct WireWriter: Sendable {
     public private(set) var count = 0
     private var isCounting = false
 
+    /// Saves the first few reallocations of a growing array.
+    private static var firstCapacity: Int { 56 }
+
     public init() {}
 
     /// Creates a writer with room for this many bytes.
@@ -38,8 +41,7 @@ public struct WireWriter: Sendable {
     public mutating func byte(_ value: UInt8) {
         count += 1
         guard !isCounting else { return }
-        // Avoid the first few reallocations of a growing array.
-        if bytes.capacity == 0 { bytes.reserveCapacity(56) }
+        if bytes.capacity == 0 { bytes.reserveCapacity(Self.firstCapacity) }
         bytes.append(value)
     }
 
@@ -88,11 +90,10 @@ public struct WireWriter: Sendable {
 
     /// Writes 32 bits, little-endian.
     public mutating func fixed32(_ value: UInt32) {
-        var rest = value
-        for _ in 0..<4 {
-            byte(UInt8(truncatingIfNeeded: rest))
-            rest >>= 8
-        }
+        count += 4
+        guard !isCounting else { return }
+        if bytes.capacity == 0 { bytes.reserveCapacity(Self.firstCapacity) }
+        bytes.appendFixed(value)
     }
 
     /// Writes 64 bits, little-endian.

@@ -42,6 +42,7 @@ public struct Fact: Equatable, Sendable {
     /// Creates a fact whose value is `yes` or `no`.
     public init(_ name: StaticString, _ isTrue: Bool) { self.init(name, isTrue ? "yes" as Bytes : "no") }
 
+    /// Compares names and values.
     public static func == (left: Fact, right: Fact) -> Bool {
         guard left.value == right.value else { return false }
         if left.assignedName == nil, right.assignedName == nil { return left.literalName.equals(right.literalName) }

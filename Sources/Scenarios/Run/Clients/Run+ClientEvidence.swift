@@ -54,6 +54,7 @@ extension BasicRun {
     }
 
     /// A number that grows with every fault that starts.
+    @inline(__always)
     var faultCount: UInt64 { faults.count + UInt64(clamping: recorder.metrics.crashes) }
 }
 

@@ -4,6 +4,7 @@ import Simulator
 /// Decides when expectations apply and when their conditions are evaluated.
 extension BasicRun {
     /// Returns whether a time lies in the window of an expectation; without a window, every time does.
+    @inline(__always)
     func isInWindow(_ index: Int, at time: Instant) -> Bool {
         guard let window = expectations[index].expectation.claim.window else { return true }
         if window.after != nil, expectations[index].windowOpened == nil { return false }

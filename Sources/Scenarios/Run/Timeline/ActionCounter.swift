@@ -55,17 +55,21 @@ struct ActionCounter: Sendable {
 
 extension BasicRun {
     /// The work done so far: machine events plus idle actions.
+    @inline(__always)
     var workCount: UInt64 { simulation.eventCount &+ actionCounter.idleCount }
 
     /// The limit for the sum of machine events and idle actions.
+    @inline(__always)
     var eventBudget: UInt64 { UInt64(clamping: scenario.budget.events ?? Int64.max) }
 
+    @inline(__always)
     var isExhausted: Bool {
         workCount >= eventBudget || isStuck
             || (scenario.budget.events == nil && actionCounter.idleCount >= ActionCounter.idleLimit)
     }
 
     /// Whether the timeline keeps acting without virtual time advancing.
+    @inline(__always)
     var isStuck: Bool { actionCounter.countAtInstant > ActionCounter.instantLimit(nodes: simulation.nodeCount) }
 
     /// Ends the run with the verdict unknown if it has exceeded its limits.
