@@ -17,10 +17,10 @@ public struct MeshCheckers: Sendable {
     /// Whether the timeline has set a node's clock.
     var hasClockJumped: Bool = false
     var runsSwim: Bool = false
-    /// Checks broadcasts and direct messages.
-    /// Whether the nodes run Raft, and any protocol besides; the checkers of the rest skip every step.
+    /// Whether the nodes run Raft, and any protocol besides; the checkers of absent protocols skip every step.
     var runsRaft: Bool = true
     var runsOtherProtocols: Bool = true
+    /// Checks broadcasts and direct messages.
     var broadcast: BroadcastChecker
     /// Present only if the scenario requires exactly-once execution.
     var exactlyOnce: ExactlyOnceChecker?
