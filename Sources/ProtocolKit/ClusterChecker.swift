@@ -37,9 +37,9 @@ public struct ClusterChecker<Tested: ClusterPropertySource>: Checker {
     /// Evaluates a liveness property on the running nodes.
     public func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation? {
         let state = ClusterState(simulation, includingPaused: false)
-        guard let declared = Tested.properties.first(where: { $0.property == property }), !declared.condition(state)
-        else { return nil }
-        return Self.violation(of: declared, "at the end", state, simulation)
+        // Several conditions may share a name.
+        let broken = Tested.properties.first { $0.isEventual && $0.property == property && !$0.condition(state) }
+        return broken.map { Self.violation(of: $0, "at the end", state, simulation) }
     }
 
     /// Reports a safety property whose condition was never evaluated.

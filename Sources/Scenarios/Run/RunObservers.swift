@@ -230,8 +230,10 @@ extension RunObservers {
     }
 
     /// Performs the end-of-run checks.
-    mutating func checkAtEnd(_ simulation: borrowing View) {
-        checkers.judgeEnd(simulation)
+    mutating func checkAtEnd(_ simulation: borrowing Simulation<Tested.Machine>) {
+        // Otherwise a record that cannot be read back is reported only when it becomes durable.
+        if let violation = simulation.integrity.violations.first { fail(violation) }
+        checkers.judgeEnd(simulation.view)
         checkForViolations()
     }
 

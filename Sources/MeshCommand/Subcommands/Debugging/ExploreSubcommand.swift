@@ -65,6 +65,10 @@ enum ExploreSubcommand {
             Duration.nanoseconds(try OptionValueParser.interval($0).nanoseconds)
         }
         let file = try Files.read(path)
+        let paths = [path, arguments.value("-o")].map { $0.map { URL(fileURLWithPath: $0).resolvingSymlinksInPath() } }
+        guard paths[0] != paths[1] else {
+            throw UsageError("the counterexample would replace \(path)", hint: "give -o another file")
+        }
         DebugBuild.warn()
         let stop = StopFlag()
         stop.raiseOnSignals()

@@ -113,7 +113,7 @@ extension BasicRun {
     mutating func finish() {
         guard !isFinished else { return }
         isFinished = true
-        observers.checkAtEnd(simulation.view)
+        observers.checkAtEnd(simulation)
         let faultFreeTime = simulation.now - lastActivity
         settlePendingFaults()
         for index in 0..<expectations.count where expectations[index].result == nil {

@@ -84,7 +84,7 @@ package struct ControlledRun<Tested: Subject>: Sendable {
     /// Liveness properties are not checked.
     package mutating func findViolation() -> Violation? {
         var observers = run.observers
-        observers.checkAtEnd(run.simulation.view)
+        observers.checkAtEnd(run.simulation)
         if observers.recorder.isViolated {
             let recorder = observers.recorder
             let all = observers.checkers.violations + observers.propertyChecker.violations
