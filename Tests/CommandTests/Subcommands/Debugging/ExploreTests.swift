@@ -21,7 +21,7 @@ struct ExploreCommandTests {
             #expect(replay.status == 1)
             #expect(replay.output.contains("and nothing explains"))
             #expect(try starter("view", path, "-o", path + ".html").status == 0)
-            #expect(try starter("explore", path, "-o", path).errors.contains("would replace"))
+            #expect(try starter("explore", path, "-o", path).error.contains("would replace"))
             #expect(try String(contentsOfFile: path + ".html", encoding: .utf8).contains("losing unsynced"))
             #expect(try starter("debug", path, input: "step 4\nquit\n").output.contains("put"))
         }
