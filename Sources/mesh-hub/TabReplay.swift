@@ -80,7 +80,8 @@ struct TabReplay {
                 throw SocketError("\(paths[first]) and \(paths[second]) are of different rooms; replay each by itself")
             case .overlapping(let first, let second):
                 throw SocketError(
-                    "\(paths[first]) and \(paths[second]) are of the same tab at the same time; use the longer one")
+                    "\(paths[first]) and \(paths[second]) are of the same tab at the same time, or its clock went back "
+                        + "between them; replay each by itself")
             }
         }
     }

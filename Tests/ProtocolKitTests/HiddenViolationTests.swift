@@ -11,10 +11,13 @@ private enum Greeting: PropertySubject {
         enum Message: CodableMessage { case hello }
 
         struct Note: CodableValue {
-            var stored = 1
-            var forgotten = 0
+            let number: Int
 
-            enum CodingKeys: CodingKey { case stored }
+            init(number: Int) { self.number = number }
+            /// Reads every number as 0.
+            init(from decoder: any Decoder) throws {
+                number = try 0 * decoder.container(keyedBy: CodingKeys.self).decode(Int.self, forKey: .number)
+            }
         }
 
         typealias Stable = LastRecord<Note>
@@ -27,7 +30,7 @@ private enum Greeting: PropertySubject {
         mutating func step(_ input: consuming Input<Node>, at now: Instant, into outbox: inout Effects) {
             switch input {
             case .restarted: if id != NodeID(1) { outbox.send(.hello, to: NodeID(1)) }
-            case .receive: outbox.persist(Note(forgotten: isLossy ? 1 : 0))
+            case .receive: outbox.persist(Note(number: isLossy ? 1 : 0))
             case .timer, .command, .persisted: break
             }
         }

@@ -1,18 +1,9 @@
-import Foundation
 import MeshCore
 
 /// The recording of a browser tab, which `mesh-hub` replays because only that program contains a tab's machine.
 enum TabRecording {
     /// Whether a file begins like a tab's recording of any version.
-    static func isAt(_ path: String) -> Bool {
-        // Reading from a pipe would take away the start of another kind of recording.
-        let file = URL(fileURLWithPath: path).resolvingSymlinksInPath()
-        let type = try? FileManager.default.attributesOfItem(atPath: file.path)[.type] as? FileAttributeType
-        guard type == .typeRegular, let handle = FileHandle(forReadingAtPath: path) else { return false }
-        defer { try? handle.close() }
-        let signature = Data("mesh tab ".utf8)
-        return (try? handle.read(upToCount: signature.count)) == signature
-    }
+    static func isAt(_ path: String) -> Bool { Files.begins(path, with: "mesh tab ") }
 
     /// Replaces this process by the replay.
     static func replay(_ arguments: Arguments) throws -> Never {

@@ -20,6 +20,20 @@ struct ViewTests {
         }
     }
 
+    @Test(
+        "An option without the name of its output replaces no recording and no scenario",
+        arguments: [["view", "-o"], ["replay", "--trace"]])
+    func forgottenOutput(command: [String]) throws {
+        try MeshCommand.withFile(goodScenario) { path in
+            for (suffix, content) in [(".a", "mesh tab 1"), (".b", "mesh rec"), (".mesh", goodScenario)] {
+                try content.write(toFile: path + suffix, atomically: false, encoding: .utf8)
+                let result = try MeshCommand.run(command + [path + suffix, path])
+                #expect(result.status == 2 && result.error.contains("would replace"), "\(result.error)")
+                #expect(try String(contentsOfFile: path + suffix, encoding: .utf8) == content)
+            }
+        }
+    }
+
     @Test("An SVG shows the broken property with its evidence, the same each time, and stays small")
     func staticDiagram() throws {
         let call = ["view", "scenarios/storage/lying-fsync.mesh", "--seed", "9", "--svg", "-o", "-"]

@@ -39,6 +39,7 @@ enum ViewSubcommand {
         run: { try run($0) })
 
     static func run(_ arguments: Arguments) throws -> ExitStatus {
+        try Files.protectInput(from: "-o", in: arguments)
         if arguments.operands.contains(where: TabRecording.isAt) {
             let (from, to) = try period(in: arguments)
             try TabRecording.view(arguments, from: from, to: to)

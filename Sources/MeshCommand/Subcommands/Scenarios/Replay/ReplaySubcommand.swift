@@ -132,6 +132,7 @@ enum ReplaySubcommand {
     }
 
     static func run(_ arguments: Arguments) throws -> ExitStatus {
+        try Files.protectInput(from: "--trace", in: arguments)
         if arguments.operands.contains(where: TabRecording.isAt) { try TabRecording.replay(arguments) }
         if try Recordings.areRecordings(arguments.operands) {
             return try Recordings.replay(arguments.operands, arguments)
