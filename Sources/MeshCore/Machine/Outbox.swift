@@ -186,8 +186,9 @@ extension Outbox {
             unsafe self.elements = memory.bindMemory(to: Element.self, capacity: capacity)
         } else {
             unsafe lent.memory?.deallocate()
-            self.capacity = Self.smallCapacity
-            unsafe self.elements = UnsafeMutablePointer<Element>.allocate(capacity: Self.smallCapacity)
+            // Not `smallCapacity`: each loan rounds the size down to whole elements, and would soon need new memory.
+            self.capacity = 32
+            unsafe self.elements = UnsafeMutablePointer<Element>.allocate(capacity: 32)
         }
         unsafe self.scratch = Scratch(memory: nil, byteCount: 0)
         unsafe self.probe = nil
