@@ -70,21 +70,17 @@ struct DiagramWindow: Sendable {
         return facts.map { Diagram.Fact(name: $0, value: .text($1)) }
     }
 
-    /// The messages that never arrive, although their receiver has events before them and more than 2 s later.
+    /// The messages that never arrive, although their receiver is recorded without a gap for more than 2 s.
     private var lostMessages: Set<Int> {
         var (lost, arrived, lastTimes) = (Set<Int>(), Set<Int>(), [NodeID: Instant]())
-        var firstIndices = wasUp.mapValues { _ in -1 }
-        for index in 0..<entries.count {
-            guard case .event(let event) = entries[index], firstIndices[event.context.node] == nil else { continue }
-            firstIndices[event.context.node] = index
-        }
         for index in (0..<entries.count).reversed() {
+            // Nothing is known of a tab between or before its recordings.
+            if case .host(let node, _, _, _) = entries[index] { lastTimes[node] = nil }
             guard case .event(let event) = entries[index] else { continue }
             let (node, time) = (event.context.node, event.context.time)
             if lastTimes[node] == nil { lastTimes[node] = time }
             if let number = event.arrival { arrived.insert(number) }
             for (number, _, receiver) in event.sends where !arrived.contains(number) {
-                guard let first = firstIndices[receiver], first < index else { continue }
                 if let last = lastTimes[receiver], last - time > .seconds(2) { lost.insert(number) }
             }
         }
