@@ -84,7 +84,26 @@ struct DiagramWindow: Sendable {
                 if let last = lastTimes[receiver], last - time > .seconds(2) { lost.insert(number) }
             }
         }
-        return lost
+        return lost.intersection(messagesOnRecordedLinks)
+    }
+
+    /// The messages whose receiver has heard from their sender in its current recording.
+    ///
+    /// Any other may have been sent on a link from before that recording, and have arrived there.
+    private var messagesOnRecordedLinks: Set<Int> {
+        var (numbers, senders) = (Set<Int>(), [NodeID: Set<NodeID>]())
+        for index in 0..<entries.count {
+            switch entries[index] {
+            case .host(let node, _, _, _): senders[node] = nil
+            case .event(let event):
+                let node = event.context.node
+                if case .receive(_, from: let sender) = event.input { senders[node, default: []].insert(sender) }
+                for (number, _, receiver) in event.sends where senders[receiver]?.contains(node) == true {
+                    numbers.insert(number)
+                }
+            }
+        }
+        return numbers
     }
 
     /// Returns the records of the diagram, without its verdict.
