@@ -55,7 +55,12 @@ extension Swim.Node {
         updateMetadataHash(of: old.node, wasLive: old.status.isLive, isLive: update.status.isLive)
         if old.status == .suspect { suspicions[old.node] = nil }
         // An isolated node does not gossip deaths. Others learn of them through a sync, as suspicions.
-        if !(update.status == .dead && isIsolated) { spread(update, at: now, into: &effects) }
+        if update.status != .dead || !isIsolated {
+            spread(update, at: now, into: &effects)
+        } else if probe?.target == old.node {
+            // The requests to the helpers would carry the death.
+            probe = nil
+        }
         report(position, since: old.status, by: update.accuser, at: now, into: &effects)
     }
 
