@@ -47,6 +47,8 @@ extension Broadcast.Node {
             return
         }
         if markSeen(envelope.id, at: now, into: &outbox) { outbox.output(.received(envelope)) }
+        // A message that only a watermark covers may never have been delivered.
+        guard seen.index(of: envelope.id) != nil else { return }
         outbox.send(.receipt(envelope.id, by: id, path: Array(envelope.path.dropLast())), to: peer)
     }
 

@@ -159,6 +159,15 @@ struct BroadcastNodeTests {
         #expect(second.sent.map { $0.peer } == [NodeID(4)])
     }
 
+    @Test("A direct message that is too old to be delivered is not acknowledged")
+    func tooOld() {
+        var node = node()
+        node.receive(.broadcast(envelope(8, via: [2])), from: 2)
+        for _ in 0..<100 { node.fire(.sweep) }
+        let late = node.receive(.direct(envelope(7, via: [2]), to: NodeID(1), attempt: 0), from: 2)
+        #expect(late.outputs.isEmpty && late.sent.isEmpty)
+    }
+
     @Test("A learned route is tried first")
     func learnedRoute() {
         var node = node(1, of: 4)
