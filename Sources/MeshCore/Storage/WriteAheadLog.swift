@@ -134,7 +134,8 @@ extension WriteAheadLog {
         Storage.FrameHeader.append(
             record, sequence: lastAppended, indexInBatch: waiting.recordCount, to: &waiting.bytes)
         waiting.recordCount += 1
-        waiting.lastTicket = ticket
+        // A record without a ticket has ticket 0, which must not replace one that its machine waits for.
+        if ticket.rawValue != 0 || waiting.recordCount == 1 { waiting.lastTicket = ticket }
         pending.append(record)
     }
 

@@ -97,6 +97,20 @@ struct WriteAheadLogTests {
         #expect(log.stable.numbers.count == 500 && log.isIdle == false)
     }
 
+    @Test("A record without a ticket neither hides an earlier ticket of its batch nor repeats one of the last batch")
+    func withoutTicket() {
+        var log = WriteAheadLog<PingMachine.Stable>(settings: settings(segment: 1 << 20))
+        func commit(_ tickets: [UInt64]) -> Ticket? {
+            for ticket in tickets { log.append(.init(number: 1), Ticket(ticket)) }
+            var last: Ticket?
+            while log.nextOperation(in: .log) != nil { last = log.completed(.log) }
+            return last
+        }
+        #expect(commit([]) == nil)
+        #expect(commit([7, 0]) == Ticket(7))
+        #expect(commit([0]) == Ticket(0))
+    }
+
     @Test("A snapshot lets older segments be deleted, and recovery starts from it")
     func snapshots() throws {
         var harness = LogHarness(settings(segment: 256, snapshot: 4_096))
