@@ -86,6 +86,8 @@ package struct DHTChecker: Checker {
     private(set) var hasColluders: Bool = false
     /// Whether a node has had a list of members without the last one.
     private var hasMissedMember: Bool = false
+    /// Whether a replica has refused a record for lack of room; a get then returns it without a majority.
+    private var hasReachedQuota: Bool = false
     /// The nodes that have lost records that were on their disks.
     private(set) var amnesiacs: SortedMap<NodeID, Bool> = SortedMap()
     /// The properties that an event of the run could have broken.
@@ -150,7 +152,9 @@ package struct DHTChecker: Checker {
             case .persist(.hold(let location, let record), _):
                 checkHolding(record, at: location, by: simulation[node].node, context)
             case .persist(.drop(let location), _): histories[location]?.formerReplicas.append(node)
-            case .send(.stored(_, .overQuota), to: _): check(DHTProperties.quota, true, "", [])
+            case .send(.stored(_, .overQuota), to: _):
+                hasReachedQuota = true
+                check(DHTProperties.quota, true, "", [])
             case .output(.done(_, .found(let record))), .output(.changed(_, let record?)):
                 guard record.expires < .distantFuture else { return }
                 check(
@@ -290,7 +294,7 @@ package struct DHTChecker: Checker {
 
     /// Whether any two majorities intersect in a node that remembers what it has answered.
     private func isOneClosestSet(_ simulation: borrowing Simulation<SimulatedDHT>) -> Bool {
-        byzantine.isEmpty && amnesiacs.isEmpty
+        byzantine.isEmpty && amnesiacs.isEmpty && !hasReachedQuota
             && simulation.nodeCount <= simulation[simulation.nodes[0]].node.settings.replicas
     }
 

@@ -174,7 +174,10 @@ extension DHT.Node {
     private mutating func handleMissingQuorum(_ operation: inout DHT.Operation, _ outbox: inout Effects) {
         if operation.peers.contains(where: { $0.isOverQuota }) {
             guard operation.purpose == .write else { return finish(&operation, storedOutcome(of: operation), &outbox) }
-            let isPartial = operation.attempts.count > 1 || operation.count { $0.state != .new && !$0.isOverQuota } > 0
+            // A replica that has refused the request may have room when a copy of it arrives.
+            let isPartial =
+                operation.attempts.count > 1
+                || operation.peers.contains { $0.state != .new && ($0.contact.node != own.node || !$0.isOverQuota) }
             return finish(&operation, .failed(.quotaExceeded(isPartial: isPartial)), &outbox)
         }
         let wasRefused = operation.peers.contains { $0.state == .answered && !$0.agrees }

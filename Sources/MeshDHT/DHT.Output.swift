@@ -18,7 +18,7 @@ extension DHT {
         case contended
         /// Too many replicas refused the write, because the origin has used its quota there.
         ///
-        /// If `isPartial`, other replicas accepted it or did not answer, so it may still take effect.
+        /// If `isPartial`, it was sent to other nodes, so it may still take effect.
         case quotaExceeded(isPartial: Bool)
         /// The key has a value, but no node that holds a copy answered.
         case unavailable(silent: [NodeID])

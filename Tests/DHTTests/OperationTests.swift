@@ -191,7 +191,7 @@ struct OperationTests {
         let refused = cluster.request(on: [1]) {
             .write(id: $0, DHT.Write(key, large, replicas: 1), timeout: Cluster.timeout)
         }
-        #expect(refused == [.failed(.quotaExceeded(isPartial: false))])
+        #expect(refused == [.failed(.quotaExceeded(isPartial: true))])
         #expect(cluster.get(key, on: 3) == "small")
         cluster.write(DHT.Write(.named("a"), nil), on: 1)
         #expect(cluster.write(DHT.Write(key, large), on: 1) == "stored 2 on 3")
