@@ -55,6 +55,36 @@ extension Central: Subject {
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> Central { Central(id: plan.id) }
 }
 
+/// A store that gives all operations of one kind the same result, as in `run misanswering "get done"`.
+private struct Misanswering: StateMachine, Subject {
+    struct Message: NetworkMessage, FieldListable {
+        func list<Sink: FieldSink>(into sink: inout Sink) {}
+    }
+
+    typealias Command = KeyValueStore.Request
+    typealias Output = KeyValueStore.Reply
+
+    let words: [String]
+    var store = KeyValueStore()
+
+    static var name: StaticString { "misanswering" }
+    static var operand: StaticString? { "an operation and its result" }
+
+    static func makeMachine(_ plan: NodePlan<NoSettings>) -> Misanswering {
+        Misanswering(words: plan.operand.description.split(separator: " ").map(String.init))
+    }
+
+    mutating func step(_ input: consuming Input<Misanswering>, at now: Instant, into outbox: inout Effects) {
+        guard case .command(let request) = input else { return }
+        let results: [String: KeyValueStore.Result] = [
+            "done": .done, "value": .value("x"), "mismatch": .mismatch("x"), "session": .session(1),
+        ]
+        let correct = store.apply(request).result
+        let isChosen = "\(request.operation)".hasPrefix(words[0])
+        outbox.output(KeyValueStore.Reply(to: request, isChosen ? results[words[1]] : correct))
+    }
+}
+
 struct StoreSubjectTests {
     private func report(_ lines: String) throws -> Report {
         let text = "scenario \"t\"\nformat 2\ncluster\n  nodes 3\n  run central\n\(lines)"
@@ -70,6 +100,31 @@ struct StoreSubjectTests {
         let report = try report("disk fsync 1ms\n\(clients)\(crash)expect\n  always linearizable")
         #expect(report.verdict == .held)
         #expect(report.metrics.committed > 400)
+    }
+
+    @Test(
+        "A result that belongs to another kind of operation is not linearizable",
+        arguments: [
+            "get done", "get mismatch", "get session", "put value", "put mismatch", "put session", "delete value",
+            "cas value", "put done",
+        ])
+    func wrongKind(_ behavior: String) throws {
+        let text = """
+            scenario "t"
+            format 2
+            duration 2s
+            cluster
+              nodes 1
+              run misanswering "\(behavior)"
+            workload kv
+              rate 50/s  keys 1  mix put 30% get 30% cas 20% delete 20%
+            expect
+              always linearizable
+            """
+        let scenario = try Scenario.parse([UInt8](text.utf8), knowing: Misanswering.vocabulary)
+        var run = BasicRun<Misanswering>(scenario, seed: 1)
+        while !run.advance() {}
+        #expect(run.report.verdict == (behavior == "put done" ? .held : .broken))
     }
 
     @Test("The tag of a listed message is its kind", arguments: ["ask", "tell"])

@@ -16,6 +16,8 @@ struct ClientHistory: Sendable {
     }
 
     private(set) var entries: [Entry] = []
+    /// The first operation whose response belongs to another kind of operation, such as `done` for a `get`.
+    private var misanswered: (number: Int, result: KeyValueStore.Result)?
 
     /// Records the invocation of an operation.
     ///
@@ -46,21 +48,26 @@ struct ClientHistory: Sendable {
 
     /// Records the response to an operation.
     mutating func returned(_ number: Int, _ result: KeyValueStore.Result, _ context: EventContext) {
-        let action = entries[number].operation.action
-        entries[number].operation.action = Self.answered(action, result)
+        if let action = Self.answered(entries[number].operation.action, result) {
+            entries[number].operation.action = action
+        } else if misanswered == nil {
+            misanswered = (number, result)
+        }
         entries[number].operation.returned = context.time.nanoseconds
         entries[number].event = context.event
     }
 
+    /// Adds the result to an action; returns `nil` if no such action can have that result.
     private static func answered(
         _ action: Linearizability.Action, _ result: KeyValueStore.Result
-    ) -> Linearizability.Action {
+    ) -> Linearizability.Action? {
         switch (action, result) {
         case (.unseenRead, .value(let value)): return .read(value.map { .text($0) })
         case (.swap(let expected, let new, _), .done): return .swap(expected: expected, new: new, .succeeded)
         case (.swap(let expected, let new, _), .mismatch(let value)):
             return .swap(expected: expected, new: new, .saw(value.map { .text($0) }))
-        case (_, _): return action
+        case (.write, .done), (.delete, .done): return action
+        case (_, _): return nil
         }
     }
 
@@ -84,6 +91,11 @@ struct ClientHistory: Sendable {
     ///   - budget: The maximum number of attempts to apply an operation to a state.
     ///   - shouldStop: Ends the search as if its budget had run out.
     func check(budget: UInt64, shouldStop: () -> Bool) -> CheckResult {
+        if let (number, result) = misanswered {
+            let text = "\"\(result)\" is no response to \"\(entries[number].operation)\""
+            let evidence = [Self.evidence(entries[number])]
+            return .broken(Violation(LinearizabilityProperties.linearizable, text, evidence: evidence))
+        }
         let recorded = entries.filter { !$0.isRefused }
         guard recorded.contains(where: { $0.operation.returned != nil }) else {
             return .unknown("no client got an answer, so there is nothing to check")

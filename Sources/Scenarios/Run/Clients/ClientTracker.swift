@@ -189,6 +189,7 @@ struct ClientTracker: Sendable {
         clients[client].pending = nil
         switch result {
         case .session(let session):
+            if let entry = operation.entry { history?.returned(entry, result, context) }
             clients[client].session = session
             clients[client].sequence = 1
             return (client, nil)
