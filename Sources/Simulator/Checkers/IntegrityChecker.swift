@@ -91,7 +91,7 @@ package struct IntegrityChecker: Sendable {
         report(Violation(Self.recovery, text, evidence: [context.evidence("cannot use its disk")]))
     }
 
-    private mutating func report(_ violation: Violation) { if violations.isEmpty { violations = [violation] } }
+    fileprivate mutating func report(_ violation: Violation) { if violations.isEmpty { violations = [violation] } }
 }
 
 extension Simulation {
@@ -100,5 +100,13 @@ extension Simulation {
     mutating func checkIntegrity(after failure: Storage.Failure, _ host: Int) {
         let (stable, context) = (hosts[host].log.stable, eventContext(at: id(host)))
         integrity.check(failure, of: stable, wasDamaged: activeDiskFaults[host].wasDamaged, context)
+    }
+
+    /// Reports a log that calls a batch durable while some of its operations are incomplete.
+    @usableFromInline
+    mutating func reportEarlyCompletion(_ host: Int) {
+        let context = eventContext(at: id(host))
+        let text = "\(context.node) considers records durable before their sync, so a crash could lose them"
+        integrity.report(Violation(IntegrityChecker.recovery, text, evidence: [context.evidence("writes them")]))
     }
 }

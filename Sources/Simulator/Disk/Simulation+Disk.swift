@@ -203,7 +203,11 @@ extension Simulation {
             }
         }
         var last: Ticket?
-        for _ in 0..<count { last = hosts[host].log.completed(DiskLanes.lane(lane)) ?? last }
+        for _ in 0..<count {
+            // The operations complete together, so no crash could reveal this.
+            if last != nil { reportEarlyCompletion(host) }
+            last = hosts[host].log.completed(DiskLanes.lane(lane)) ?? last
+        }
         return last
     }
 

@@ -224,6 +224,18 @@ struct CheckerTests {
         }
     }
 
+    @Test("Two of four disks suffice, as while the removal of a voter is not yet committed")
+    func halfOfDisks() {
+        for (copies, isCorrect) in [(2, true), (1, false)] {
+            var checker = checkerWithCommit()
+            checker.clientAcknowledged(Raft.LogIndex(1))
+            checker.checkDisks(Raft.Configuration(voters: [first, second, NodeID(3), NodeID(4)])) { index, _, _ in
+                index < copies
+            }
+            #expect(checker.violations.isEmpty == isCorrect)
+        }
+    }
+
     @Test("A message storm is detected, but repetition at the heartbeat rate is allowed")
     func storm() {
         let node = raft(first)

@@ -78,7 +78,10 @@ extension Run {
     func membershipViolation(of property: Property, among up: [NodeID], at now: Instant) -> Violation? {
         let members = up.filter { !simulation[$0].hasLeftMembership }
         if property == MembershipProperties.contradiction {
-            return checkers.membership.checkContradiction(observers: members, at: now) { belief($0, $1) }
+            let delay = scenario.cluster.configuration.recoveryTime(for: property, nodeCount: simulation.nodeCount)
+            return checkers.membership.checkContradiction(observers: members, at: now, allowing: delay) {
+                belief($0, $1)
+            }
         }
         if property == MembershipProperties.quiescence {
             return checkers.membership.checkQuiescence(observers: members, at: now) {

@@ -65,6 +65,8 @@ public struct MembershipChecker: Sendable {
     private var beliefs: [Belief]
     /// The indices of the nodes whose status has been reported.
     private var reportedMembers: BitSet = BitSet()
+    /// When each node last came to consider a dead member alive again.
+    private var revivalTimes: [Instant?]
     /// When each node last considered each other one dead.
     private var deaths: [DeathRecord]
 
@@ -80,6 +82,7 @@ public struct MembershipChecker: Sendable {
     public init(nodeCount: Int) {
         self.nodeCount = nodeCount
         self.beliefs = [Belief](repeating: .unknown, count: nodeCount * nodeCount)
+        self.revivalTimes = [Instant?](repeating: nil, count: nodeCount)
         self.deaths = []
     }
 
@@ -108,6 +111,7 @@ public struct MembershipChecker: Sendable {
                 "\(context.node) reported twice that \(subject) is \(Self.name(belief))",
                 [context.evidence("reports \(subject) \(Self.name(belief)) again")])
         }
+        if beliefs[pairIndex] == .dead { revivalTimes[nodeTable.index(of: context.node)] = context.time }
         beliefs[pairIndex] = belief
         _ = reportedMembers.insert(nodeTable.index(of: subject))
         guard isUp else { return }
@@ -167,10 +171,16 @@ public struct MembershipChecker: Sendable {
     /// that.
     public func checkContradiction(
         observers: [NodeID], at time: Instant, belief: (NodeID, NodeID) -> Belief
+    ) -> Violation? { checkContradiction(observers: observers, at: time, allowing: .zero, belief: belief) }
+
+    /// - Parameter delay: How long a node may take to probe a member that it had considered dead itself.
+    package func checkContradiction(
+        observers: [NodeID], at time: Instant, allowing delay: Interval, belief: (NodeID, NodeID) -> Belief
     ) -> Violation? {
         for observer in observers {
             for subject in observers where subject != observer {
                 guard belief(observer, subject) == .dead, belief(subject, observer) == .alive else { continue }
+                if let revival = revivalTimes[nodeTable.index(of: subject)], time - revival < delay { continue }
                 return Violation(
                     MembershipProperties.contradiction, "\(observer) holds \(subject) for dead, which probes it",
                     evidence: [Evidence(event: 0, time: time, node: subject, "was never told, or did not refute it")])

@@ -120,9 +120,10 @@ extension RaftChecker {
         if index > acknowledgedIndex { acknowledgedIndex = index }
     }
 
-    /// Checks, at the end of a run, that commands with reported results are still on the disks of a majority.
+    /// Checks, at the end of a run, that commands with reported results are on a disk of every majority.
     ///
-    /// By log matching the last such entry is enough.
+    /// Half of the voters suffice: the removal of one takes effect, and may commit entries, before it is committed. By
+    /// log matching the last such entry is enough.
     ///
     /// - Complexity: O(nodes).
     public mutating func checkDisks(
@@ -131,14 +132,14 @@ extension RaftChecker {
         guard acknowledgedIndex > .zero, acknowledgedIndex <= committedIndex else { return }
         let known = committed[Int(truncatingIfNeeded: acknowledgedIndex.rawValue) - 1]
         var copies = 0
-        let result = configuration.voteResult { node in
+        let withoutEntry = configuration.voteResult { node in
             let nodeIndex = nodeIndex(node)
-            guard nodeIndex < nodes.count else { return false }
+            guard nodeIndex < nodes.count else { return true }
             let isStored = isDurable(nodeIndex, acknowledgedIndex, known.term)
             if isStored { copies += 1 }
-            return isStored || nodes[nodeIndex].isWiped || nodes[nodeIndex].isRepairing
+            return !(isStored || nodes[nodeIndex].isWiped || nodes[nodeIndex].isRepairing)
         }
-        guard result != .won else { return }
+        guard withoutEntry == .won else { return }
         violations.addFirst(
             RaftProperties.noLostWrite,
             "position \(acknowledgedIndex), whose effect a client was told, is left on \(copies) disks",

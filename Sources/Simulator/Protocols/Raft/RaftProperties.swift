@@ -45,7 +45,7 @@ public enum RaftProperties {
         "raft-match", "every entry that a leader counts as acknowledged by a peer is on that peer's disk")
 
     public static let noLostWrite = Property(
-        "raft-no-lost-write", "every acknowledged command is on the disks of a majority when the run ends")
+        "raft-no-lost-write", "every acknowledged command is on a disk of every majority when the run ends")
 
     public static let noStorm = Property(
         "raft-no-storm", "a leader does not send a peer the same message faster than its heartbeat")

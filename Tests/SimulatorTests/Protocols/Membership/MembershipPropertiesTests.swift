@@ -68,6 +68,19 @@ struct MembershipPropertiesTests {
         #expect(checked([(1, 2)])?.property == MembershipProperties.contradiction)
     }
 
+    @Test("A node that has only just revived a member has had no time to hear of its own death from it")
+    func contradictionAfterRevival() {
+        var checker = MembershipChecker(nodeCount: 2)
+        checker.reported(.dead, about: NodeID(1), isUp: true, context(2))
+        checker.reported(.alive, about: NodeID(1), isUp: true, context(2))
+        for (seconds, isBroken) in [(4, false), (5, true)] as [(Int64, Bool)] {
+            let violation = checker.checkContradiction(
+                observers: [NodeID(1), NodeID(2)], at: .zero + .seconds(seconds), allowing: .seconds(5)
+            ) { observer, _ in observer == NodeID(1) ? .dead : .alive }
+            #expect((violation != nil) == isBroken)
+        }
+    }
+
     @Test("A violation of one property does not hide that of another")
     func firstOfEach() {
         var checker = MembershipChecker(nodeCount: 2)
