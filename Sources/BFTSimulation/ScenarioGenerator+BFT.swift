@@ -17,7 +17,7 @@ extension ScenarioGenerator {
         begin("Byzantine consensus", running: "bft")
         title = "Byzantine consensus of \(nodes)"
         faultStart = 200
-        faultEnd = faultStart + chooser.number(2, 5, "storm") * 1_000
+        faultEnd = faultStart + chooser.magnitude(1_200, 5_000, "storm")
         recoveryTime = BFTChecker.settlingTime.nanoseconds / 1_000_000 + 3_000
         let changesVoters = chooser.chance(35, "changes voters")
         let voters = changesVoters ? chooser.number(4, nodes, "voters") : nodes
@@ -25,7 +25,7 @@ extension ScenarioGenerator {
         let twins = chooser.chance(45, "twins") ? byzantineCount : 0
         cluster.append(
             "bft voters \(voters)  view-timeout \(chooser.one(of: [30, 60, 150] as [Int64], "timeout"))ms"
-                + "  checkpoint \(chooser.one(of: [1_024, 4_096, 65_536] as [Int64], "checkpoint"))"
+                + "  checkpoint \(chooser.one(of: [1_024, 1_024, 4_096, 65_536] as [Int64], "checkpoint"))"
                 + "  batch \(chooser.one(of: [100, 65_536] as [Int64], "batch"))"
                 + "  session-limit \(chooser.one(of: [2, 64] as [Int64], "sessions"))"
                 + "  twins \(twins)  split-period \(chooser.one(of: [40, 150, 600] as [Int64], "split"))ms"

@@ -13,21 +13,22 @@ extension SimulatedDHT {
 
 extension ScenarioGenerator {
     fileprivate mutating func generateDHT() {
-        let isLarge = chooser.chance(30, "is large")
+        if chooser.chance(35, "dense faults") { return generateDenseDHT() }
+        let isLarge = chooser.chance(20, "is large")
         chooseNodeCount(isLarge ? [9, 12, 12, 16, 24] : [2, 3, 3, 3, 4, 5, 7])
         begin("A DHT", running: "dht")
         title = "A DHT of \(nodes)"
         faultStart = 1_000
-        faultEnd = faultStart + chooser.number(3, 7, "storm") * 1_000
+        faultEnd = faultStart + chooser.magnitude(2_000, 7_000, "storm")
         recoveryTime = DHTChecker.settlingTime.nanoseconds / 1_000_000 + 3_000
         let replicas = isLarge ? chooser.one(of: [3, 4, 8] as [Int64], "replicas") : 8
         let isIterative = chooser.chance(isLarge ? 65 : 15, "is iterative")
-        let hasQuota = !isLarge && chooser.chance(12, "has quota")
+        let hasQuota = !isLarge && chooser.chance(25, "has quota")
         cluster.append(
             "dht replicas \(replicas)  request-timeout \(chooser.one(of: [400, 1_000] as [Int64], "timeout"))ms"
                 + (isIterative
                     ? "  known \(chooser.number(1, 3, "known"))  paths \(chooser.number(1, 3, "paths"))" : "")
-                + (hasQuota ? "  quota \(chooser.number(3, 20, "quota") * 100)" : ""))
+                + (hasQuota ? "  quota \(chooser.magnitude(150, 2_000, "quota"))" : ""))
         generateNetwork(roundTrip: 50, timeout: 200)
         generateDisk(slowest: 20)
         generateSwarm(share: chooser.one(of: [15, 30, 60], "swarm"), hasDisk: chooser.chance(50, "disk faults"))
@@ -44,6 +45,24 @@ extension ScenarioGenerator {
         guard !hasQuota else { return }
         expect +=
             ["always dht-values-found", "always dht-replicated"] + (isWatched ? ["always dht-watches-current"] : [])
+    }
+
+    /// Generates a second of writes to one key in a small cluster, whose messages overtake each other.
+    private mutating func generateDenseDHT() {
+        chooseNodeCount([3, 3, 4, 5])
+        begin("A DHT", running: "dht")
+        title = "A DHT of \(nodes), dense faults"
+        (faultStart, faultEnd) = (500, 1_500)
+        cluster.append("dht replicas 8  request-timeout 400ms")
+        network.append("latency uniform 1ms..\(chooser.one(of: [10, 40], "latency"))ms")
+        disk.append("fsync 100us..10ms  segment 4KiB  torn-writes on")
+        if chooser.chance(60, "reordering") { network.append("duplicate 10%  reorder 30% by 100ms") }
+        let targets = FaultTargets(timeout: 60, latency: 20, nodes: ["n1", "n2"], messageKinds: [])
+        generateFaultSequences(targets, count: 1)
+        let mixes = ["swap 50% get 45% put 5%", "swap 50% get 45% put 5%", "put 35% get 50% delete 15%"]
+        workloads.append(
+            "workload dht\n  clients 20  rate 100/s  keys 1  from 300ms  mix \(chooser.one(of: mixes, "mix"))\n")
+        expect.append("always dht-safety")
     }
 
     /// Returns whether nodes become Byzantine.

@@ -24,19 +24,20 @@ public func fuzz<Tested: Subject>(
 ) throws {
     let pinned = try settings.isEmpty ? nil : PinnedSettings(settings, knowing: Tested.vocabulary)
     defer { set_present_run(nil) }
-    var hasLeaders: Bool?
+    var electionTime: Interval??
     var failures: [FailureSignature?] = []
     var hasHeld = false
     var firstUnknown: Report?
     for seed in seeds {
         unsafe set_present_run("fuzz(\(Tested.self).self, seeds: \(seed)...\(seed))")
         let generated = try Tested.fuzzed(seed: seed) {
-            hasLeaders = hasLeaders ?? Tested.hasLeaders
-            return hasLeaders == true
+            let measured = electionTime ?? Tested.electionTime
+            electionTime = .some(measured)
+            return measured
         }
         var exploration = BasicExploration<Tested>(
             pinned?.applied(to: generated, seed: seed) ?? generated, seed: seed,
-            kind: ExplorationPlan.mix.kind(ofSeed: seed), branches: ExplorationPlan.branches)
+            kind: ExplorationPlan.mix.kind(ofGenerated: seed), branches: ExplorationPlan.branches)
         while !exploration.advance(events: 100_000) {}
         guard !recordExternalCalls(Tested.self, atEnd: seed == seeds.upperBound, sourceLocation) else { return }
         for branch in exploration.branches {

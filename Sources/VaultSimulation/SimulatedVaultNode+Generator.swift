@@ -33,7 +33,7 @@ extension ScenarioGenerator {
         if chooser.chance(60, "isolation") {
             timeline.append("every ~700ms \(window)  isolate random 1 for \(faultDuration("isolation"))")
         }
-        for fault in ["cryptography fails", "forges"] where chooser.chance(25, "fault \(fault)") {
+        for fault in ["cryptography fails", "forges"] where chooser.chance(40, "fault \(fault)") {
             timeline.append("every ~800ms \(window)  fault \"\(fault)\" on random 1 for ~500ms")
         }
         timeline.append("at \(faultEnd)ms  heal everything")
@@ -58,7 +58,7 @@ extension ScenarioGenerator {
         let intrusions = chooser.chance(40, "intrusions") ? 20 : 1
         add(
             "put \(55 - intrusions)% get 40% intrude \(intrusions)% delete 2% copy-disk 3%",
-            rate: chooser.number(3, 9, "other rate"), on: nil)
+            rate: chooser.magnitude(3, 24, "other rate"), on: nil)
     }
 
     /// Lets one node lose its disk, join or leave, and returns whether one does.

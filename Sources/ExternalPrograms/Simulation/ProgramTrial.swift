@@ -26,7 +26,7 @@ package struct ProgramTrial: Sendable {
     /// Generates the scenario of a seed; the seeds use the workloads in turn.
     package func scenario(seed: UInt64) throws -> Scenario {
         // The command is not set yet, so no program can run to show whether it has leaders.
-        var scenario = try ProgramSubject.fuzzed(seed: seed) { false }
+        var scenario = try ProgramSubject.fuzzed(seed: seed) { nil }
         scenario.cluster.custom?.operand = Bytes(command)
         scenario.workloads.removeAll { $0.kind == .own }
         var faultEnd = scenario.end

@@ -25,13 +25,18 @@ extension Scenario {
     /// Gives valid non-default values to a few settings of a custom protocol.
     mutating func randomizeSettings(_ chooser: SeededChooser, of custom: CustomProtocol) {
         guard !custom.settings.isEmpty else { return }
-        for attempt in 1...chooser.number(1, 3, "own settings") {
-            let index = chooser.one(of: Array(custom.settings.indices), "own setting \(attempt)")
+        let all = Array(custom.settings.indices)
+        let few = (1...chooser.number(1, 3, "own settings")).map { chooser.one(of: all, "own setting \($0)") }
+        // Small limits, such as a batch of one, reveal bugs that defaults mask, so other settings must not crowd them out.
+        let limits = all.filter { custom.settings[$0].unit == .count && chooser.chance(50, "own limit \($0)") }
+        for (attempt, index) in zip(1..., few + limits) {
             let setting = custom.settings[index]
             guard let value = setting.sampled(chooser, "own setting value \(attempt)", isMild: false) else { continue }
             let previous = cluster.settings
             cluster.settings.setCustom(setting, at: SettingDescriptor.firstCustomIndex + index, value)
-            if !custom.validationErrors(cluster.settings.customChanges()).isEmpty { cluster.settings = previous }
+            let changes = cluster.settings.customChanges()
+            let error = custom.validationErrors(changes).first ?? custom.clusterError?(changes, Int(cluster.nodeCount))
+            if error != nil { cluster.settings = previous }
         }
     }
 

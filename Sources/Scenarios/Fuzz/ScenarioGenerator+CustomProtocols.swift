@@ -1,73 +1,15 @@
 import MeshCore
-public import ScenarioLanguage
 import Simulator
-
-extension Subject {
-    /// Generates a scenario for this subject from a seed; see `Scenario.fuzzed(seed:profile:)`.
-    ///
-    /// The scenario has clients if the subject serves any, enables the machines' fault points, and randomizes settings.
-    /// It checks only the properties of ``PropertyChecker`` and the assertions in the code, and eventual properties
-    /// only if ``recovers`` is `true`.
-    ///
-    /// - Throws: An error in the generated text; tests ensure that there is none.
-    /// - Complexity: O(length of the text).
-    public static func fuzzed(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
-        try fuzzed(seed: seed) { hasLeaders }
-    }
-
-    /// Generates a scenario for a campaign, which computes ``hasLeaders`` once for all seeds.
-    package static func fuzzed(
-        seed: UInt64, _ findLeaders: () -> Bool
-    ) throws(Scenario.ParseFailure) -> Scenario {
-        let vocabulary = vocabulary
-        guard let custom = vocabulary.custom else { return try Scenario.fuzzed(seed: seed, profile: .all) }
-        var generator = ScenarioGenerator(seed: seed)
-        // In most leader-based protocols followers refuse clients, and a client that retried could write twice.
-        let asksLeader = custom.isStore && generator.chooser.chance(60, "clients ask the leader")
-        let hasLeader = (asksLeader || generator.strategy == .leaders) && findLeaders()
-        generator.generateScenario(
-            of: custom, targeting: hasLeader ? "leader" : "random 1", asking: asksLeader && hasLeader)
-        // Assertions are checked anyway, and the line would be untested if other expectations do all the checking.
-        let hasOthers = custom.isStore || (recovers && !PropertyChecker.eventualProperties.isEmpty)
-        if !hasOthers || !PropertyChecker.safetyProperties.isEmpty || PropertyChecker.lacksProperties {
-            generator.expect.append("always \(custom.name)-safety")
-        }
-        if recovers {
-            generator.expectAfterRecovery(PropertyChecker.eventualProperties, after: PropertyChecker.settlingTime)
-        }
-        var scenario = try Scenario.parse(Array(generator.text.utf8), knowing: vocabulary)
-        if generator.chooser.chance(50, "own settings") { scenario.randomizeSettings(generator.chooser, of: custom) }
-        return scenario.sampled(seed: seed)
-    }
-
-    /// Whether some node becomes leader in a fault-free run with clients.
-    ///
-    /// Without leaders, `crash leader` would do nothing.
-    package static var hasLeaders: Bool {
-        let vocabulary = vocabulary
-        guard let custom = vocabulary.custom else { return true }
-        var text = "scenario \"quiet\"\nformat 2\nduration 10s\ncluster\n  nodes 3\n  run \(custom.name)\n"
-        if custom.isStore { text += "workload kv\n" }
-        if !custom.operations.isEmpty { text += "workload own\n" }
-        guard let scenario = try? Scenario.parse(Array(text.utf8), knowing: vocabulary) else { return true }
-        var run = BasicRun<Self>(scenario, seed: 1)
-        // A fault-free election takes tens of events; a leader that appears much later is not worth targeting.
-        while run.recorder.metrics.elections == 0, run.eventCount < 2_000 {
-            if run.advance(events: 50) { break }
-        }
-        return run.recorder.metrics.elections > 0
-    }
-}
 
 /// Generates scenarios for custom protocols.
 extension ScenarioGenerator {
     /// - Parameters:
     ///   - target: The nodes that the strategy ``FuzzStrategy/leaders`` targets.
     ///   - asksLeader: Whether key-value clients send their requests to the leader.
-    fileprivate mutating func generateScenario(
+    mutating func generateScenario(
         of custom: Scenario.CustomProtocol, targeting target: String, asking asksLeader: Bool
     ) {
-        chooseNodeCount([3, 3, 3, 4, 5, 5, 7])
+        chooseNodeCount(custom.acceptedNodeCounts(among: [3, 3, 3, 4, 5, 5, 7]))
         // The caller fills in the operand.
         begin("\(custom.name)", running: "\(custom.name)" + (custom.operand == nil ? "" : " \"\""))
         if strategy == .leaders && target != "leader" { title = "\(custom.name), nodes hit" }
@@ -94,7 +36,7 @@ extension ScenarioGenerator {
         for fault in custom.faults where chooser.chance(50, "fault \(fault)") {
             let lasting = faultDuration("fault \(fault)")
             timeline.append(
-                "every \(faultInterval("fault \(fault)")) \(window)  fault \"\(fault)\" on random 1 for \(lasting)")
+                "every \(faultInterval("fault \(fault)")) \(window)  fault \(quoted(fault)) on random 1 for \(lasting)")
         }
         if hasEarlyFaults { generateEarlyFaults() }
         timeline.append("at \(faultEnd)ms  heal everything")
@@ -116,7 +58,7 @@ extension ScenarioGenerator {
     }
 
     /// Stops the clients when the faults end, appends a fault-free period and expects these properties after it.
-    fileprivate mutating func expectAfterRecovery(_ properties: [Property], after faultFreeTime: Interval) {
+    mutating func expectAfterRecovery(_ properties: [Property], after faultFreeTime: Interval) {
         workloads = workloads.map { $0 + "  until \(faultEnd)ms\n" }
         recoveryTime += faultFreeTime.nanoseconds / 1_000_000
         expect += properties.map { "always \($0.key)" }

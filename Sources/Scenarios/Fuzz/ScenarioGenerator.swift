@@ -24,6 +24,8 @@ package struct ScenarioGenerator {
     var hasTinyBatches = false
     /// Whether one Raft voter has a higher leader priority.
     var hasPriorities = false
+    /// Whether the expectations hold only for the stated settings, so that no other may be randomized.
+    var hasFixedSettings = false
     /// The start of the faults in milliseconds; three of four scenarios first build up state that could be lost.
     package var faultStart: Int64 = 0
     /// The end of the faults in milliseconds.

@@ -25,6 +25,14 @@ package struct SeededChooser: Sendable {
         low + Int64(number(below: UInt64(high - low + 1), label))
     }
 
+    /// Returns a number in `low...high` whose binary logarithm is about uniform; `low` must be positive.
+    package func magnitude(_ low: Int64, _ high: Int64, _ label: String) -> Int64 {
+        var doublings: Int64 = 0
+        while low << (doublings + 1) < high { doublings += 1 }
+        let start = low << number(0, doublings, label + " magnitude")
+        return number(start, max(min(start * 2, high), start), label)
+    }
+
     /// Returns `true` with a probability of `percent` percent.
     package func chance(_ percent: UInt64, _ label: String) -> Bool { number(below: 100, label) < percent }
 

@@ -132,6 +132,9 @@ extension Subject {
         if eventual.isEmpty, PropertyChecker.safetyProperties.isEmpty {
             warnings.append("\(name) has no properties of its own; they belong in a nested \"struct PropertyChecker\"")
         }
+        for setting in vocabulary.custom?.settings ?? [] where !setting.word.isScenarioWord {
+            warnings.append("no scenario file can name the setting \(quoted(setting.word)); rename it like \"my-flag\"")
+        }
         return warnings
     }
 }

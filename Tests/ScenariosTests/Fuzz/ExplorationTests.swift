@@ -77,5 +77,8 @@ struct ExplorationTests {
         #expect(counts[.once, default: 0] > 500)
         #expect(counts[.branching, default: 0] > 5 && counts[.boundaries, default: 0] > 20)
         #expect(ExplorationPlan.all(.branching).kind(ofSeed: 7) == .branching)
+        let explored = (0..<1_000 as Range<UInt64>).count { ExplorationPlan.mix.kind(ofGenerated: $0) != .once }
+        #expect((20...60).contains(explored))
+        #expect((0..<20).allSatisfy { ExplorationPlan.all(.branching).kind(ofGenerated: $0) == .branching })
     }
 }

@@ -45,21 +45,22 @@ struct ScenarioGeneratorTests {
             "sessions on",
             "reads index", "losing unsynced", "isolate", "cut ", "partition", "clog", "pause", "chaos stalls",
             "heal everything",
+            "quiesce-after", "of raft.appendReply", "before sync", "latency plus",
             "whenever leader elected", "torn-writes on", "duplicate ", "reorder ",
         ]
-        for seed in 0..<300 as Range<UInt64> {
+        for seed in 0..<1_500 as Range<UInt64> {
             let generated = try Scenario.fuzzed(seed: seed, profile: .raft)
             if generated.cluster.nodeCount == 3 { three += 1 }
             let text = generated.description
             if text.contains("raft-settles") { live += 1 }
             for word in words where (text + "\n").contains(word) { found[word, default: 0] += 1 }
         }
-        #expect(three > 150 && three < 270)
-        #expect(live > 150, "every world but those of other demands must recover")
+        #expect(three > 750 && three < 1_350)
+        #expect(live > 300, "a quarter of the scenarios check liveness")
         for word in words {
             let count = found[word, default: 0]
-            #expect(count > 5, "\(word) is in \(count) of 300 worlds")
-            #expect(count < 290, "\(word) is in \(count) of 300 worlds")
+            #expect(count > 5, "\(word) is in \(count) of 1,500 scenarios")
+            #expect(count < 1_450, "\(word) is in \(count) of 1,500 scenarios")
         }
     }
 
@@ -89,12 +90,12 @@ struct ScenarioGeneratorTests {
         }
     }
 
-    @Test("Most generated scenarios have to recover, and most of these without a minority that stays broken")
+    @Test("Every profile has scenarios that must recover, some of them while a minority stays faulty")
     func leftBehind() throws {
         for profile in FuzzProfile.allCases {
             var recovering = 0
             var leaving = 0
-            for seed in 0..<200 as Range<UInt64> {
+            for seed in 0..<800 as Range<UInt64> {
                 let lines = try Scenario.fuzzed(seed: seed, profile: profile).description.split(separator: "\n")
                 guard let end = lines.firstIndex(where: { $0.hasSuffix("heal everything") }) else { continue }
                 recovering += 1
@@ -105,10 +106,18 @@ struct ScenarioGeneratorTests {
         }
     }
 
+    @Test("Numbers by magnitude stay in their range, and small ones are as frequent as large ones")
+    func magnitudes() {
+        let numbers = (0..<1_000 as Range<UInt64>).map { SeededChooser(seed: $0).magnitude(1, 1_024, "number") }
+        #expect(numbers.allSatisfy { (1...1_024).contains($0) })
+        #expect((400...600).contains(numbers.count { $0 <= 32 }))
+        #expect(SeededChooser(seed: 1).magnitude(7, 7, "number") == 7)
+    }
+
     @Test("Settings that the generator does not know by name are sampled, and every protocol accepts its own")
     func settings() throws {
         var found = 0
-        for seed in 0..<300 as Range<UInt64> {
+        for seed in 0..<900 as Range<UInt64> {
             let generated = try Scenario.fuzzed(seed: seed, profile: .all)
             #expect(
                 generated.cluster.validationErrors.isEmpty,

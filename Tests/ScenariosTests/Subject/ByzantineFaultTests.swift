@@ -78,7 +78,7 @@ struct ByzantineFaultTests {
     func generated() throws {
         var faults: Set<Substring> = []
         for seed in 1...40 as ClosedRange<UInt64> {
-            let honest = try RelaySubject.fuzzed(seed: seed) { false }
+            let honest = try RelaySubject.fuzzed(seed: seed) { nil }
             let generated = RelaySubject.addingByzantineNodes(to: honest, seed: seed)
             #expect((generated == nil) == (honest.cluster.nodeCount < 4))
             guard let scenario = generated else { continue }

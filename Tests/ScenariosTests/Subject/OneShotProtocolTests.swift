@@ -101,7 +101,7 @@ struct OneShotProtocolTests {
     @Test("Faults in the first round trips expose a promise that is lost in a crash")
     func earlyFaults() throws {
         let seed = try (1...5_000 as ClosedRange<UInt64>).first { seed in
-            let scenario = try ForgetfulPaxos.fuzzed(seed: seed) { false }
+            let scenario = try ForgetfulPaxos.fuzzed(seed: seed) { nil }
             let text = scenario.description
             guard text.contains("lasting ~1ms"), text.contains("nodes 3") else { return false }
             var run = BasicRun<ForgetfulPaxos>(scenario, seed: seed, until: .zero + .milliseconds(250))
@@ -114,7 +114,7 @@ struct OneShotProtocolTests {
     @Test("They leave enough fault-free time for the eventual properties")
     func decidable() throws {
         for seed in 1...25 as ClosedRange<UInt64> {
-            var run = BasicRun<ForgetfulPaxos>(try ForgetfulPaxos.fuzzed(seed: seed) { false }, seed: seed)
+            var run = BasicRun<ForgetfulPaxos>(try ForgetfulPaxos.fuzzed(seed: seed) { nil }, seed: seed)
             while !run.advance() {}
             #expect(run.report.verdict != .unknown, "seed \(seed)")
         }

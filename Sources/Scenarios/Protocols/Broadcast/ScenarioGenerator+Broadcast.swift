@@ -4,6 +4,7 @@ import MeshCore
 extension ScenarioGenerator {
     /// Generates a scenario for flooding in a small cluster or for Plumtree over HyParView.
     mutating func generateBroadcast() {
+        if chooser.chance(65, "dense faults") { return generateDenseBroadcast() }
         if chooser.chance(35, "steady broadcasts") { return generateSteadyBroadcast() }
         let isTree = chooser.chance(60, "tree")
         chooseNodeCount(isTree ? [3, 5, 5, 8, 8, 12, 20] : [2, 3, 3, 5, 8, 12])
@@ -59,7 +60,7 @@ extension ScenarioGenerator {
     ///
     /// The settings on which `broadcast-stability` depends are stated, so that they are not randomized.
     private mutating func generateSteadyBroadcast() {
-        let isTree = chooser.chance(80, "steady tree")
+        let isTree = chooser.chance(55, "steady tree")
         chooseNodeCount(isTree ? [4, 5, 8, 8, 12, 12, 20] : [3, 5, 8])
         begin(isTree ? "Plumtree under load" : "Broadcasts under load", running: isTree ? "plumtree" : "broadcast")
         let rounds = isTree ? 1 : chooser.number(1, 2, "rounds")

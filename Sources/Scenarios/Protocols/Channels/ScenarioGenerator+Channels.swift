@@ -6,7 +6,9 @@ extension SimulatedChannelNode {
     /// absences.
     package static func generateScenario(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
         var generator = ScenarioGenerator(seed: seed)
-        if generator.chooser.chance(15, "is closed") {
+        if generator.chooser.chance(35, "dense faults") {
+            generator.generateDenseChannel()
+        } else if generator.chooser.chance(30, "is closed") {
             generator.generateClosedChannel()
         } else if generator.chooser.chance(25, "is settled") {
             generator.generateEstablishedChannel()
@@ -21,9 +23,6 @@ extension SimulatedChannelNode {
         }
         return try Scenario.parse(Array(generator.text.utf8), knowing: vocabulary).sampled(seed: seed)
     }
-
-    /// Returns whether a campaign over all protocols assigns this seed to channels.
-    package static func isChosen(by seed: UInt64) -> Bool { SeededChooser(seed: seed).chance(8, "is a channel") }
 }
 
 extension ScenarioGenerator {

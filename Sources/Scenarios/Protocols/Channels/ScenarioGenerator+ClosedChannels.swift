@@ -4,11 +4,11 @@ import ScenarioLanguage
 extension ScenarioGenerator {
     /// Generates a closed channel whose creator changes roles during partitions, crashes and attacks.
     mutating func generateClosedChannel() {
-        chooseNodeCount([3, 4, 4, 5, 5, 7])
+        chooseNodeCount([3, 3, 4, 4, 4, 4, 5, 7])
         begin("A closed channel", running: "journal")
         title = "A closed channel of \(nodes)"
         faultStart = 1_500
-        faultEnd = faultStart + chooser.number(5, 10, "storm") * 1_000
+        faultEnd = faultStart + chooser.magnitude(2_500, 10_000, "storm")
         recoveryTime = 40_000
         cluster.append(
             "journal closed on  interval 250ms  readers \(chooser.number(0, 1, "readers"))"
@@ -48,13 +48,13 @@ extension ScenarioGenerator {
             timeline.append(
                 "at \(faultStart)ms  byzantine n2..n\(chooser.number(3, nodes, fault + " to")) \(fault) \(length)")
         }
-        if !hasCheckpoints, chooser.chance(25, "creator forks") {
+        if !hasCheckpoints, chooser.chance(40, "creator forks") {
             timeline.append("at \(faultStart)ms  byzantine n1 forks \(length)")
         }
         if chooser.chance(30, "loses a disk") {
             let node = chooser.number(hasCheckpoints ? 2 : 1, 2, "wiped")
             timeline.append(
-                "at \(chooser.number(2_000, faultEnd - 2_000, "wiped at"))ms  crash n\(node) wiped for 500ms")
+                "at \(chooser.number(2_000, faultEnd - 1_500, "wiped at"))ms  crash n\(node) wiped for 500ms")
         }
     }
 }

@@ -3,6 +3,7 @@ import MeshCore
 /// Generates scenarios for the gossip state.
 extension ScenarioGenerator {
     mutating func generateGossip() {
+        if chooser.chance(65, "dense faults") { return generateDenseGossip() }
         if chooser.chance(30, "steady gossip") { return generateSteadyGossip() }
         chooseNodeCount([2, 3, 3, 3, 5, 5, 8, 12])
         begin("Gossip", running: "gossip")

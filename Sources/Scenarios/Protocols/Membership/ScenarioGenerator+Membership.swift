@@ -4,6 +4,7 @@ import MeshCore
 extension ScenarioGenerator {
     /// Generates a scenario for failure detection by SWIM or by heartbeats.
     mutating func generateFailureDetection() {
+        if chooser.chance(65, "dense faults") { return generateDenseFailureDetection() }
         let hasLongAbsences = chooser.chance(30, "long absences")
         chooseNodeCount(hasLongAbsences ? [3, 4, 5, 5, 6] : [2, 3, 3, 3, 4, 5, 5, 8, 12])
         let isSwim = chooser.chance(75, "swim")

@@ -4,9 +4,10 @@ import Simulator
 extension Scenario {
     /// Generates a scenario from a seed: nodes, protocols, settings, network, disks, clients and faults.
     ///
-    /// Only the actions of the nemeses remain random in the result; run it with the same seed. One scenario in four is
-    /// a time-scaled ``ScenarioTemplate``. All others end with a fault-free period in which the protocols must recover,
-    /// usually while a minority remains permanently faulty. Some scenarios also get random values for further settings.
+    /// Only the actions of the nemeses remain random in the result; run it with the same seed. One scenario in ten is
+    /// a time-scaled ``ScenarioTemplate``. Most others are short and have dense faults. The long ones end with a
+    /// fault-free period in which the protocols must recover, usually while a minority remains permanently faulty. Some
+    /// scenarios also get random values for further settings.
     ///
     /// Source: swarm testing, Groce et al., ISSTA 2012: omitting some fault kinds finds more bugs than enabling all.
     ///
@@ -20,8 +21,9 @@ extension Scenario {
     package static func fuzzed(
         seed: UInt64, profile: FuzzProfile, usesTemplates: Bool
     ) throws(ParseFailure) -> Scenario {
-        let chooser = SeededChooser(seed: seed)
-        let isTemplate = usesTemplates && chooser.chance(25, "is a situation")
+        var generator = ScenarioGenerator(seed: seed)
+        let chooser = generator.chooser
+        let isTemplate = usesTemplates && chooser.chance(10, "is a situation")
         var scenario: Scenario
         if isTemplate {
             scenario = try ScenarioTemplate.chosen(profile, chooser).scenario(
@@ -29,11 +31,12 @@ extension Scenario {
             scenario.about = Bytes("Drawn from seed \(seed).")
             scenario.seeds = Seeds([SeedRange(seed, seed)])
         } else {
-            scenario = try Scenario.parse(Array(ScenarioGenerator.text(seed: seed, profile: profile).utf8))
+            generator.generate(profile)
+            scenario = try Scenario.parse(Array(generator.text.utf8))
         }
         // A template's deadlines hold only for its own settings.
         let recovers = scenario.mustRecover
-        if chooser.chance(30, "other settings"), !isTemplate || !recovers {
+        if chooser.chance(30, "other settings"), !isTemplate || !recovers, !generator.hasFixedSettings {
             scenario.randomizeSettings(
                 chooser, recovers: recovers, isMild: recovers && !chooser.chance(25, "far settings"))
         }

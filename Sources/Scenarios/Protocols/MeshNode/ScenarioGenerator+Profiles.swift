@@ -2,13 +2,7 @@ import MeshCore
 
 /// Chooses the built-in protocols of a generated scenario according to a fuzz profile.
 extension ScenarioGenerator {
-    static func text(seed: UInt64, profile: FuzzProfile) -> String {
-        var generator = ScenarioGenerator(seed: seed)
-        generator.generate(profile)
-        return generator.text
-    }
-
-    private mutating func generate(_ profile: FuzzProfile) {
+    mutating func generate(_ profile: FuzzProfile) {
         switch profile {
         case .raft: generateRaft(.fixedMembers)
         case .membership:
@@ -19,12 +13,12 @@ extension ScenarioGenerator {
         case .gossip: generateDissemination()
         case .storage: generateRaft(.faultyDisks)
         case .all:
-            switch chooser.number(below: 10, "kind") {
-            case 0..<4: generateRaft(.fixedMembers)
-            case 4..<6: generateRaft(.changingMembers)
-            case 6: generateRaft(.faultyDisks)
-            case 7: generateFailureDetection()
-            case 8: generateDissemination()
+            switch chooser.number(below: 100, "kind") {
+            case 0..<62: generateRaft(.fixedMembers)
+            case 62..<69: generateRaft(.changingMembers)
+            case 69..<75: generateRaft(.faultyDisks)
+            case 75..<85: generateFailureDetection()
+            case 85..<99: generateDissemination()
             case _: generateAllProtocols()
             }
         }
@@ -32,7 +26,7 @@ extension ScenarioGenerator {
 
     /// Generates a scenario for gossip or for broadcast.
     mutating func generateDissemination() {
-        if chooser.chance(35, "spreading") { generateBroadcast() } else { generateGossip() }
+        if chooser.chance(50, "spreading") { generateBroadcast() } else { generateGossip() }
     }
 
     /// Generates a scenario in which every node runs Raft, SWIM and gossip.

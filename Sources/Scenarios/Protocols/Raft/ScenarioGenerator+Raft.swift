@@ -20,7 +20,9 @@ extension ScenarioGenerator {
     }
 
     mutating func generateRaft(_ kind: RaftKind) {
-        if kind == .fixedMembers, chooser.chance(12, "steady conditions") { return generateRaftStability() }
+        if kind == .fixedMembers, chooser.chance(5, "steady conditions") { return generateRaftStability() }
+        if kind == .fixedMembers, chooser.chance(30, "lasting conditions") { return generateRaftLiveness() }
+        if chooser.chance(kind == .faultyDisks ? 75 : 90, "dense faults") { return generateDenseRaft(kind) }
         chooseNodeCount([3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 5, 4, 2, 7])
         let voters = nodes
         if kind == .changingMembers {

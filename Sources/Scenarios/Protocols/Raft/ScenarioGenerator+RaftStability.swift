@@ -3,7 +3,7 @@ import MeshCore
 /// Generates Raft scenarios in which conditions last or repeat, so that the group must be stable and not only recover.
 extension ScenarioGenerator {
     mutating func generateRaftStability() {
-        switch chooser.number(below: 4, "stability") {
+        switch chooser.number(below: 3, "stability") {
         case 0: generateUnfitPreferredVoter()
         case 1: generateQuiescentLearners()
         case _: generateSaturatedLinks()

@@ -95,6 +95,7 @@ struct CampaignOutcome {
     /// The verdict in the words of the summary.
     var headline: String {
         if verdict == .broken { return "failures found" }
+        if !record.nondeterministicRuns.isEmpty { return "some runs are not deterministic" }
         if isEmptyShard { return "this shard has no runs" }
         if verdict == .held || (neverDecided.isEmpty && lacksRuns) { return "nothing failed" }
         if neverDecided.isEmpty { return "some lines were never tested" }

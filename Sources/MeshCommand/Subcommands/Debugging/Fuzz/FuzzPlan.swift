@@ -70,7 +70,7 @@ struct FuzzPlan: Sendable {
         switch source {
         case .generated(let profile):
             let seed = first &+ index
-            return Job(scenario: try profile.generate(seed), seed: seed, kind: exploration.kind(ofSeed: seed))
+            return Job(scenario: try profile.generate(seed), seed: seed, kind: exploration.kind(ofGenerated: seed))
         case .files(let files):
             let number = Int(index % UInt64(files.count))
             let seed = first &+ index / UInt64(files.count)

@@ -28,7 +28,13 @@ struct ScenarioProfile: Sendable {
             return ScenarioProfile(name: name) { seed in
                 // Finding out whether the protocol has leaders takes a run, which may trap.
                 try ReproCommand("mesh fuzz \(option(name)) --seeds \(seed)+1").during {
-                    try subject.fuzzed(seed: seed) { probe.hasLeaders }
+                    do throws(Scenario.ParseFailure) {
+                        return try subject.fuzzed(seed: seed) { probe.electionTime }
+                    } catch {
+                        throw UsageError(
+                            "no scenario can be generated for \(name): \(error.errors[0].message)",
+                            hint: "write a scenario file, and give it to fuzz")
+                    }
                 }
             }
         }
@@ -38,7 +44,7 @@ struct ScenarioProfile: Sendable {
                     if profile == .all, let chosen = standaloneProfile(for: seed) { return try chosen.generate(seed) }
                     return try Scenario.fuzzed(seed: seed, profile: profile, usesTemplates: usesTemplates)
                 }
-            } + [channels] + overlayFamily + [bft]
+            } + [channels, overlay, dht, vault, bft]
     }
 
     #if MUTANTS
@@ -52,20 +58,32 @@ struct ScenarioProfile: Sendable {
         try SimulatedChannelNode.generateScenario(seed: $0)
     }
 
-    private static let overlayFamily: [ScenarioProfile] = [
-        ScenarioProfile(name: "overlay") { try SimulatedOverlayNode.generateScenario(seed: $0) },
-        ScenarioProfile(name: "dht") { try SimulatedDHT.generateScenario(seed: $0) },
-        ScenarioProfile(name: "vault") { try SimulatedVaultNode.generateScenario(seed: $0) },
-    ]
+    private static let overlay: ScenarioProfile = ScenarioProfile(name: "overlay") {
+        try SimulatedOverlayNode.generateScenario(seed: $0)
+    }
+
+    private static let dht: ScenarioProfile = ScenarioProfile(name: "dht") {
+        try SimulatedDHT.generateScenario(seed: $0)
+    }
+
+    private static let vault: ScenarioProfile = ScenarioProfile(name: "vault") {
+        try SimulatedVaultNode.generateScenario(seed: $0)
+    }
 
     private static let bft: ScenarioProfile = ScenarioProfile(name: "bft") { try BFTSubject.generateScenario(seed: $0) }
 
     /// The protocol outside `MeshNode` to which the profile `all` assigns a seed, if any.
+    ///
+    /// A protocol with cheap runs gets more seeds, so that the shares of processor time are of the same order.
     private static func standaloneProfile(for seed: UInt64) -> ScenarioProfile? {
-        if SimulatedChannelNode.isChosen(by: seed) { return channels }
-        let chooser = SeededChooser(seed: seed)
-        if chooser.chance(18, "is of the overlay family") { return chooser.one(of: overlayFamily, "which protocol") }
-        return chooser.chance(8, "is of Byzantine consensus") ? bft : nil
+        switch SeededChooser(seed: seed).number(below: 100, "which protocol") {
+        case 0..<7: channels
+        case 7..<8: overlay
+        case 8..<13: dht
+        case 13..<25: vault
+        case 25..<27: bft
+        case _: nil
+        }
     }
 
     /// What precedes the name of a profile with Byzantine nodes.
@@ -115,6 +133,7 @@ struct ScenarioProfile: Sendable {
                 do { return try PinnedSetting.apply(pins, to: scenario).sampled(seed: seed) } catch let error
                     as UsageError
                 {
+                    try Self.checkReadable(scenario)
                     // An invalid value says more than a scenario of another protocol.
                     let hasAll = pins.allSatisfy { !$0.indices(in: scenario).isEmpty }
                     errors.insert(error, at: hasAll ? 0 : errors.count)
@@ -124,6 +143,13 @@ struct ScenarioProfile: Sendable {
         }
         _ = try profile.generate(1)
         return profile
+    }
+
+    /// Throws if the text of a scenario is invalid without any pin; skipping such scenarios would hide their failures.
+    private static func checkReadable(_ scenario: Scenario) throws {
+        do { _ = try CommandLineTool.current.parse(scenario.text) } catch {
+            throw UsageError("--set needs scenarios that can be written down: \(error.errors[0].message)")
+        }
     }
 
     /// What the scenarios generated for a custom protocol cannot check.
@@ -171,18 +197,18 @@ struct ScenarioProfile: Sendable {
     }
 }
 
-/// Finds out whether a protocol has leaders, which takes a run, and caches the answer.
+/// Measures when a protocol elects its first leader, which takes a run, and caches the answer.
 private final class LeaderProbe: Sendable {
     private let subject: any Subject.Type
-    private let answer = Mutex<Bool?>(nil)
+    private let answer = Mutex<Interval??>(nil)
 
     init(_ subject: any Subject.Type) { self.subject = subject }
 
-    var hasLeaders: Bool {
+    var electionTime: Interval? {
         answer.withLock { answer in
-            let hasLeaders = answer ?? subject.hasLeaders
-            answer = hasLeaders
-            return hasLeaders
+            let measured = answer ?? subject.electionTime
+            answer = .some(measured)
+            return measured
         }
     }
 }

@@ -1,0 +1,82 @@
+package import MeshCore
+public import ScenarioLanguage
+import Simulator
+
+extension Subject {
+    /// Generates a scenario for this subject from a seed; see `Scenario.fuzzed(seed:profile:)`.
+    ///
+    /// The scenario has clients if the subject serves any, enables the machines' fault points, and randomizes settings.
+    /// It checks only the properties of ``PropertyChecker`` and the assertions in the code, and eventual properties
+    /// only if ``recovers`` is `true`.
+    ///
+    /// - Throws: An error in the generated text; tests ensure that there is none.
+    /// - Complexity: O(length of the text).
+    public static func fuzzed(seed: UInt64) throws(Scenario.ParseFailure) -> Scenario {
+        try fuzzed(seed: seed) { electionTime }
+    }
+
+    /// Generates a scenario for a campaign, which computes ``electionTime`` once for all seeds.
+    package static func fuzzed(
+        seed: UInt64, _ measureElectionTime: () -> Interval?
+    ) throws(Scenario.ParseFailure) -> Scenario {
+        let vocabulary = vocabulary
+        guard let custom = vocabulary.custom else { return try Scenario.fuzzed(seed: seed, profile: .all) }
+        var generator = ScenarioGenerator(seed: seed)
+        // In most leader-based protocols followers refuse clients, and a client that retried could write twice.
+        let asksLeader = custom.isStore && generator.chooser.chance(60, "clients ask the leader")
+        let electionTime = measureElectionTime()
+        // Each restart of an external program starts a process. Protocols without leaders have few idle events anyway.
+        let isDense = custom.operand == nil && generator.chooser.chance(electionTime == nil ? 20 : 85, "dense faults")
+        // Most dense scenarios check only safety, and end with their faults.
+        let endsEarly =
+            isDense && !PropertyChecker.safetyProperties.isEmpty && generator.chooser.chance(70, "ends early")
+        if isDense {
+            generator.generateDenseScenario(of: custom, messageKinds: vocabulary.kinds, electionTime: electionTime)
+        } else {
+            let hasLeader = electionTime != nil
+            generator.generateScenario(
+                of: custom, targeting: hasLeader ? "leader" : "random 1", asking: asksLeader && hasLeader)
+        }
+        // Assertions are checked anyway, and the line would be untested if other expectations do all the checking.
+        let hasOthers = custom.isStore || (recovers && !PropertyChecker.eventualProperties.isEmpty)
+        if !hasOthers || !PropertyChecker.safetyProperties.isEmpty || PropertyChecker.lacksProperties {
+            generator.expect.append("always \(custom.name)-safety")
+        }
+        if endsEarly {
+            generator.recoveryTime = 0
+        } else if recovers {
+            generator.expectAfterRecovery(PropertyChecker.eventualProperties, after: PropertyChecker.settlingTime)
+        }
+        var scenario = try Scenario.parse(Array(generator.text.utf8), knowing: vocabulary)
+        if generator.chooser.chance(50, "own settings") { scenario.randomizeSettings(generator.chooser, of: custom) }
+        return scenario.sampled(seed: seed)
+    }
+
+    /// When the first node becomes leader in a fault-free run with clients; `nil` if none does.
+    ///
+    /// It is an estimate of the protocol's timeout. Without leaders, `crash leader` would do nothing.
+    package static var electionTime: Interval? {
+        let vocabulary = vocabulary
+        guard let custom = vocabulary.custom else { return .zero }
+        let nodes = custom.acceptedNodeCounts(among: [3])[0]
+        var text = "scenario \"quiet\"\nformat 2\nduration 10s\ncluster\n  nodes \(nodes)\n  run \(custom.name)\n"
+        if custom.isStore { text += "workload kv\n" }
+        if !custom.operations.isEmpty { text += "workload own\n" }
+        guard let scenario = try? Scenario.parse(Array(text.utf8), knowing: vocabulary) else { return .zero }
+        var run = BasicRun<Self>(scenario, seed: 1)
+        // A fault-free election takes tens of events; a leader that appears much later is not worth targeting.
+        while run.recorder.metrics.elections == 0, run.eventCount < 2_000 {
+            if run.advance(events: 1) { break }
+        }
+        return run.recorder.metrics.elections > 0 ? run.simulation.now - Instant.zero : nil
+    }
+}
+
+extension Scenario.CustomProtocol {
+    /// Those of these cluster sizes that suit the default settings, or else the smallest size that does.
+    func acceptedNodeCounts(among counts: [Int64]) -> [Int64] {
+        func isAccepted(_ count: Int64) -> Bool { clusterError?([], Int(count)) == nil }
+        let accepted = counts.filter(isAccepted)
+        return accepted.isEmpty ? [(1...64).first(where: isAccepted) ?? counts[0]] : accepted
+    }
+}
