@@ -147,10 +147,12 @@ package struct DHTChecker: Checker {
         in simulation: borrowing Simulation<SimulatedDHT>
     ) {
         let context = simulation.eventContext(at: node)
+        var lastHeld: DHT.Record?
         effects.forEach { effect in
             switch effect {
             case .persist(.hold(let location, let record), _):
-                checkHolding(record, at: location, by: simulation[node].node, context)
+                checkHolding(record, at: location, context)
+                lastHeld = record
             case .persist(.drop(let location), _): histories[location]?.formerReplicas.append(node)
             case .send(.stored(_, .overQuota), to: _):
                 hasReachedQuota = true
@@ -164,17 +166,20 @@ package struct DHTChecker: Checker {
             default: break
             }
         }
+        if let lastHeld { checkQuota(after: lastHeld, by: simulation[node].node, context) }
     }
 
-    private mutating func checkHolding(
-        _ record: DHT.Record, at location: Hash256, by node: DHT.Node, _ context: EventContext
-    ) {
+    private mutating func checkHolding(_ record: DHT.Record, at location: Hash256, _ context: EventContext) {
         checkAuthentic(record, of: histories[location]?.key ?? record.key, context, verb: "stores")
         if !record.isLive(at: .distantFuture - .seconds(1)),
             histories[location]?.perishable.contains(where: { $0.isSameVersion(as: record) }) == false
         {
             histories[location]?.perishable.append(record.header)
         }
+    }
+
+    /// Checks the last record that a step stores; the node's usage includes it, and deletions may exceed the quota.
+    private mutating func checkQuota(after record: DHT.Record, by node: DHT.Node, _ context: EventContext) {
         let used = node.store.usage[record.origin.id] ?? 0
         guard record.value != nil, used > node.settings.quota else { return }
         check(

@@ -69,7 +69,7 @@ extension ScenarioGenerator {
         let keys = chooser.one(of: ["1", "2", "10"], "keys")
         let clients = "clients \(chooser.one(of: [1, 4, 16] as [Int64], "clients"))  rate \(rate)/s  keys \(keys)"
         if custom.isStore {
-            workloads.append("workload kv\n  \(clients)\(asksLeader ? "\n  on leader" : "")\n")
+            workloads.append("workload kv\n  \(clients)\(storeMix)\(asksLeader ? "\n  on leader" : "")\n")
             expect.append("always linearizable")
         }
         if !custom.operations.isEmpty { workloads.append("workload own\n  \(clients)\n") }

@@ -59,7 +59,7 @@ extension ScenarioGenerator {
         let clients = "clients 32  rate \(rate)/s  keys \(chooser.one(of: [1, 2, 10], "keys"))"
         if custom.isStore {
             let asksLeader = hasLeaders && chooser.chance(60, "clients ask the leader")
-            workloads.append("workload kv\n  \(clients)\(asksLeader ? "\n  on leader" : "")\n")
+            workloads.append("workload kv\n  \(clients)\(storeMix)\(asksLeader ? "\n  on leader" : "")\n")
             expect.append("always linearizable")
         }
         if !custom.operations.isEmpty { workloads.append("workload own\n  \(clients)\n") }

@@ -26,6 +26,8 @@ package struct ScenarioGenerator {
     var hasPriorities = false
     /// Whether the expectations hold only for the stated settings, so that no other may be randomized.
     var hasFixedSettings = false
+    /// The `mix` line of a custom store's clients, after a line break; empty for the default.
+    var storeMix = ""
     /// The start of the faults in milliseconds; three of four scenarios first build up state that could be lost.
     package var faultStart: Int64 = 0
     /// The end of the faults in milliseconds.

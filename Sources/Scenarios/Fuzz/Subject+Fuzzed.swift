@@ -25,6 +25,7 @@ extension Subject {
         // In most leader-based protocols followers refuse clients, and a client that retried could write twice.
         let asksLeader = custom.isStore && generator.chooser.chance(60, "clients ask the leader")
         let electionTime = measureElectionTime()
+        if custom.operand == nil { generator.storeMix = chooseStoreMix(generator.chooser) }
         // Each restart of an external program starts a process. Protocols without leaders have few idle events anyway.
         let isDense = custom.operand == nil && generator.chooser.chance(electionTime == nil ? 20 : 85, "dense faults")
         // Most dense scenarios check only safety, and end with their faults.
@@ -44,12 +45,23 @@ extension Subject {
         }
         if endsEarly {
             generator.recoveryTime = 0
+            generator.timeline.removeAll { $0.hasSuffix("heal everything") }
         } else if recovers {
             generator.expectAfterRecovery(PropertyChecker.eventualProperties, after: PropertyChecker.settlingTime)
         }
         var scenario = try Scenario.parse(Array(generator.text.utf8), knowing: vocabulary)
         if generator.chooser.chance(50, "own settings") { scenario.randomizeSettings(generator.chooser, of: custom) }
         return scenario.sampled(seed: seed)
+    }
+
+    /// In half of the scenarios, returns a `mix` line that adds the other operations for which the subject has commands.
+    private static func chooseStoreMix(_ chooser: SeededChooser) -> String {
+        guard chooser.chance(50, "other operations") else { return "" }
+        let others: [(name: String, operation: KeyValueStore.Operation)] = [
+            ("cas", .compareAndSwap(key: "k", expected: nil, value: "v")), ("delete", .delete(key: "k")),
+        ]
+        let known = others.filter { command(for: KeyValueStore.Request(id: 0, $0.operation)) != nil }
+        return "\n  mix put 30% get \(70 - 15 * known.count)%" + known.map { " \($0.name) 15%" }.joined()
     }
 
     /// When the first node becomes leader in a fault-free run with clients; `nil` if none does.

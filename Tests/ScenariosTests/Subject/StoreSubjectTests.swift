@@ -127,6 +127,12 @@ struct StoreSubjectTests {
         #expect(run.report.verdict == (behavior == "put done" ? .held : .broken))
     }
 
+    @Test("Generated scenarios use every operation of a store")
+    func generatedOperations() throws {
+        let texts = try (1...20 as ClosedRange<UInt64>).map { try Central.fuzzed(seed: $0).description }
+        #expect(texts.contains { $0.contains("cas 15%") && $0.contains("delete 15%") })
+    }
+
     @Test("The tag of a listed message is its kind", arguments: ["ask", "tell"])
     func tagIsKind(_ kind: String) throws {
         let clients = "workload kv\n  on n2  rate 10/s\n"

@@ -93,6 +93,10 @@ public struct MeshCheckers: Sendable {
             guard simulation[id].raft?.id == id, let node = simulation[id].raft?.checkerView else { continue }
             inForce.append((node.configurationIndex, node.configuration))
         }
+        // A node that has not been added yet knows no voters.
+        inForce.removeAll { $0.configuration.voters.isEmpty }
+        // Without a change, all have the initial configuration, although a snapshot gives it another index.
+        if let first = inForce.first { inForce.append((.zero, first.configuration)) }
         if let configuration = raft.committedConfiguration(inForce) {
             raft.checkDisks(configuration) { Self.isDurable($0, $1, $2, simulation) }
         }
