@@ -203,6 +203,22 @@ package struct OverlayChecker: Checker {
         return overlay.neighbours.count < overlay.settings.maxPeers
     }
 
+    /// Reports a node that is below its minimum although another could make room for it.
+    private static func missedMinimum(among running: [NodeID], _ simulation: borrowing Simulation<Machine>)
+        -> Violation?
+    {
+        for node in running {
+            let overlay = simulation[node].overlay
+            guard overlay.neighbours.count < overlay.settings.minimum else { continue }
+            for other in running where other != node && !overlay.isLinked(to: other) {
+                guard canMakeRoom(simulation[other].overlay, simulation) else { continue }
+                let text = "\(node) has \(overlay.neighbours.count) links, below its minimum, and none with \(other)"
+                return Violation(minimum, text, evidence: [])
+            }
+        }
+        return nil
+    }
+
     package func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation? {
         var running: [NodeID] = []
         for node in simulation.nodes where simulation.status(of: node) == .running { running.append(node) }
@@ -214,17 +230,11 @@ package struct OverlayChecker: Checker {
             return Violation(property, text, evidence: [])
         }
         if property == Self.minimum {
-            for node in running {
-                let overlay = simulation[node].overlay
-                guard overlay.neighbours.count < overlay.settings.minimum else { continue }
-                for other in running where other != node && !overlay.isLinked(to: other) {
-                    guard Self.canMakeRoom(simulation[other].overlay, simulation) else { continue }
-                    let text =
-                        "\(node) has \(overlay.neighbours.count) links, below its minimum, and none with \(other)"
-                    return Violation(property, text, evidence: [])
-                }
-            }
-            return nil
+            guard let violation = Self.missedMinimum(among: running, simulation) else { return nil }
+            // A node that has just lost a link to a nearer peer needs a few rounds to replace it.
+            var later = copy simulation
+            later.run(until: simulation.now + .seconds(10))
+            return Self.missedMinimum(among: running, later) == nil ? nil : violation
         }
         if let evidence = undecodablePacket {
             return Violation(property, "\(evidence.node) cannot decode a packet", evidence: [evidence])

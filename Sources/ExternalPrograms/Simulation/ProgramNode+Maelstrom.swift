@@ -155,7 +155,8 @@ enum LinKVTranslation {
             return Optional(isRead ? .value(text(body["value"])) : .done)
         }
         let code = body["code"] as? Int ?? 13
-        if code == 20 { return Optional(isRead ? .value(nil) : .mismatch(nil)) }
+        if code == 20, isRead { return Optional(.value(nil)) }
+        if code == 20, case .compareAndSwap = operation { return Optional(.mismatch(nil)) }
         // A failed swap does not report the value that it found.
         return TestOperation.isDefinite(code) ? .some(nil) : nil
     }

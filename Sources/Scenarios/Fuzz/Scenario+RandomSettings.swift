@@ -27,7 +27,7 @@ extension Scenario {
         guard !custom.settings.isEmpty else { return }
         let all = Array(custom.settings.indices)
         let few = (1...chooser.number(1, 3, "own settings")).map { chooser.one(of: all, "own setting \($0)") }
-        // Small limits, such as a batch of one, reveal bugs that defaults mask, so other settings must not crowd them out.
+        // Small limits, such as a batch of one, reveal bugs that defaults mask, so each is also chosen by itself.
         let limits = all.filter { custom.settings[$0].unit == .count && chooser.chance(50, "own limit \($0)") }
         for (attempt, index) in zip(1..., few + limits) {
             let setting = custom.settings[index]

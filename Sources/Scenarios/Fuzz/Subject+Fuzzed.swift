@@ -54,7 +54,7 @@ extension Subject {
         return scenario.sampled(seed: seed)
     }
 
-    /// In half of the scenarios, returns a `mix` line that adds the other operations for which the subject has commands.
+    /// In half of the scenarios, returns a `mix` line that adds the other operations which the subject accepts.
     private static func chooseStoreMix(_ chooser: SeededChooser) -> String {
         guard chooser.chance(50, "other operations") else { return "" }
         let others: [(name: String, operation: KeyValueStore.Operation)] = [

@@ -166,7 +166,7 @@ struct ProgramTests {
             ("print('{\"broken\":\"two owners\"}')", 1, "n1 reports: two owners"),
             ("print('{\"timer\":\"beat\",\"afer\":50}')", 5, "\"timer\" takes \"after\""),
             ("print('{\"answer\":\"%s\"}' % line.split('\"')[7])", 5, "without \"value\""),
-            ("print('{\"answer\":\"%s\",\"value\":null}' % line.split('\"')[7])", 1, "read absent"),
+            ("print('{\"answer\":\"%s\",\"value\":null}' % line.split('\"')[7])", 1, "is no response to"),
             ("print('{\"note\":%d}' % time.time_ns())", 4, "the same input produced different effects"),
         ])
     func check(step: String, status: Int32, text: String) throws {

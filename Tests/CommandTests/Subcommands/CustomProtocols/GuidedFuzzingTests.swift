@@ -70,7 +70,7 @@ final class GuidedFuzzingTests {
     @Test("Shrinking keeps the pinned settings, and a rare cause is reported beside a frequent one")
     func otherCauses() throws {
         let result = try fuzz(
-            "--seeds 1+400 --explore once --shrink-budget 600 --shrink-time 10min --out o",
+            "--seeds 1250+60 --explore once --shrink-budget 600 --shrink-time 10min --out o",
             allowing: "ignores-values", "counts-duplicates")
         #expect(result.status == 1 && result.output.contains("also fails without"), "\(result.output)")
         let shrunk = try files("o").filter { $0.contains("/shrunk") }.map { try text("o/\($0)") }

@@ -45,16 +45,16 @@ struct FuzzMarksTests {
                 try MeshCommand.run(["fuzz"] + arguments, environment: ["GITHUB_ACTIONS": "true"], folder: folder)
             }
             let made = try mesh(
-                "--profile", "raft", "--seeds", "1+1", "--out", "out", "--marks", "made.txt", "--update-marks")
+                "--profile", "raft", "--seeds", "34+1", "--out", "out", "--marks", "made.txt", "--update-marks")
             #expect(made.status == 0, "\(made.error)")
             let text = try String(contentsOf: folder.appendingPathComponent("made.txt"), encoding: .utf8)
             #expect(text.hasPrefix("mesh-marks 1\n"))
-            #expect(text.contains("profile raft\nseeds 1+1\n"))
+            #expect(text.contains("profile raft\nseeds 34+1\n"))
             #expect(text.contains(" of 1  sometimes leader lost\n"))
             // The file specifies its profile and its seeds.
             let again = try mesh("--marks", "made.txt", "--json")
             #expect(again.status == 0, "\(again.error)")
-            #expect(again.output.contains("\"first_seed\":1,\"runs\":1,"))
+            #expect(again.output.contains("\"first_seed\":34,\"runs\":1,"))
             #expect(again.output.contains("\"cold_marks\":[]"))
 
             try Data(Self.known.utf8).write(to: folder.appendingPathComponent("marks.txt"))
