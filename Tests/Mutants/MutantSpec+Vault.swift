@@ -23,7 +23,7 @@ extension MutantSpec {
         MutantSpec(.vaultOneReplicaAcknowledges, "", .vault, lostRecords),
         MutantSpec(.vaultValueOrderIgnoresEpoch, "", .vault, lostRecords),
         MutantSpec(.vaultFrozenValueReplaced, "", .vault, ["vault-frozen"]),
-        MutantSpec(.vaultChunkNotVerified, "", .vault, ["vault-granted-access"]),
+        MutantSpec(.vaultChunkNotVerified, "", .vault, ["vault-granted-access", "vault-durability"]),
         MutantSpec(.vaultVersionIgnoresClock, "", .vault, lostRecords),
     ]
 }
