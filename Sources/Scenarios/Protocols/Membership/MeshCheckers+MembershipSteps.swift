@@ -20,7 +20,10 @@ extension MeshCheckers {
     private mutating func checkRumors(_ output: Swim.Output, _ context: EventContext, _ simulation: borrowing View) {
         guard let node = simulation[context.node].swim else { return }
         if case .suspect(let subject) = output { rumors?.suspected(subject, context) }
-        if case .dead(let subject) = output { rumors?.declaredDead(subject, by: node, context) }
+        // One message may carry both a death and a later incarnation, which nobody has declared dead.
+        if case .dead(let subject) = output, node.status(of: subject) != .alive {
+            rumors?.declaredDead(subject, by: node, context)
+        }
         if case .alive(let subject) = output, node.hasExpiredTombstone(of: subject),
             simulation.hasNode(subject), membership.belief(of: context.node, about: subject) != .suspect
         {
