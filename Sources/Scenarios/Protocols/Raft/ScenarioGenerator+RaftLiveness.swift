@@ -58,7 +58,7 @@ extension ScenarioGenerator {
         timeline += ["at \(faultStart)ms  add \(spares)\(role)", "at \(faultEnd)ms  remove \(spares)"]
     }
 
-    /// Cuts links for good, but none among the majority of n1, n2 and n3.
+    /// Cuts links permanently, but none among the majority of n1, n2 and n3.
     private mutating func generatePartialPartition() {
         timeline.append("at \(faultStart - 1_000)ms  transfer leader to n\(chooser.one(of: [3, 4, 4, 5], "leader"))")
         for outsider in 4...nodes {
