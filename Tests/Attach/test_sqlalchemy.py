@@ -2,6 +2,7 @@
 
 import io
 import pathlib
+import re
 
 import sqlalchemy as sa
 from alembic import command
@@ -89,6 +90,8 @@ class SQLAlchemyTests(ClusterTest):
         with self.partition():
             self.update("b", fax="1234", name="Pat")
             self.upgrade("a", "2")
+            # An earlier write would count as part of the migration.
+            self.await_log("a", "customers.plan counts as a new column")
             self.update("a", plan="paid")
         self.upgrade("b", "2")
         self.await_rows("SELECT name, plan, visits FROM customers", [("Pat", "paid", 2)])
@@ -100,4 +103,21 @@ class SQLAlchemyTests(ClusterTest):
         self.update("b", full_name="Pat Smith")
         self.await_rows("SELECT full_name, item FROM customers JOIN orders", [("Pat Smith", "lamp")])
         self.assertIn("No new upgrade operations detected", self.alembic("a", command.check))
+        self.assert_healthy(TABLES)
+
+    def test_a_write_that_is_seen_together_with_its_migration_can_be_restored(self):
+        self.stop("a")
+        self.update("b", fax="1234")
+        self.upgrade("a", "2")
+        self.update("a", plan="paid")
+        with self.partition():
+            self.attach("a")
+            self.await_log("a", "the first values of customers.plan count as a backfill")
+        # The migration might compute the plan from the fax number, and only b has the latest one.
+        self.upgrade("b", "2")
+        self.await_rows("SELECT plan, visits FROM customers", [("free", 2)])
+        conflict = re.search(r"(\d+): customers 1: plan was also 'paid'", self.command("a", "--conflicts"))
+        self.assertIsNotNone(conflict, self.logs())
+        self.command("a", "--restore", conflict[1])
+        self.await_rows("SELECT plan, visits FROM customers", [("paid", 2)])
         self.assert_healthy(TABLES)
