@@ -94,6 +94,7 @@ final class GuidedFuzzingTests {
             ("--set ignore-values=on", "ignores-values"), ("--set ignores-values", "not a setting with a value"),
             ("--set ignores-values=7ms", "--set ignores-values=7ms"), ("--set a=1 --set a=2", "twice"),
             ("--corpus c --shard 1/2", "does not work with --shard"), ("--corpus /dev/null", "/dev/null"),
+            ("some.mesh --set a=1", "does not apply to scenario files"),
         ])
     func refusals(options: String, reason: String) throws {
         let result = try run("fuzz \(options)")

@@ -63,7 +63,9 @@ struct FuzzOptions: Sendable {
                 command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
         }
         if arguments.has("--byzantine") { profile = profile.withByzantineNodes }
-        if let text = arguments.value("--set") { profile = try profile.pinning(PinnedSetting.list(text)) }
+        if arguments.operands.isEmpty, let text = arguments.value("--set") {
+            profile = try profile.pinning(PinnedSetting.list(text))
+        }
         out = arguments.value("--out")
         if let text = arguments.value("--shard") { shard = try Self.shard(text) }
         resumes = arguments.has("--resume")
