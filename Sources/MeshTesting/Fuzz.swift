@@ -12,7 +12,8 @@ public import Testing
 ///
 /// The scenarios are those of `mesh fuzz --seeds RANGE`, with their branches. Failures are distinct if their
 /// `FailureSignature` is; each is shrunk and attached as by ``simulate(_:_:seeds:sourceLocation:)``, and the fifth ends
-/// the campaign. It is also an issue if no run has the verdict held.
+/// the campaign. It is also an issue if no run has the verdict held, or if 20 scenarios have an `always` line that none
+/// of them tests.
 ///
 /// - Parameters:
 ///   - subject: The system under test, or `MeshSubject` for the built-in protocols.
@@ -28,6 +29,7 @@ public func fuzz<Tested: Subject>(
     var failures: [FailureSignature?] = []
     var hasHeld = false
     var firstUnknown: Report?
+    var properties: [PropertyTests] = []
     for seed in seeds {
         unsafe set_present_run("fuzz(\(Tested.self).self, seeds: \(seed)...\(seed))")
         let generated = try Tested.fuzzed(seed: seed) {
@@ -40,6 +42,9 @@ public func fuzz<Tested: Subject>(
             kind: ExplorationPlan.mix.kind(ofGenerated: seed), branches: ExplorationPlan.branches)
         while !exploration.advance(events: 100_000) {}
         guard !recordExternalCalls(Tested.self, atEnd: seed == seeds.upperBound, sourceLocation) else { return }
+        if let report = exploration.branches.first?.report {
+            properties = PropertyTests.merged(properties, PropertyTests.all(in: report))
+        }
         for branch in exploration.branches {
             switch branch.report.checkedVerdict {
             case .held: hasHeld = true
@@ -53,7 +58,15 @@ public func fuzz<Tested: Subject>(
             }
         }
     }
-    guard !hasHeld, failures.isEmpty, let firstUnknown else { return }
-    let lines = ["every run has the verdict unknown; seed \(firstUnknown.seed):"] + firstUnknown.unknownReasons
+    guard failures.isEmpty else { return }
+    var lines: [String] = []
+    if !hasHeld, let firstUnknown {
+        lines = ["every run has the verdict unknown; seed \(firstUnknown.seed):"] + firstUnknown.unknownReasons
+    } else {
+        for property in properties where property.runs >= PropertyTests.sampleSize {
+            if let reason = property.untested { lines.append("no run tested \(property.text): \(reason)") }
+        }
+    }
+    guard !lines.isEmpty else { return }
     Issue.record("\((lines + Tested.generatorWarnings).joined(separator: "\n"))", sourceLocation: sourceLocation)
 }

@@ -71,6 +71,7 @@ package enum ModelChecker {
             outcome.result != .holds || outcome.untested != nil ? 0 : (outcome.note == nil ? 2 : 1)
         }
         var hasChecked = false
+        var operations = OperationCoverage()
         for state in stride(from: space.visited.count - 1, through: 0, by: -max(space.visited.count / 100, 1)) {
             guard let report = replay(space.path(to: state), plan, model, space)?.report, report.verdict != .broken
             else { return result.unknownReasons = ["a replay differs from the search; " + nondeterminismAdvice] }
@@ -78,7 +79,11 @@ package enum ModelChecker {
                 rank($1) > rank($0) ? $1 : $0
             }
             hasChecked = hasChecked || report.checkedVerdict == .held
-            if hasChecked, outcomes.allSatisfy({ rank($0) == 2 }) { return }
+            for outcome in report.outcomes { operations.add(outcome.operations) }
+            if hasChecked, operations.untestedReason == nil, outcomes.allSatisfy({ rank($0) == 2 }) { return }
+        }
+        if let reason = operations.untestedReason?.reason {
+            result.unknownReasons.append("always linearizable was not tested within these bounds: \(reason)")
         }
         for outcome in outcomes where rank(outcome) < 2 {
             if rank(outcome) == 1, let note = outcome.note {

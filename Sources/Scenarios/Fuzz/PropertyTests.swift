@@ -1,28 +1,43 @@
-import Scenarios
+import MeshCore
+import Simulator
 
 /// How often the generated scenarios of a campaign tested one of their `always` lines.
-struct PropertyTests: Equatable, Sendable {
+package struct PropertyTests: Equatable, Sendable {
     /// The number of runs after which a line that none of them tested prevents a pass.
-    static let sampleSize: UInt64 = 20
+    package static var sampleSize: UInt64 { 20 }
 
-    var text: String
+    package var text: String
     /// The number of runs in which the line held or was untested.
-    var runs: UInt64
+    package var runs: UInt64
     /// Why the line was untested, with advice; `nil` once a run has tested it.
-    var untested: String?
+    package var untested: String?
 
-    /// Returns the `always` lines of a run.
-    static func all(in report: Report) -> [PropertyTests] {
-        report.outcomes.compactMap { outcome in
-            guard case .always = outcome.expectation.claim else { return nil }
-            if outcome.untested == nil, case .unknown = outcome.result { return nil }
-            let untested = outcome.untested.map { "\($0.reason): \($0.advice)" }
-            return PropertyTests(text: outcome.expectation.description, runs: 1, untested: untested)
+    package init(text: String, runs: UInt64, untested: String?) {
+        (self.text, self.runs, self.untested) = (text, runs, untested)
+    }
+
+    private init(_ text: String, _ untested: UntestedReason?) {
+        self.init(text: text, runs: 1, untested: untested.map { "\($0.reason): \($0.advice)" })
+    }
+
+    /// Returns the `always` lines of a run, and one more entry for each kind of client operation that a line checks.
+    package static func all(in report: Report) -> [PropertyTests] {
+        var all: [PropertyTests] = []
+        for outcome in report.outcomes {
+            guard case .always = outcome.expectation.claim else { continue }
+            if outcome.untested == nil, case .unknown = outcome.result { continue }
+            let text = outcome.expectation.description
+            all.append(PropertyTests(text, outcome.untested.map { UntestedReason($0.reason, $0.advice) }))
+            for operation in outcome.operations.requestedOperations {
+                let untested = outcome.operations.untestedReason(for: operation)
+                all.append(PropertyTests("\(text), for \(operation.word)", untested))
+            }
         }
+        return all
     }
 
     /// Merges the counts of two disjoint sets of runs; the result does not depend on their order.
-    static func merged(_ left: [PropertyTests], _ right: [PropertyTests]) -> [PropertyTests] {
+    package static func merged(_ left: [PropertyTests], _ right: [PropertyTests]) -> [PropertyTests] {
         var merged = left
         for other in right {
             let index = merged.firstIndex { $0.text >= other.text } ?? merged.count

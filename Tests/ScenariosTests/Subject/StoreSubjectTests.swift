@@ -1,4 +1,5 @@
 import MeshCore
+import MeshTesting
 import Scenarios
 import Simulator
 import Testing
@@ -85,6 +86,47 @@ private struct Misanswering: StateMachine, Subject {
     }
 }
 
+/// A store that refuses or ignores the operations that its settings name. Only n1 serves clients.
+private struct Incomplete: StateMachine, Subject {
+    struct Settings: FieldCodable {
+        var omits = 0
+        var refuses = false
+
+        static var blank: Settings { Settings() }
+
+        mutating func code(_ fields: inout FieldCoder) throws(WireError) {
+            try fields.field("omits", &omits)
+            try fields.field("refuses", &refuses)
+        }
+    }
+
+    typealias Message = Misanswering.Message
+    typealias Command = KeyValueStore.Request
+    typealias Output = KeyValueStore.Reply
+    typealias Stable = EveryRecord<KeyValueStore.Request>
+
+    static let names = ["nothing", "put", "get", "cas", "delete"]
+
+    let plan: NodePlan<Settings>
+    var store = KeyValueStore()
+
+    static var name: StaticString { "incomplete" }
+    static func makeMachine(_ plan: NodePlan<Settings>) -> Incomplete { Incomplete(plan: plan) }
+
+    mutating func restore(_ stable: Stable) { for request in stable.records { _ = store.apply(request) } }
+
+    mutating func step(_ input: consuming Input<Incomplete>, at now: Instant, into outbox: inout Effects) {
+        guard case .command(let request) = input else { return }
+        let isOmitted = "\(request.operation)".hasPrefix(Self.names[plan.settings.omits])
+        if plan.id == NodeID(1), !isOmitted {
+            outbox.persist(request)
+            outbox.output(KeyValueStore.Reply(to: request, store.apply(request).result))
+        } else if plan.settings.refuses || !isOmitted {
+            outbox.output(KeyValueStore.Reply(to: request, nil))
+        }
+    }
+}
+
 struct StoreSubjectTests {
     private func report(_ lines: String) throws -> Report {
         let text = "scenario \"t\"\nformat 2\ncluster\n  nodes 3\n  run central\n\(lines)"
@@ -125,6 +167,41 @@ struct StoreSubjectTests {
         var run = BasicRun<Misanswering>(scenario, seed: 1)
         while !run.advance() {}
         #expect(run.report.verdict == (behavior == "put done" ? .held : .broken))
+    }
+
+    @Test("A store does not pass while one kind of operation never succeeds", arguments: 0...4, ["on", "off"])
+    func omittedOperation(_ omitted: Int, refuses: String) throws {
+        let text = """
+            scenario "t"
+            format 2
+            duration 2s
+            cluster
+              nodes 1
+              run incomplete
+              incomplete omits \(omitted)  refuses \(refuses)
+            workload kv
+              clients 100  rate 100/s  keys 1  mix put 25% get 25% cas 25% delete 25%
+            expect
+              always linearizable
+            """
+        try withKnownIssue {
+            try simulate(Incomplete.self, text, seeds: 1...3)
+        } when: {
+            omitted > 0
+        } matching: {
+            $0.description.contains("always linearizable: no \"\(Incomplete.names[omitted])\"")
+        }
+    }
+
+    @Test("A campaign does not pass while one kind of operation never succeeds", arguments: [0, 2, 3])
+    func omittedOperationInCampaign(_ omitted: Int) throws {
+        try withKnownIssue {
+            try fuzz(Incomplete.self, seeds: 1...80, settings: ["omits=\(omitted)", "refuses=on"])
+        } when: {
+            omitted > 0
+        } matching: {
+            $0.description.contains("no run tested always linearizable, for \(Incomplete.names[omitted])")
+        }
     }
 
     @Test("Generated scenarios use every operation of a store")

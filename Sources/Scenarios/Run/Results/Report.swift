@@ -34,6 +34,8 @@ public struct Outcome: Sendable {
     public var untested: UntestedLine?
     /// The facts that explain a failure, most relevant first.
     public var failureContext: [FailureContext] = []
+    /// The kinds of client operations that the expectation has checked.
+    package var operations: OperationCoverage = OperationCoverage()
 
     /// Whether the run was compared with this expectation, which is not so for a digest of another seed or build.
     func isChecked(seed: UInt64) -> Bool {
@@ -256,7 +258,7 @@ extension BasicRun {
                     expectation: monitor.expectation, result: result, occurrences: monitor.occurrences,
                     note: result == .holds ? note(on: monitor) : nil, failure: monitor.failure,
                     untested: monitor.untested,
-                    failureContext: monitor.failureContext))
+                    failureContext: monitor.failureContext, operations: operationCoverage(of: monitor)))
             if case .failure = monitor.expectation.claim { continue }
             if monitor.untested != nil { continue }
             switch result {

@@ -40,6 +40,8 @@ public struct Sweep: Sendable {
     private var untested: [UntestedLine] = []
     /// For each expectation, whether a run tested it.
     private var isTested: [Bool]
+    /// For each expectation, the kinds of client operations that it has checked.
+    private var operations: [OperationCoverage]
     /// For each expectation, the first outcome with a note.
     private var noted: [Outcome?]
     /// For each `always` line, whether it held in a run without a note.
@@ -56,6 +58,7 @@ public struct Sweep: Sendable {
         self.occurrences = [UInt64](repeating: 0, count: scenario.expectations.count)
         self.isTested = [Bool](repeating: false, count: scenario.expectations.count)
         self.hasHeldWithoutNote = [Bool](repeating: false, count: scenario.expectations.count)
+        self.operations = [OperationCoverage](repeating: OperationCoverage(), count: scenario.expectations.count)
         self.noted = [Outcome?](repeating: nil, count: scenario.expectations.count)
         for (index, expectation) in scenario.expectations.enumerated() {
             guard case .digest(let seed, _) = expectation.claim else { continue }
@@ -101,6 +104,7 @@ public struct Sweep: Sendable {
     }
 
     private mutating func add(_ outcome: Outcome, at index: Int, isDecided: Bool) {
+        operations[index].add(outcome.operations)
         if noted[index] == nil, outcome.note != nil { noted[index] = outcome }
         if case .always = outcome.expectation.claim, outcome.result == .holds, outcome.note == nil {
             hasHeldWithoutNote[index] = true
@@ -130,11 +134,21 @@ public struct Sweep: Sendable {
         return missed
     }
 
-    /// Returns the expectations that no run tested.
+    /// Returns the expectations that no run tested, or that none tested for one kind of client operation.
     ///
     /// - Parameter isComplete: Whether every seed of the scenario was run; only then are the digests of other seeds
     ///   included.
-    public func untested(isComplete: Bool) -> [UntestedLine] { untested + (isComplete ? missedDigests : []) }
+    public func untested(isComplete: Bool) -> [UntestedLine] {
+        var lines = untested
+        for (index, expectation) in expectations.enumerated() {
+            guard let untested = operations[index].untestedReason else { continue }
+            lines.append(
+                UntestedLine(
+                    location: expectation.location, text: expectation.description, reason: untested.reason,
+                    advice: untested.advice, index: index))
+        }
+        return lines + (isComplete ? missedDigests : [])
+    }
 
     /// The ``missed`` expectations, with the kind of gap that each one leaves.
     package var missedLines: [(line: UntestedLine, gap: VerdictBasis.Gap)] {

@@ -153,9 +153,8 @@ extension UnknownRuns.Other: RecordValue {
 
 extension PropertyTests: RecordValue {
     init(json: JSON) throws(RecordError) {
-        text = try json.field("text")
-        runs = try json.field("runs")
-        untested = try json.optionalField("untested")
+        self.init(
+            text: try json.field("text"), runs: try json.field("runs"), untested: try json.optionalField("untested"))
     }
 
     var json: JSON { .fields(["text": text, "runs": runs, "untested": untested]) }
