@@ -86,7 +86,7 @@ private struct Misanswering: StateMachine, Subject {
     }
 }
 
-/// A store that refuses or ignores the operations that its settings name. Only n1 serves clients.
+/// A store on n1 that refuses or ignores the kind of operation that its settings name.
 private struct Incomplete: StateMachine, Subject {
     struct Settings: FieldCodable {
         var omits = 0
