@@ -113,6 +113,7 @@ class SQLAlchemyTests(ClusterTest):
         with self.partition():
             self.attach("a")
             self.await_log("a", "the first values of customers.plan count as a backfill")
+        self.await_rows("SELECT visits FROM customers", [(2,)])
         # The migration might compute the plan from the fax number, and only b has the latest one.
         self.upgrade("b", "2")
         self.await_rows("SELECT plan, visits FROM customers", [("free", 2)])
