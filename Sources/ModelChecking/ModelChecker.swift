@@ -71,7 +71,7 @@ package enum ModelChecker {
             outcome.result != .holds || outcome.untested != nil ? 0 : (outcome.note == nil ? 2 : 1)
         }
         var hasChecked = false
-        var operations = OperationCoverage()
+        var operations = OperationCoverage(mixOf: plan.scenario)
         for state in stride(from: space.visited.count - 1, through: 0, by: -max(space.visited.count / 100, 1)) {
             guard let report = replay(space.path(to: state), plan, model, space)?.report, report.verdict != .broken
             else { return result.unknownReasons = ["a replay differs from the search; " + nondeterminismAdvice] }
@@ -82,7 +82,7 @@ package enum ModelChecker {
             for outcome in report.outcomes { operations.add(outcome.operations) }
             if hasChecked, operations.untestedReason == nil, outcomes.allSatisfy({ rank($0) == 2 }) { return }
         }
-        if let reason = operations.untestedReason?.reason {
+        if outcomes.allSatisfy({ rank($0) > 0 }), let reason = operations.untestedReason?.reason {
             result.unknownReasons.append("always linearizable was not tested within these bounds: \(reason)")
         }
         for outcome in outcomes where rank(outcome) < 2 {

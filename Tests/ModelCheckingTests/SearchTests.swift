@@ -67,6 +67,13 @@ struct SearchTests {
         #expect(primary.verdict == .held)
     }
 
+    @Test("A store does not pass while one operation of the mix never succeeds")
+    func ignoredOperation() throws {
+        let result = try Replicas.search(Replicas.scenario("on n1  mix put 40% get 40% delete 20%"))
+        #expect(result.verdict == .unknown)
+        #expect(result.unknownReasons.contains { $0.hasSuffix("no \"delete\" succeeded") })
+    }
+
     @Test("Counts and counterexamples do not depend on the number of threads", arguments: ["", "adopts-values off"])
     func threads(setting: String) throws {
         let results = try [1, 3].map { jobs in

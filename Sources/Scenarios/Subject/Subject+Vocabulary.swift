@@ -29,7 +29,8 @@ extension SubjectDialect {
             changed.change(changes)
             return Tested.validationError(of: changed, nodeCount: nodeCount)
         }
-        custom.isStore = Tested.command(for: KeyValueStore.Request(id: 0, .get(key: Bytes()))) != nil
+        let probes: [KeyValueStore.Operation] = [.get(key: Bytes()), .put(key: "k", value: "v")]
+        custom.isStore = probes.contains { Tested.command(for: KeyValueStore.Request(id: 0, $0)) != nil }
         var vocabulary = Scenario.Vocabulary.standard
         vocabulary.custom = custom
         vocabulary.kinds += Tested.Machine.Message.kinds.map { Bytes("\(name).\($0)") }

@@ -2,6 +2,8 @@ import MeshCore
 import Scenarios
 
 /// A key-value store whose primary, n1, answers at once and then updates its backups, which serve stale reads.
+///
+/// It ignores `delete`.
 struct Replicas: StateMachine, Subject {
     struct Message: NetworkMessage, FieldListable {
         var request: KeyValueStore.Request
@@ -24,6 +26,7 @@ struct Replicas: StateMachine, Subject {
     mutating func step(_ input: consuming Input<Replicas>, at now: Instant, into outbox: inout Effects) {
         switch input {
         case .command(let request):
+            if case .delete = request.operation { return }
             let isRefused = request.operation.isWrite && backups.contains(id)
             outbox.output(KeyValueStore.Reply(to: request, isRefused ? nil : store.apply(request).result))
             guard request.operation.isWrite, !isRefused else { return }

@@ -204,6 +204,18 @@ struct StoreSubjectTests {
         }
     }
 
+    @Test("A subject that has a command only for put is a store")
+    func onlyPuts() {
+        enum WriteOnly: Subject {
+            static var name: StaticString { "write-only" }
+            static func makeMachine(_ plan: NodePlan<NoSettings>) -> Central { Central(id: plan.id) }
+            static func command(for request: KeyValueStore.Request) -> KeyValueStore.Request? {
+                request.operation.isWrite ? request : nil
+            }
+        }
+        #expect(WriteOnly.vocabulary.custom?.isStore == true)
+    }
+
     @Test("Generated scenarios use every operation of a store")
     func generatedOperations() throws {
         let texts = try (1...20 as ClosedRange<UInt64>).map { try Central.fuzzed(seed: $0).description }

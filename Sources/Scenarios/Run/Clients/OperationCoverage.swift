@@ -1,4 +1,5 @@
 import MeshCore
+package import ScenarioLanguage
 import Simulator
 
 /// The kinds of key-value operations that clients requested, and those of them that succeeded at least once.
@@ -9,7 +10,15 @@ package struct OperationCoverage: Sendable {
     private var requested: UInt8 = 0
     private var succeeded: UInt8 = 0
 
-    package init() {}
+    init() {}
+
+    /// Counts each operation in the `mix` of a custom store as requested, if the scenario checks linearizability.
+    package init(mixOf scenario: Scenario) {
+        guard scenario.expectations.contains(where: { scenario.checksCustomStore(with: $0) }) else { return }
+        for workload in scenario.workloads where workload.kind == .kv {
+            for entry in workload.mix where entry.share > .zero { add(entry.operation, hasSucceeded: false) }
+        }
+    }
 
     init(_ history: ClientHistory) {
         for entry in history.entries {
@@ -49,18 +58,25 @@ package struct OperationCoverage: Sendable {
         guard succeeded & (1 << operation.rawValue) == 0 else { return nil }
         let name = "\"\(operation.word)\""
         let reason = operation == .get ? "no \(name) returned a written value" : "no \(name) succeeded"
-        guard operation == .cas || operation == .delete else { return UntestedReason(reason, "let the nodes serve it") }
+        let advice = "run more seeds, and check that the nodes serve it"
+        guard operation == .cas || operation == .delete else { return UntestedReason(reason, advice) }
         return UntestedReason(
-            reason, "let the nodes serve it, or omit it from \"mix\"; generated scenarios do if command(for:) is nil")
+            reason, advice + "; if they should not, return nil from command(for:) and omit it from any \"mix\"")
+    }
+}
+
+extension Scenario {
+    fileprivate func checksCustomStore(with expectation: Expectation) -> Bool {
+        cluster.custom != nil && expectation.claim == .always(LinearizabilityProperties.linearizable.key)
     }
 }
 
 extension BasicRun {
-    /// The operations of a custom store that an expectation has checked; none unless it is `always linearizable`.
+    /// The operations of a custom store that an expectation concerns; none unless it is `always linearizable`.
     func operationCoverage(of monitor: ExpectationMonitor) -> OperationCoverage {
-        guard scenario.cluster.custom != nil, monitor.result == .holds, let history = clients.history,
-            monitor.expectation.claim == .always(LinearizabilityProperties.linearizable.key)
-        else { return OperationCoverage() }
+        guard scenario.checksCustomStore(with: monitor.expectation), let history = clients.history else {
+            return OperationCoverage()
+        }
         return OperationCoverage(history)
     }
 }

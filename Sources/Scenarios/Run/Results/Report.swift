@@ -34,7 +34,7 @@ public struct Outcome: Sendable {
     public var untested: UntestedLine?
     /// The facts that explain a failure, most relevant first.
     public var failureContext: [FailureContext] = []
-    /// The kinds of client operations that the expectation has checked.
+    /// The kinds of client operations that the expectation concerns.
     package var operations: OperationCoverage = OperationCoverage()
 
     /// Whether the run was compared with this expectation, which is not so for a digest of another seed or build.

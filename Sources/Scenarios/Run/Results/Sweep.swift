@@ -40,7 +40,7 @@ public struct Sweep: Sendable {
     private var untested: [UntestedLine] = []
     /// For each expectation, whether a run tested it.
     private var isTested: [Bool]
-    /// For each expectation, the kinds of client operations that it has checked.
+    /// For each expectation, the kinds of client operations that it concerns.
     private var operations: [OperationCoverage]
     /// For each expectation, the first outcome with a note.
     private var noted: [Outcome?]
@@ -140,7 +140,7 @@ public struct Sweep: Sendable {
     ///   included.
     public func untested(isComplete: Bool) -> [UntestedLine] {
         var lines = untested
-        for (index, expectation) in expectations.enumerated() {
+        for (index, expectation) in expectations.enumerated() where isTested[index] {
             guard let untested = operations[index].untestedReason else { continue }
             lines.append(
                 UntestedLine(

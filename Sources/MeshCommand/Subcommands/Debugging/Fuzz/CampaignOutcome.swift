@@ -67,11 +67,17 @@ struct CampaignOutcome {
 
     /// The lines that no run exercised, for each file or for the profile.
     var untested: [UntestedFile] {
-        guard let profile = record.plan.profile else { return record.untested ?? [] }
-        // A program has asked for its properties, and is often too slow for a full sample.
-        let sampleSize = ScenarioProfile.isProgram(profile) ? 1 : PropertyTests.sampleSize
+        guard record.plan.profile != nil else { return record.untested ?? [] }
         let sampled = record.properties.filter { $0.runs >= sampleSize }
         return (record.untested ?? []) + record.plan.sources.map { UntestedFile($0, sampled) }
+    }
+
+    /// The lines of generated scenarios that no run tested, but that occurred too rarely to prevent a pass.
+    var rarelyGenerated: [PropertyTests] { record.properties.filter { $0.untested != nil && $0.runs < sampleSize } }
+
+    private var sampleSize: UInt64 {
+        // A program has asked for its properties, and is often too slow for a full sample.
+        record.plan.profile.map(ScenarioProfile.isProgram) == true ? 1 : PropertyTests.sampleSize
     }
 
     /// Whether planned runs are missing; an interruption ends a campaign as a time limit does, so it leaves none.

@@ -145,6 +145,10 @@ enum FuzzPrinter {
                 Terminal.print("  \(line.reason): \(line.advice)")
             }
         }
+        if outcome.verdict == .held, !outcome.rarelyGenerated.isEmpty {
+            let lines = outcome.rarelyGenerated.map(\.text).joined(separator: "; ")
+            Terminal.print("\(Terminal.yellow("note")): not tested yet, so run more seeds: \(lines)")
+        }
         Terminal.print("campaign digest \(tally.digest)")
     }
 
