@@ -24,7 +24,7 @@ package enum ModelChecker {
         var result = ExploreResult(bounds: bounds(plan, model.rules, options, statistics), statistics: statistics)
         let progress = "no violation in the first \(statistics.depth) steps"
         switch interruption {
-        case nil: addEvidence(to: &result, plan, model, search.space)
+        case nil: addEvidence(to: &result, plan, model, search.space) { shouldContinue(statistics) }
         case .violation(let path):
             result.counterexample = replay(path, plan, model, search.space).flatMap { scenario, report in
                 guard let violation = report.violation, report.verdict == .broken else { return nil }
@@ -61,42 +61,30 @@ package enum ModelChecker {
         return (scenario, run.report)
     }
 
-    /// Demands the same evidence for a pass as a replay does, from paths to a sample of the states, deepest first.
+    /// Collects evidence from paths to a sample of the states, deepest first, and to a larger one if that has none.
     private static func addEvidence<Tested: Subject>(
-        to result: inout ExploreResult, _ plan: ExplorePlan, _ model: SubjectModel<Tested>, _ space: StateSpace
+        to result: inout ExploreResult, _ plan: ExplorePlan, _ model: SubjectModel<Tested>, _ space: StateSpace,
+        shouldContinue: () -> Bool
     ) {
-        // The best outcome of each expectation so far.
-        var outcomes: [Outcome] = []
-        func rank(_ outcome: Outcome) -> Int {
-            outcome.result != .holds || outcome.untested != nil ? 0 : (outcome.note == nil ? 2 : 1)
-        }
-        var hasChecked = false
-        var operations = OperationCoverage(mixOf: plan.scenario)
-        for state in stride(from: space.visited.count - 1, through: 0, by: -max(space.visited.count / 100, 1)) {
-            guard let report = replay(space.path(to: state), plan, model, space)?.report, report.verdict != .broken
-            else { return result.unknownReasons = ["a replay differs from the search; " + nondeterminismAdvice] }
-            outcomes = zip(outcomes.isEmpty ? report.outcomes : outcomes, report.outcomes).map {
-                rank($1) > rank($0) ? $1 : $0
-            }
-            hasChecked = hasChecked || report.checkedVerdict == .held
-            for outcome in report.outcomes { operations.add(outcome.operations) }
-            if hasChecked, operations.untestedReason == nil, outcomes.allSatisfy({ rank($0) == 2 }) { return }
-        }
-        if outcomes.allSatisfy({ rank($0) > 0 }), let reason = operations.untestedReason?.reason {
-            result.unknownReasons.append("always linearizable was not tested within these bounds: \(reason)")
-        }
-        for outcome in outcomes where rank(outcome) < 2 {
-            if rank(outcome) == 1, let note = outcome.note {
-                result.notes.append("\(outcome.expectation): \(note)")
-            } else if case .unknown(let reason) = outcome.result {
-                result.unknownReasons.append("\(outcome.expectation) was not tested within these bounds: \(reason)")
-            } else {
-                result.unknownReasons.append("\(outcome.expectation) was not tested within these bounds")
+        var evidence = SearchEvidence(plan.scenario)
+        let count = space.visited.count
+        var hasSeenAll = false
+        for isLarge in [false, true] where !evidence.isSufficient && !hasSeenAll {
+            let step = max(count / (isLarge ? 10_000 : 100), 1)
+            hasSeenAll = step == 1
+            for state in stride(from: count - 1, through: 0, by: -step) {
+                guard let report = replay(space.path(to: state), plan, model, space)?.report, report.verdict != .broken
+                else { return result.unknownReasons = ["a replay differs from the search; " + nondeterminismAdvice] }
+                evidence.add(report)
+                if isLarge ? evidence.isSufficient : evidence.isComplete { break }
+                if isLarge, !shouldContinue() {
+                    return result.unknownReasons = ["the search was stopped while it looked for evidence"]
+                }
             }
         }
-        if !hasChecked, outcomes.isEmpty {
-            result.unknownReasons.append("nothing was checked: the scenario has no \"always\" line for safety")
-        }
+        result.notes += evidence.notes
+        result.unknownReasons += evidence.unknownReasons(
+            hasSeenAll ? "within these bounds" : "in a sample of the states (smaller bounds may help)")
     }
 
     private static func bounds(

@@ -30,6 +30,16 @@ struct VerdictTests {
         #expect(empty.unknownReasons.first?.hasPrefix("nothing was checked") == true)
     }
 
+    @Test("Evidence in one of several hundred states is found", arguments: [140, 141, 142, 1_000])
+    func rareEvidence(target: Int) throws {
+        let cluster = "cluster\n nodes 1\n run stopwatch\n stopwatch target \(target)"
+        let result = try Stopwatch.search("scenario \"t\"\nformat 2\n\(cluster)\nexpect\n always positive") {
+            $0.timeouts = .atMost(160)
+        }
+        #expect(result.statistics.states > 300)
+        #expect(result.verdict == (target < 160 ? .held : .unknown))
+    }
+
     @Test("A search that is stopped or out of memory is unknown, and a depth is one of the bounds")
     func limits() throws {
         let full = try TwoPhase.search(text) { $0.memoryBytes = -1 }
