@@ -49,7 +49,7 @@ debian_go() {
 }
 
 # benchmark PRODUCT: builds a program of Benchmarks/Package.swift as .build/release/PRODUCT.
-benchmark() { scripts/build-nested Benchmarks --product "$1" >&2; }
+benchmark() { scripts/build/build-nested Benchmarks --product "$1" >&2; }
 
 # version PACKAGE: the version of an installed Debian package.
 version() { dpkg-query -W -f '${Version}' "$1" 2>/dev/null || echo '?'; }

@@ -1,7 +1,7 @@
-import MeshCommand
+import MeshHarness
 
 /// Makes the protocol available to scenarios as `run chain`.
-@main extension ChainReplication: Subject {
+extension ChainReplication: Subject {
     static var name: StaticString { "chain" }
 
     struct Settings: CustomSettings {

@@ -1,7 +1,7 @@
-import MeshCommand
+import MeshHarness
 
 /// Makes the protocol available to scenarios as `run leased-lock`.
-@main extension LeasedLock: Subject {
+extension LeasedLock: Subject {
     static var name: StaticString { "leased-lock" }
 
     struct Settings: CustomSettings {

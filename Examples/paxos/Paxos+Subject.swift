@@ -1,8 +1,8 @@
-import MeshCommand
+import MeshHarness
 import ProtocolKit
 
 /// Makes the protocol available to scenarios as `run paxos`.
-@main extension Paxos: PropertySubject {
+extension Paxos: PropertySubject {
     static var name: StaticString { "paxos" }
 
     struct Settings: CustomSettings {

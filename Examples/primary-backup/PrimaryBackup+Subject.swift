@@ -1,7 +1,7 @@
-import MeshCommand
+import MeshHarness
 
 /// Makes the protocol available to scenarios as `run primary-backup`.
-@main extension PrimaryBackup: Subject {
+extension PrimaryBackup: Subject {
     static var name: StaticString { "primary-backup" }
 
     struct Settings: CustomSettings {

@@ -23,7 +23,7 @@ enum Chat {
 
     static func run() async throws {
         let network = InProcessNetwork()
-        let nodes = try await Main.nodes(3, in: network)
+        let nodes = try await SharedData.nodes(3, in: network)
         let phones = zip(["ann", "bo", "cy"], nodes).map { owner, node in
             Phone(owner: owner, messages: node.channel("picnic").stream("messages"))
         }

@@ -26,7 +26,7 @@ enum Editor {
     }
 
     static func run() async throws {
-        let nodes = try await Main.nodes(2)
+        let nodes = try await SharedData.nodes(2)
         var windows = nodes.map { Window(draft: $0.channel("story").stream("first page")) }
         try await windows[0].draft.edit(.type("The cat sits on the mat.", at: 0))
         for index in windows.indices { await windows[index].refresh(until: "mat.") }

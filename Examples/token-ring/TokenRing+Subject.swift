@@ -1,7 +1,7 @@
-import MeshCommand
+import MeshHarness
 
 /// Makes the protocol available to scenarios as `run token-ring`.
-@main extension TokenRing: Subject {
+extension TokenRing: Subject {
     static var name: StaticString { "token-ring" }
 
     struct Settings: CustomSettings {

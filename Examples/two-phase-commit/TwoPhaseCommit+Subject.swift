@@ -1,7 +1,7 @@
-import MeshCommand
+import MeshHarness
 
 /// Makes the protocol available to scenarios as `run two-phase-commit`.
-@main extension TwoPhaseCommit: Subject {
+extension TwoPhaseCommit: Subject {
     static var name: StaticString { "two-phase-commit" }
 
     struct Settings: CustomSettings {

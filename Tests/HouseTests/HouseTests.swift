@@ -76,6 +76,21 @@ struct HouseTests {
         #expect(!paths.contains { $0.contains(".build/") })
     }
 
+    @Test("The harness depends on no node, and on no protocol outside MeshCore")
+    func harnessStandsAlone() throws {
+        let manifest = try #require(Repository.files.first { $0.path == "Package.swift" })
+        let targets = ModuleGraph.targets(of: manifest)
+        func names(in group: String) -> Set<String> {
+            Set(Repository.files.filter { $0.path.hasPrefix("Sources/\(group)/") }.compactMap(\.target))
+        }
+        var reached = names(in: "Harness").union(["MeshHarness", "starter"])
+        for _ in targets { reached.formUnion(targets.filter { reached.contains($0.name) }.flatMap(\.dependencies)) }
+        #expect(reached.isSuperset(of: ["SimulationCommands", "ExternalPrograms", "MeshCore"]))
+        let stack = names(in: "Protocols").union(names(in: "Node"))
+        #expect(stack.isSuperset(of: ["MeshDHT", "MeshRuntime"]))
+        #expect(reached.intersection(stack.union(["CLinux", "COpenSSL", "CSQLite"])).isEmpty)
+    }
+
     @Test("The target graph is acyclic, and no product depends on the command or the test kit")
     func targetGraph() throws {
         let manifest = try #require(Repository.files.first { $0.path == "Package.swift" })

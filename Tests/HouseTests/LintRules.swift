@@ -33,13 +33,13 @@ enum LintRules {
                 rule: "unsafe", path: "Sources/MeshCore/Basics/Mutant.swift",
                 reason: "the mutant switch is a process-wide global that exists only under the Mutants trait"),
             Exception(
-                rule: "no existentials", path: "Sources/MeshDriver/NodeDriver.swift",
+                rule: "no existentials", path: "Sources/Node/MeshDriver/NodeDriver.swift",
                 reason: "the observer has a concrete type in Embedded Swift, and its released type elsewhere"),
             Exception(
-                rule: "no existentials", path: "Sources/MeshDriver/Compatibility.swift",
+                rule: "no existentials", path: "Sources/Node/MeshDriver/Compatibility.swift",
                 reason: "the observer's released name does not exist in Embedded Swift"),
             Exception(
-                rule: "no @testable", path: "Sources/Starter/Tests/starterTests/ScenarioTests.swift",
+                rule: "no @testable", path: "Sources/Harness/Starter/Tests/starterTests/ScenarioTests.swift",
                 reason: "a new package has a single executable target, whose tests need its internals"),
             Exception(
                 rule: "no Dictionary or Set", path: "Sources/Scenarios/Exports/JSONObject.swift",
@@ -51,7 +51,8 @@ enum LintRules {
                 rule: "no Dictionary or Set", path: "Sources/Scenarios/Debug/Playground+JSON.swift",
                 reason: "the literals have type `JSON`, which preserves the order of its members"),
             Exception(
-                rule: "no process-dependent hashes", path: "Sources/HistoryCheckers/Orders/SequentialModel.swift",
+                rule: "no process-dependent hashes",
+                path: "Sources/Harness/HistoryCheckers/Orders/SequentialModel.swift",
                 reason: "hashes only find a user's equal states; no order, count or verdict depends on them"),
         ] + injectedNondeterminism
 

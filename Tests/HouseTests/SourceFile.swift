@@ -30,10 +30,11 @@ struct SourceFile: Sendable {
         self.tokenIndices = index
     }
 
-    /// The target that contains the file, which is its folder directly under `Sources`.
+    /// The target that contains the file: the first folder on its path under `Sources` that is not a group.
     var target: String? {
-        let parts = path.split(separator: "/")
-        return parts.count > 2 && parts[0] == "Sources" ? String(parts[1]) : nil
+        let parts = path.split(separator: "/").dropLast().map(String.init)
+        guard parts.first == "Sources" else { return nil }
+        return parts.dropFirst().first { !ModuleGraph.groups.contains($0) }
     }
 
     var isSwift: Bool { path.hasSuffix(".swift") }

@@ -1,6 +1,6 @@
 // The simulator in the command that serves this page, for protocols that mesh.wasm does not have. It has the members of the class in simulator.js.
 //
-// A call is `POST /simulator/CALL/PAGE/NUMBER/NUMBER` with a text; Sources/MeshCommand/Playground answers. The worker waits for each answer, as it
+// A call is `POST /simulator/CALL/PAGE/NUMBER/NUMBER` with a text; SimulationCommands answers. The worker waits for each answer, as it
 // waits for the compiled program.
 
 /** The name of this page in the command, which keeps a run for each. */

@@ -1,4 +1,4 @@
-// The simulator, compiled to wasm: texts go in and come out. What it can be asked is in scripts/embedded/Page.swift.
+// The simulator, compiled to wasm: texts go in and come out. What it can be asked is in scripts/build/embedded/Page.swift.
 // A program with protocols of its own serves command.js in place of this file: the same class, which asks that program.
 //
 //   const simulator = await Simulator.load();

@@ -37,7 +37,10 @@ public struct WireWriter: Sendable {
         return writer
     }
 
+    // Encoders call the next methods in long loops. Inlining them there costs a tenth of this module's compile time.
+
     /// Writes one byte.
+    @inline(never)
     public mutating func byte(_ value: UInt8) {
         count += 1
         guard !isCounting else { return }
@@ -48,6 +51,7 @@ public struct WireWriter: Sendable {
     /// Writes a number in 1 to 10 bytes, seven bits a byte, the lowest first.
     ///
     /// Source: LEB128 (DWARF 4, section 7.6).
+    @inline(never)
     public mutating func number(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
@@ -83,12 +87,14 @@ public struct WireWriter: Sendable {
     }
 
     /// Writes a byte string without its length.
+    @inline(never)
     public mutating func block(_ value: Bytes) {
         count += value.count
         if !isCounting { bytes.append(contentsOf: value.slice) }
     }
 
     /// Writes 32 bits, little-endian.
+    @inline(never)
     public mutating func fixed32(_ value: UInt32) {
         count += 4
         guard !isCounting else { return }

@@ -2,7 +2,7 @@ public import MeshCore
 
 /// A small, named, handwritten scenario that reaches a state which random faults rarely produce.
 ///
-/// Fuzzing runs templates at several time scales, and `scripts/mutants` runs them unchanged. To add a template, append
+/// Fuzzing runs templates at several time scales, and `scripts/campaigns/mutants` runs them unchanged. To add a template, append
 /// it to one of its protocol's lists.
 public struct ScenarioTemplate: Sendable {
     /// The name by which a mutant refers to the template.

@@ -122,31 +122,31 @@ static const unsigned char playground_worker_js[] = {
 
 // The package that `mesh new` writes.
 static const unsigned char starter_package[] = {
-#embed "../../Starter/Package.swift"
+#embed "../../Harness/Starter/Package.swift"
 };
 static const unsigned char starter_readme[] = {
-#embed "../../Starter/README.md"
+#embed "../../Harness/Starter/README.md"
 };
 static const unsigned char starter_gitignore[] = {
-#embed "../../Starter/.gitignore"
+#embed "../../Harness/Starter/.gitignore"
 };
 static const unsigned char starter_workflow[] = {
-#embed "../../Starter/.github/workflows/test.yml"
+#embed "../../Harness/Starter/.github/workflows/test.yml"
 };
 static const unsigned char starter_machine[] = {
-#embed "../../Starter/Sources/starter/Starter.swift"
+#embed "../../Harness/Starter/Sources/starter/Starter.swift"
 };
 static const unsigned char starter_subject[] = {
-#embed "../../Starter/Sources/starter/Starter+Subject.swift"
+#embed "../../Harness/Starter/Sources/starter/Starter+Subject.swift"
 };
 static const unsigned char starter_tests[] = {
-#embed "../../Starter/Tests/starterTests/ScenarioTests.swift"
+#embed "../../Harness/Starter/Tests/starterTests/ScenarioTests.swift"
 };
 static const unsigned char starter_calm[] = {
-#embed "../../Starter/scenarios/calm.mesh"
+#embed "../../Harness/Starter/scenarios/calm.mesh"
 };
 static const unsigned char starter_crashes[] = {
-#embed "../../Starter/scenarios/crashes.mesh"
+#embed "../../Harness/Starter/scenarios/crashes.mesh"
 };
 
 #define FILE_OF(name, bytes) { name, bytes, sizeof bytes }

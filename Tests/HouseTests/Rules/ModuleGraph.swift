@@ -7,6 +7,11 @@ enum ModuleGraph {
         "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshDriver", "MeshTab", "RoomSimulation",
     ]
 
+    /// The folders under `Sources` that hold targets without being one.
+    static let groups: [String] = [
+        "Harness", "Protocols", "Node", "Commands", "System", "Overlay", "DHT", "Vault", "BFT", "Rooms", "Signalling",
+    ]
+
     /// The allowed dependencies of each target; an unlisted target is a violation.
     static let allowed: [String: [String]] = [
         "MeshCore": [],
@@ -63,12 +68,23 @@ enum ModuleGraph {
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
         "mesh-attach": ["MeshCore", "MeshRuntime", "MeshTables"],
-        "MeshCommand": [
-            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshRuntime", "MeshPages", "CPages",
-            "CPresentRun", "ExternalPrograms", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault",
-            "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation", "ModelChecking",
-            "GuidedFuzzing",
+        "SimulationCommands": [
+            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshPages", "CPages", "CPresentRun",
+            "ExternalPrograms", "ModelChecking", "GuidedFuzzing",
         ],
+        "ProtocolCommands": [
+            "SimulationCommands", "MeshOverlay", "MeshDHT", "MeshVault", "MeshBFT", "OverlaySimulation",
+            "DHTSimulation", "VaultSimulation", "BFTSimulation",
+        ],
+        "NodeCommands": [
+            "SimulationCommands", "MeshCore", "Simulator", "Scenarios", "ExternalPrograms", "MeshCryptography",
+            "MeshOverlay", "MeshDHT", "MeshVault", "MeshBFT", "MeshHTTP", "MeshRuntime",
+        ],
+        "MeshHarness": ["MeshCore", "Simulator", "Scenarios", "SimulationCommands"],
+        "MeshCommand": [
+            "MeshCore", "Simulator", "Scenarios", "SimulationCommands", "ProtocolCommands", "NodeCommands",
+        ],
+        "mesh-sim": ["SimulationCommands", "ProtocolCommands"],
         "GuidedFuzzing": ["MeshCore", "Simulator", "Scenarios", "CCoverage"],
         "CCoverage": [],
         // The standard library is imported by name for its reflection of stored fields.
@@ -79,9 +95,9 @@ enum ModuleGraph {
         // Tests that use this module already depend on Swift Testing.
         "MeshTesting": ["MeshCore", "Simulator", "Scenarios", "MeshPages", "CPresentRun", "ModelChecking", "Testing"],
         // The package that `mesh new` generates, by target name and by folder name.
-        "starter": ["MeshCore", "Scenarios", "MeshCommand"],
+        "starter": ["MeshCore", "Scenarios", "MeshHarness"],
         "Starter": [
-            "MeshCore", "Scenarios", "MeshCommand", "MeshTesting", "Testing", "Foundation", "PackageDescription",
+            "MeshCore", "Scenarios", "MeshHarness", "MeshTesting", "Testing", "Foundation", "PackageDescription",
             "starter",
         ],
         "AsyncPrograms": ["MeshCore"],
@@ -94,29 +110,20 @@ enum ModuleGraph {
         "MeshPages": ["MeshCore", "Scenarios", "CPages"],
         "CPages": [],
         "torture": ["MeshCore", "Simulator", "MeshRuntime", "MeshTestKit"],
-        "fuzz-nodes": ["MeshCore", "MeshRuntime", "AsyncSimulation", "MeshCommand", "CNodeThread", "CSystemCalls"],
+        "fuzz-nodes": ["MeshCore", "MeshRuntime", "AsyncSimulation", "MeshHarness", "CNodeThread", "CSystemCalls"],
         "CSystemCalls": ["CNodeThread", "COpenSSL"],
         "mutants": [
             "MeshCore", "Simulator", "Scenarios", "MeshTestKit", "MeshCryptography", "MeshOverlay", "MeshDHT",
             "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",
         ],
         "MeshTestKit": ["MeshCore", "Simulator", "Scenarios"],
-        "guided-search": ["MeshCommand"],
-        "async-misuse": ["AsyncSimulation", "MeshCommand"],
-        // Examples/
-        "leased-lock": ["MeshCore", "Simulator", "Scenarios", "MeshCommand"],
-        "two-phase-commit": ["MeshCore", "Simulator", "Scenarios", "MeshCommand"],
-        "chain-replication": ["MeshCore", "Simulator", "Scenarios", "MeshCommand"],
-        "primary-backup": ["MeshCore", "Simulator", "Scenarios", "MeshCommand"],
-        "token-ring": ["MeshCore", "Simulator", "Scenarios", "MeshCommand"],
-        "paxos": ["MeshCodable", "ProtocolKit", "MeshCommand"],
-        "known-bugs": ["ProtocolKit", "MeshCommand"],
-        "async-programs": ["MeshCore", "Simulator", "Scenarios", "AsyncSimulation", "MeshCommand"],
-        "http-store": ["MeshCore", "MeshRuntime"],
-        "job-runner": ["MeshCore", "MeshRuntime"],
-        "presence": ["MeshCore", "MeshRuntime"],
-        "photo-album": ["MeshCore", "MeshRuntime"],
-        "shared-data": ["MeshCore", "MeshRuntime"],
+        "guided-search": ["MeshHarness"],
+        "async-misuse": ["AsyncSimulation", "MeshHarness"],
+        "CommandTestKit": [],
+        "examples": [
+            "MeshCore", "Simulator", "Scenarios", "MeshCodable", "ProtocolKit", "MeshHarness", "AsyncSimulation",
+            "MeshRuntime",
+        ],
     ]
 
     /// Platform modules, which only `platformTargets` may import.
@@ -125,7 +132,8 @@ enum ModuleGraph {
         "WASILibc",
     ]
     static let platformTargets: [String] = [
-        "MeshCommand", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime", "MeshTables",
+        "SimulationCommands", "NodeCommands", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime",
+        "MeshTables",
         "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub", "ModelChecking", "MeshCodable",
         "GuidedFuzzing", "RoomReplay",
     ]
@@ -162,8 +170,11 @@ enum ModuleGraph {
                     if tokens[position].isWord("name"), tokens[position + 2].kind == .string, name.isEmpty {
                         name = tokens[position + 2].text
                     }
-                    if tokens[position].isWord("dependencies"), tokens[position + 2].isPunctuation("[") {
-                        let list = tokens[position + 2..<manifest.closing(position + 2)]
+                    // The argument may be a sum of lists, and ends at the next label.
+                    if tokens[position].isWord("dependencies") {
+                        let list = tokens[position + 2..<end].prefix {
+                            !$0.isWord("path") && !$0.isWord("swiftSettings")
+                        }
                         dependencies = list.filter { $0.kind == .string }.map(\.text)
                     }
                 }
@@ -178,18 +189,18 @@ extension Rule {
     static let imports = Rule(
         "imports", in: .sources,
         advice:
-            "imports go one way only: MeshCore <- Simulator <- Scenarios <- MeshCommand; move the code or pass a value",
+            "imports go one way only: MeshCore <- Simulator <- Scenarios <- the commands; move the code or pass a value",
         rejects: [
             Snippet("Sources/MeshCore/A.swift", "import Simulator"),
             Snippet("Sources/MeshCore/A.swift", "public import Foundation"),
             Snippet("Sources/Simulator/A.swift", "import struct Foundation.Date"),
             Snippet("Sources/Scenarios/A.swift", "import MeshCommand"),
-            Snippet("Sources/MeshCommand/A.swift", "import COpenSSL"),
+            Snippet("Sources/Commands/SimulationCommands/A.swift", "import COpenSSL"),
         ],
         accepts: [
             Snippet("Sources/Simulator/A.swift", "public import MeshCore // import Foundation"),
-            Snippet("Sources/MeshCommand/A.swift", "import Foundation\nimport Scenarios"),
-            Snippet("Sources/MeshRuntime/A.swift", "import CLinux\nimport COpenSSL"),
+            Snippet("Sources/Commands/SimulationCommands/A.swift", "import Foundation\nimport Scenarios"),
+            Snippet("Sources/Node/MeshRuntime/A.swift", "import CLinux\nimport COpenSSL"),
         ]
     ) { file -> [(Int, String)] in
         let target = file.target ?? ""
@@ -202,7 +213,7 @@ extension Rule {
 
     static let targetDependencies = Rule(
         "target dependencies", in: .manifest,
-        advice: "keep the dependencies of Package.swift to MeshCore <- Simulator <- Scenarios <- MeshCommand",
+        advice: "keep the dependencies of Package.swift to MeshCore <- Simulator <- Scenarios <- the commands",
         rejects: [
             Snippet("Package.swift", ".target(name: \"MeshCore\", dependencies: [\"Simulator\"])"),
             Snippet("Package.swift", ".target(name: \"Unheard\", dependencies: [])"),

@@ -46,21 +46,22 @@ extension Rule {
     static let noStringPaths = Rule(
         "no NSString", in: .sources, bans: ["NSString"],
         advice: "use PathName: on Linux, Foundation's string path methods trap on a one-letter name",
-        rejects: [Snippet("Sources/MeshCommand/A.swift", "let a = (path as NSString).lastPathComponent")],
-        accepts: [Snippet("Sources/MeshCommand/A.swift", "let a = PathName(path).name")])
+        rejects: [Snippet("Sources/Commands/NodeCommands/A.swift", "let a = (path as NSString).lastPathComponent")],
+        accepts: [Snippet("Sources/Commands/NodeCommands/A.swift", "let a = PathName(path).name")])
 
     static let outputGoesThroughTerminal = Rule(
         "output goes through Terminal",
         in: Scope { file in
-            ["MeshCommand", "MeshRuntime"].contains(file.target) && !file.path.hasSuffix("/Output/Terminal.swift")
+            ["SimulationCommands", "NodeCommands", "MeshRuntime"].contains(file.target)
+                && !file.path.hasSuffix("/Output/Terminal.swift")
         },
         advice: "use Terminal, which escapes control characters in names, keys and values",
         rejects: [
-            Snippet("Sources/MeshCommand/A.swift", "print(\"\\(path) is gone\")"),
-            Snippet("Sources/MeshCommand/A.swift", "let a = \"\\u{1B}[2J\""),
-            Snippet("Sources/MeshCommand/A.swift", "try FileHandle.standardError.write(contentsOf: a)"),
+            Snippet("Sources/Commands/NodeCommands/A.swift", "print(\"\\(path) is gone\")"),
+            Snippet("Sources/Commands/NodeCommands/A.swift", "let a = \"\\u{1B}[2J\""),
+            Snippet("Sources/Commands/NodeCommands/A.swift", "try FileHandle.standardError.write(contentsOf: a)"),
         ],
-        accepts: [Snippet("Sources/MeshCommand/A.swift", "Terminal.print(\"\\(path) is gone\")")]
+        accepts: [Snippet("Sources/Commands/NodeCommands/A.swift", "Terminal.print(\"\\(path) is gone\")")]
     ) { file -> [(Int, String)] in
         let tokens = file.tokens
         let prints = file.indices(of: "print (").filter { index in

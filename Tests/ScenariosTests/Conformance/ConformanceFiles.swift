@@ -16,7 +16,7 @@ enum ConformanceFiles {
 
     /// The files of a folder of this repository, sorted.
     static func own(_ folder: String) throws -> [File] {
-        try read(root.appendingPathComponent("Tests/Conformance/\(folder)"))
+        try read(root.appendingPathComponent("Tests/Fixtures/Conformance/\(folder)"))
     }
 
     /// etcd's quorum tests, if they are checked out next to this repository.

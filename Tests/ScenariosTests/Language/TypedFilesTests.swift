@@ -4,7 +4,7 @@ import Scenarios
 import Simulator
 import Testing
 
-/// Whole scenarios as new users typed them after one reading of the manual, in the folder `Tests/Typed`.
+/// Whole scenarios as new users typed them after one reading of the manual, in the folder `Tests/Fixtures/Typed`.
 enum TypedFiles {
     /// The outcome of a file, as its first line states it.
     enum Outcome: Equatable {
@@ -14,7 +14,7 @@ enum TypedFiles {
         case refused(String)
     }
 
-    private static let folder = ScenarioFiles.root.appendingPathComponent("Tests/Typed")
+    private static let folder = ScenarioFiles.root.appendingPathComponent("Tests/Fixtures/Typed")
 
     /// The names of all files in the folder: one with another ending would never be read.
     static let names: [String] = {

@@ -43,7 +43,10 @@ extension Channel {
             let slash = 2 * Identity.keyByteCount
             let nibbles = bytes.slice.prefix(slash).compactMap { Self.digits.storage.firstIndex(of: $0) }
             guard nibbles.count == slash, bytes[slash] == UInt8(ascii: "/") else { return nil }
-            let key = (0..<Identity.keyByteCount).map { UInt8(nibbles[2 * $0] << 4 | nibbles[2 * $0 + 1]) }
+            let key = (0..<Identity.keyByteCount).map { (index: Int) -> UInt8 in
+                let high: Int = nibbles[2 * index]
+                return UInt8(high << 4 | nibbles[2 * index + 1])
+            }
             self.init(name: bytes.part(slash + 1..<bytes.count), creatorKey: Bytes(key))
         }
 

@@ -1,0 +1,91 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+import SimulationCommands
+import Synchronization
+
+/// The output that `mesh backup` and `mesh restore` share.
+enum BackupReport {
+    /// The content of a backup, and the reasons why it may be incomplete.
+    static func text(_ backup: Backup, _ verdict: String) -> String {
+        let store = backup.storeKeyCount.map { Units.counted($0, "key", "keys") } ?? "a custom state machine"
+        let size = backup.byteCount > 0 ? "\(Units.grouped(UInt64(backup.byteCount))) bytes, " : ""
+        let origin = "made by \(backup.node) at \(time(backup))"
+        let block = backup.lastBlock.map { "; the last block is of \($0)" } ?? ""
+        let lines = [
+            "\(Terminal.green(verdict))  \(Terminal.bold(backup.path))  \(size)\(origin)",
+            "  store: \(store), up to log entry \(backup.logIndex)\(block)",
+            "  gossip state: \(Units.counted(backup.gossipKeyCount, "key", "keys"))",
+            "  channels: \(backup.channels.count), with \(Units.counted(entryCount(backup), "entry", "entries"))",
+        ]
+        let gaps = backup.gaps.map { "  \(Terminal.yellow("unconfirmed")): \($0)" }
+        let withheld: [String] = backup.withholdingNodes.map {
+            "\($0) has closed channels that \(backup.node) may not read; back them up through one of their members"
+        }
+        let omissions = (withheld + backup.omissions).map { "  \(Terminal.yellow("omitted")): \($0)" }
+        let complete =
+            "  complete: it has every \(omissions.isEmpty ? "" : "other ")write that was acknowledged before that time"
+        return (lines + omissions + (backup.isComplete ? [complete] : gaps)).joined(separator: "\n")
+    }
+
+    static func json(_ backup: Backup) -> JSON {
+        let channels = backup.channels.sorted { $0.key < $1.key }.map { name, count -> JSON in
+            ["name": .bytes(name), "entries": .count(count)]
+        }
+        return [
+            "file": .text(backup.path), "verdict": "intact", "complete": .flag(backup.isComplete),
+            "gaps": .texts(backup.gaps), "time": .text(time(backup)), "node": .text("\(backup.node)"),
+            "bytes": .count(backup.byteCount), "log_index": .number(backup.logIndex.rawValue),
+            "last_block": backup.lastBlock.map { ["epoch": .number($0.epoch), "view": .number($0.view)] } ?? .null,
+            "store_keys": backup.storeKeyCount.map { .count($0) } ?? .null,
+            "gossip_keys": .count(backup.gossipKeyCount), "channels": .list(channels),
+            "kept": backup.keptPath.map { .text($0) } ?? .null,
+            "withholding_nodes": .texts(backup.withholdingNodes.map(\.description)),
+            "omissions": .texts(backup.omissions),
+        ]
+    }
+
+    private static func entryCount(_ backup: Backup) -> Int { backup.channels.values.reduce(0, &+) }
+
+    private static func time(_ backup: Backup) -> String {
+        Date(timeIntervalSince1970: Double(backup.time.nanoseconds / 1_000_000_000)).ISO8601Format()
+    }
+
+    /// The path to read for an operand, where `-` is standard input.
+    static func input(_ operand: String) -> String { operand == "-" ? "/dev/stdin" : operand }
+
+    /// Reports the errors of MeshRuntime as usage errors.
+    static func translatingErrors<Value>(_ body: () async throws -> Value) async throws -> Value {
+        do { return try await body() } catch { throw error as? UsageError ?? UsageError("\(error)") }
+    }
+}
+
+/// The progress line of a backup or a restore, which keeps counting seconds while the command waits.
+final class BackupProgress: Sendable {
+    private let state: Mutex<(line: StatusLine, text: String?)>
+
+    init(_ text: String) {
+        state = Mutex((StatusLine(), text))
+        guard Terminal.showsProgress else { return }
+        Thread.detachNewThread { [self] in while redraw() { Thread.sleep(forTimeInterval: 0.2) } }
+    }
+
+    func show(_ text: String) { state.withLock { $0.text = text } }
+
+    func show(_ text: String, _ byteCount: Int) { show("\(text): \(Units.grouped(UInt64(byteCount >> 10))) KiB") }
+
+    func end() {
+        state.withLock { state in
+            state.text = nil
+            state.line.clear()
+        }
+    }
+
+    private func redraw() -> Bool {
+        state.withLock { state in
+            guard let text = state.text else { return false }
+            state.line.show { "\(text), \($0.components.seconds)s" }
+            return true
+        }
+    }
+}

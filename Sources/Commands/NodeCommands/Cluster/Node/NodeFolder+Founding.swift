@@ -1,0 +1,41 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+import SimulationCommands
+
+// An only initial voter needs no other node to found a cluster, so nothing but its folder can keep it from doing so
+// twice. The mark is in the settings, which survive a new volume, and it is a comment, which older builds ignore.
+extension NodeFolder {
+    private static let foundedPrefix: String = "# founded:"
+
+    /// Whether the node may found a cluster only while it is marked as new.
+    var isMarkedAsFounded: Bool {
+        let text = String(decoding: (try? Files.bytes(settingsPath)) ?? [], as: UTF8.self)
+        return text.split(separator: "\n").contains { $0.hasPrefix(Self.foundedPrefix) }
+    }
+
+    /// Appends the mark, which keeps the owner of the file and any link to it.
+    func markAsFounded() throws {
+        let old = try Files.bytes(settingsPath)
+        let line =
+            (old.isEmpty || old.last == UInt8(ascii: "\n") ? "" : "\n") + Self.foundedPrefix
+            + " keep this line; it stops the node from starting a second cluster if its log is lost.\n"
+        do {
+            let file = try FileHandle(forWritingTo: URL(fileURLWithPath: settingsPath))
+            defer { try? file.close() }
+            try file.seekToEnd()
+            try file.write(contentsOf: Data(line.utf8))
+            try file.synchronize()
+        } catch { throw UsageError("\(settingsPath): cannot be written: \(Files.reason(error))") }
+    }
+
+    /// Adds the mark to settings from an older build or another tool, once the node has a log.
+    func markAsFounded(once mesh: Mesh) async {
+        guard !isMarkedAsFounded else { return }
+        while (try? await mesh.inspect { ($0.node.raft?.log.lastIndex ?? .zero) > .zero }) != true {
+            guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return }
+        }
+        // The settings may be missing or read-only; the peers then detect a second founding.
+        try? markAsFounded()
+    }
+}

@@ -1,0 +1,67 @@
+import MeshCore
+import MeshRuntime
+import SimulationCommands
+
+/// `mesh sync`: waits until a node has caught up.
+enum SyncSubcommand {
+    static let definition = Subcommand(
+        name: "sync",
+        group: .cluster,
+        summary: "wait until a running node has caught up, and report what it has",
+        operands: "FOLDER",
+        options: [Option(name: "--peer", value: "NODE", summary: "the id or folder of one peer (default: all peers)")],
+        details: """
+            Returns when the node has applied every previously committed entry of the replicated log, and its gossip
+            state and channels match those of its connected peers. The exchange starts at once. A channel that is
+            damaged or unwritable is a failure, and damage that the node has repaired is reported once.
+            A connected member whose log has diverged is a failure too.
+            """,
+        exitStatuses: [
+            .success: "the node is up to date",
+            .failure:
+                "a channel is or was damaged, a peer's log has diverged, or a peer did not match within \"patience\"",
+            .usage: "invalid arguments, the node is not running, or its log has diverged or has no majority",
+        ],
+        examples: [("mesh sync c", "before you stop another node"), ("mesh sync c --peer n7", "with one peer")],
+        operandKind: .wordAndFiles([]),
+        run: { try await run($0) })
+
+    private static func run(_ arguments: Arguments) async throws -> ExitStatus {
+        guard arguments.operands.count == 1 else { throw UsageError("\"mesh sync\" needs one folder") }
+        let folder = NodeFolder(arguments.operands[0])
+        let query = try arguments.value("--peer").map { "?peer=\(try NodeID(operand: $0))" } ?? ""
+        var client = try await folder.connect()
+        if !query.isEmpty { try client.requireCheckedParameters() }
+        let report = try JSON(parsing: client.expect("POST", "/sync" + query))
+        let isSettled = report["settled"]?.bool == true
+        let peers = report["peers"]?.strings ?? report["peer"]?.string.map { [$0] } ?? []
+        func count(_ value: JSON?) -> String { value?.literal ?? "0" }
+        Terminal.print(
+            """
+            \(folder.path): has the log up to entry \(count(report["applied"])) (\(count(report["new"])) new), \
+            \(count(report["keys"]?["store"])) keys of the store and \(count(report["keys"]?["state"])) of the \
+            gossip state
+            """)
+        if let nodes = report["separateLogs"]?.strings, !nodes.isEmpty {
+            Terminal.error("mesh: warning: \(SeparateLogMonitor.warning(about: nodes))")
+        }
+        let dataProblems = ["logProblems", "stateProblems"].flatMap { report[$0]?.strings ?? [] }
+        for problem in dataProblems { Terminal.error("mesh: \(Mesh.Problem.escaped(problem))") }
+        if !isSettled {
+            Terminal.error("mesh: the gossip state is still changing: it has not matched a peer's")
+        }
+        for peer in peers { Terminal.print("\(peer) has the same gossip state") }
+        guard let channels = report["channels"]?.int else {
+            // Earlier releases give no reasons.
+            let problems = report["channelProblems"]?.strings ?? ["the channels have not matched any member's"]
+            for problem in problems { Terminal.error("mesh: \(problem)") }
+            return .failure
+        }
+        let matched = report["channelsMatched"]?.int ?? channels
+        if matched > 0 { Terminal.print("another member has the same channels: \(matched)") }
+        if matched < channels {
+            Terminal.print("channels that are paused or have no other member online: \(channels - matched)")
+        }
+        return isSettled && dataProblems.isEmpty ? .success : .failure
+    }
+}

@@ -1,0 +1,113 @@
+import Foundation
+import MeshCore
+import MeshRuntime
+import SimulationCommands
+
+/// `mesh interactive`: sends typed lines as messages, and prints those that arrive.
+enum InteractiveSubcommand {
+    private static let commands: String = """
+          TEXT           send to all nodes; write // for a leading /
+          /dm NODE TEXT  send to one node, named by its id or folder, and wait for its receipt
+          /status        as "mesh status FOLDER"
+          /peers         as "mesh peers FOLDER"
+          /help          list these commands
+          /quit          end the session; the node keeps running
+        """
+
+    static let definition: Subcommand = Subcommand(
+        name: "interactive",
+        group: .data,
+        summary: "send and receive messages at a running node, line by line",
+        operands: "FOLDER",
+        options: [],
+        details: """
+            Prints each message that arrives, and the id of each one that it sends. A line of standard input is one of:
+
+            \(commands)
+
+            If standard input is not a terminal, the first line that fails ends the session.
+            """,
+        exitStatuses: [
+            .success: "/quit, the end of the input, or the node was stopped",
+            .failure: "without a terminal: no receipt arrived for a /dm",
+            .usage: "invalid arguments, the node is not running or was killed; without a terminal: a line failed",
+            .interrupted: "stopped by Ctrl-C",
+        ],
+        examples: [("mesh interactive a", "chat with \"mesh interactive b\" in another terminal")],
+        operandKind: .wordAndFiles([]),
+        run: { try await run($0) })
+
+    private static func run(_ arguments: Arguments) async throws -> ExitStatus {
+        let folder = try NodeFolder(onlyOperandOf: arguments, command: "interactive")
+        _ = try await folder.connect()
+        Thread.detachNewThread { [path = folder.path] in printMessages(of: path) }
+        let isTerminal = Platform.isTerminal(STDIN_FILENO)
+        if isTerminal { Terminal.print("type a message to all nodes; /help lists the commands") }
+        while let line = readLine() {
+            do {
+                guard let status = try await execute(line[...], at: folder) else { break }
+                if status != .success, !isTerminal { return status }
+            } catch  where isTerminal {
+                Terminal.error("mesh: \(error)")
+            }
+        }
+        return .success
+    }
+
+    /// Returns `nil` for `/quit`.
+    private static func execute(_ line: Substring, at folder: NodeFolder) async throws -> ExitStatus? {
+        func send(_ text: Substring, to receiver: NodeID?) async throws -> ExitStatus {
+            try await SendSubcommand.send(Array(text.utf8), to: receiver, through: folder)
+        }
+        func show(_ subcommand: Subcommand) async throws {
+            // The exit status of "mesh status" describes the node, not this line.
+            _ = try await subcommand.run(Arguments(["--", folder.path], subcommand: subcommand))
+        }
+        guard !line.allSatisfy(\.isWhitespace) else { return .success }
+        guard line.hasPrefix("/") else { return try await send(line, to: nil) }
+        guard !line.hasPrefix("//") else { return try await send(line.dropFirst(), to: nil) }
+        let (name, rest) = splitFirstWord(of: line)
+        switch name {
+        case "/dm":
+            let (receiver, text) = splitFirstWord(of: rest)
+            guard !text.isEmpty else { throw UsageError("/dm needs a node and a text", hint: "write \"/dm b hello\"") }
+            return try await send(text, to: NodeID(operand: receiver))
+        case _ where !names.contains(name):
+            throw UsageError("unknown command \"\(name)\"", hint: Suggestion.hint(for: name, among: names))
+        case _ where !rest.isEmpty: throw UsageError("\(name) takes no operands")
+        case "/status": try await show(StatusSubcommand.definition)
+        case "/peers": try await show(PeersSubcommand.definition)
+        case "/help": Terminal.print(commands)
+        case _: return nil
+        }
+        return .success
+    }
+
+    private static let names: [String] = ["/dm", "/status", "/peers", "/help", "/quit"]
+
+    private static func splitFirstWord(of text: Substring) -> (word: String, rest: Substring) {
+        let word = text.prefix { !$0.isWhitespace }
+        return (String(word), text[word.endIndex...].drop(while: \.isWhitespace))
+    }
+
+    /// Prints the messages that arrive, and ends the process when the node does.
+    private static func printMessages(of folder: String) {
+        var status = ExitStatus.success
+        do {
+            var client = try ControlClient(folder: folder)
+            try client.streamLines("/messages?follow") { line in
+                guard let message = try? JSON(parsing: line), let text = message["text"] else { return true }
+                var kind = message["toAll"]?.bool == false ? " (direct)" : ""
+                if let isSealed = message["sealed"]?.bool { kind += isSealed ? " (sealed)" : " (signed)" }
+                Terminal.print("\(StatusTable.cell(message["from"]))\(kind): \(text.displayText)")
+                return true
+            }
+            Terminal.error("mesh: the node has stopped")
+        } catch {
+            Terminal.error("mesh: \(error)")
+            status = .usage
+        }
+        // `exit` may wait for the lock on standard input, which `readLine` holds.
+        _exit(status.rawValue)
+    }
+}

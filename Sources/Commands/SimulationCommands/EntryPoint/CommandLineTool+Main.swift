@@ -1,0 +1,110 @@
+import CPages
+import Dispatch
+import ExternalPrograms
+import Foundation
+@_exported public import MeshCore
+@_exported public import Scenarios
+@_exported public import Simulator
+
+// Dispatches to a subcommand, and turns its result or error into an exit status.
+extension CommandLineTool {
+    /// Runs the subcommand given on the command line, and exits the process with its status.
+    package func main() -> Never {
+        Self.current = self
+        Task { @MainActor in await Self.main(Array(CommandLine.arguments.dropFirst())) }
+        dispatchMain()
+    }
+
+    private static func main(_ arguments: [String]) async -> Never {
+        #if os(Linux)
+        // On Linux, Swift reads the arguments from /proc.
+        if arguments.isEmpty, !FileManager.default.fileExists(atPath: "/proc/self") {
+            Terminal.error("mesh: the arguments cannot be read without /proc: mount -t proc proc /proc")
+            exit(ExitStatus.usage.rawValue)
+        }
+        #endif
+        #if MUTANTS
+        // For scripts/campaigns/leaks: a build with mutants can inject nondeterminism from the host into a run.
+        if let name = ProcessInfo.processInfo.environment["MESH_LEAK"] {
+            guard let leak = InjectedNondeterminism(rawValue: name) else {
+                Terminal.error("mesh: there is no leak \"\(name)\"")
+                exit(ExitStatus.usage.rawValue)
+            }
+            unsafe InjectedNondeterminism.enabled = leak
+        }
+        // Enables a mutant, which also affects a real node.
+        if let name = ProcessInfo.processInfo.environment["MESH_BUG"] {
+            guard let mutant = current.mutants.first(where: { "\($0)" == name }) else {
+                Terminal.error("mesh: there is no mutant \"\(name)\"")
+                exit(ExitStatus.usage.rawValue)
+            }
+            unsafe Mutant.enabled = mutant
+        }
+        #endif
+        do {
+            exit(try await run(arguments).rawValue)
+        } catch let error as ScenarioError {
+            Terminal.write(error.text, to: .standardError)
+        } catch let error as UsageError {
+            Terminal.error("mesh: \(error.message)")
+            if let hint = error.hint { Terminal.error(hint) }
+        } catch {
+            Terminal.error("mesh: \(error)")
+        }
+        exit(ExitStatus.usage.rawValue)
+    }
+
+    private static func run(_ arguments: [String]) async throws -> ExitStatus {
+        guard let first = arguments.first else {
+            Terminal.print(Help.overview)
+            return .usage
+        }
+        let rest = Array(arguments.dropFirst())
+        switch first {
+        case "--help", "-h", "help":
+            if let name = rest.first { return try Help.show(name) }
+            Terminal.print(Help.overview)
+            return .success
+        case NodeSupport.childArgument:
+            try await current.nodes.runChild(rest.first ?? ".")
+            return .success
+        case "--version":
+            Terminal.print(
+                current.customSubjects.isEmpty ? "mesh \(Version.build)" : "\(current.name), with mesh \(Version.build)"
+            )
+            return .success
+        case "serve":
+            // Maelstrom's tutorial runs this after a test.
+            throw UsageError("results need no server", hint: "open store/latest/index.html, which \"mesh test\" writes")
+        case _: break
+        }
+        guard let subcommand = Subcommand.all.first(where: { $0.name == first }) else {
+            throw UsageError(
+                "unknown command \"\(first)\"",
+                hint: Suggestion.text(for: first, among: Subcommand.all.map { $0.name })
+                    ?? "\"mesh --help\" lists the commands.")
+        }
+        if rest.contains("--help") || rest.contains("-h") { return try Help.show(subcommand.name) }
+        // Nodes and their clients handle signals themselves.
+        if ![.cluster, .data, .editorAndShell].contains(subcommand.group) { Interruption.exitOnSignals() }
+        // An abandoned run may still have programs.
+        defer { ProcessGroups.killAll() }
+        let status = try await subcommand.run(Arguments(rest, subcommand: subcommand))
+        ProgramPool.endAll()
+        if ExternalCallLog.report() { return .notDeterministic }
+        if status == .success, Interruption.hasOccurred {
+            Terminal.error("interrupted")
+            // Ctrl-C is a regular way to end a campaign, whose finished runs then decide the status.
+            return subcommand.name == FuzzSubcommand.definition.name ? .success : .interrupted
+        }
+        return status == .failure && ContractViolation.hasOccurred ? .contractViolation : status
+    }
+}
+
+package enum Version {
+    /// The release version; builds made by `scripts/package` append their commit.
+    static let text = unsafe String(cString: mesh_version())
+
+    /// The release version and a fingerprint of the executable, which distinguishes any two builds.
+    package static let build: String = "\(text), build \(CommandLineTool.current.nodes.buildFingerprint())"
+}

@@ -1,0 +1,25 @@
+import Foundation
+
+/// Warns users of long-running subcommands that a debug build is 40 to 80 times slower.
+enum DebugBuild {
+    /// Whether this is an unoptimised build, according to the conditions that the package manager defines.
+    static var isCurrent: Bool {
+        #if DEBUG && !Optimized
+        true
+        #else
+        false
+        #endif
+    }
+
+    /// In a debug build, prints the command line that does the same with a release build.
+    static func warn() {
+        guard isCurrent else { return }
+        let words = [CommandLineTool.current.name] + CommandLine.arguments.dropFirst().map(\.shellWord)
+        Terminal.write(
+            """
+            \(Terminal.yellow("note")): a debug build simulates 40 to 80 times slower than a release build:
+              swift run -c release \(words.joined(separator: " "))
+
+            """, to: .standardError)
+    }
+}

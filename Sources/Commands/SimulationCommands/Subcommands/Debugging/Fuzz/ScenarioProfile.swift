@@ -1,0 +1,188 @@
+import ExternalPrograms
+import MeshCore
+import Scenarios
+import Synchronization
+
+#if MUTANTS
+import Foundation
+#endif
+
+/// A family of generated scenarios, from which a campaign without files gets one scenario per seed.
+struct ScenarioProfile: Sendable {
+    let name: String
+    /// The values of `--set`.
+    var pins: [PinnedSetting] = []
+    let generate: @Sendable (_ seed: UInt64) throws -> Scenario
+
+    /// The values of `--profile`: the application's custom protocols, then the built-in profiles; the first is the
+    /// default.
+    static var all: [ScenarioProfile] {
+        let profiles = [FuzzProfile.all] + FuzzProfile.allCases.filter { $0 != .all }
+        let custom = CommandLineTool.current.customSubjects.map { subject in
+            let probe = LeaderProbe(subject)
+            let name = "\(subject.vocabulary.custom?.name ?? "")"
+            return ScenarioProfile(name: name) { seed in
+                // Finding out whether the protocol has leaders takes a run, which may trap.
+                try ReproCommand("mesh fuzz \(option(name)) --seeds \(seed)+1").during {
+                    do throws(Scenario.ParseFailure) {
+                        return try subject.fuzzed(seed: seed) { probe.electionTime }
+                    } catch {
+                        throw UsageError(
+                            "no scenario can be generated for \(name): \(error.errors[0].message)",
+                            hint: "write a scenario file, and give it to fuzz")
+                    }
+                }
+            }
+        }
+        return custom
+            + profiles.map { profile in
+                ScenarioProfile(name: profile.name) { seed in
+                    if profile == .all, let chosen = standaloneProfile(for: seed) { return try chosen.generate(seed) }
+                    return try Scenario.fuzzed(seed: seed, profile: profile, usesTemplates: usesTemplates)
+                }
+            } + CommandLineTool.current.protocols.map(\.profile)
+    }
+
+    #if MUTANTS
+    /// scripts/campaigns/blind-hunt turns the templates off.
+    private static let usesTemplates: Bool = ProcessInfo.processInfo.environment["MESH_NO_TEMPLATES"] == nil
+    #else
+    private static let usesTemplates: Bool = true
+    #endif
+
+    /// The protocol outside `MeshNode` to which the profile `all` assigns a seed, if any.
+    private static func standaloneProfile(for seed: UInt64) -> ScenarioProfile? {
+        var percentile = SeededChooser(seed: seed).number(below: 100, "which protocol")
+        for candidate in CommandLineTool.current.protocols {
+            if percentile < candidate.share { return candidate.profile }
+            percentile -= candidate.share
+        }
+        return nil
+    }
+
+    /// What precedes the name of a profile with Byzantine nodes.
+    private static let byzantinePrefix: String = "byzantine:"
+
+    /// The name of the profile from which this name derives by ``withByzantineNodes``, if it does.
+    private static func honestName(_ name: String) -> String? {
+        name.hasPrefix(byzantinePrefix) ? String(name.dropFirst(byzantinePrefix.count)) : nil
+    }
+
+    /// The profile that `--byzantine` makes of this one.
+    var withByzantineNodes: ScenarioProfile {
+        guard Self.honestName(name) == nil else { return self }
+        return ScenarioProfile(name: Self.byzantinePrefix + name) { seed in
+            for attempt in 0..<UInt64(100) {
+                let honest = try generate(attempt == 0 ? seed : Random.further(seed, attempt) >> 1)
+                let subject = CommandLineTool.current.subject(for: honest.cluster.custom?.name)
+                if let scenario = subject.addingByzantineNodes(to: honest, seed: seed) { return scenario }
+            }
+            throw UsageError(
+                "--byzantine needs four nodes, of which one is not trusted, and profile \(name) lacks them",
+                hint: "omit --byzantine")
+        }
+    }
+
+    /// Takes apart the name of a profile with pinned settings: `set:`, the settings, a colon and the original name.
+    private static func pinnedParts(_ name: String) -> (settings: String, original: String)? {
+        let parts = name.split(separator: ":", maxSplits: 2).map(String.init)
+        return parts.count == 3 && parts[0] == "set" ? (parts[1], parts[2]) : nil
+    }
+
+    /// The name without what `--set` and `--byzantine` have added.
+    private static func plainName(_ name: String) -> String {
+        let unpinned = pinnedParts(name)?.original ?? name
+        return honestName(unpinned) ?? unpinned
+    }
+
+    /// The profile that `--set` makes of this one, which skips the scenarios that cannot have these settings.
+    ///
+    /// - Throws: `UsageError` if none can.
+    func pinning(_ pins: [PinnedSetting]) throws -> ScenarioProfile {
+        let name = "set:\(pins.map(\.description).joined(separator: ",")):\(name)"
+        let profile = ScenarioProfile(name: name, pins: pins) { seed in
+            var errors: [UsageError] = []
+            for attempt in 0..<UInt64(500) {
+                let scenario = try generate(attempt == 0 ? seed : Random.further(seed, attempt) >> 1)
+                do { return try PinnedSetting.apply(pins, to: scenario).sampled(seed: seed) } catch let error
+                    as UsageError
+                {
+                    try Self.checkReadable(scenario)
+                    // An invalid value says more than a scenario of another protocol.
+                    let hasAll = pins.allSatisfy { !$0.indices(in: scenario).isEmpty }
+                    errors.insert(error, at: hasAll ? 0 : errors.count)
+                }
+            }
+            throw errors[0]
+        }
+        _ = try profile.generate(1)
+        return profile
+    }
+
+    /// Throws if the text of a scenario is invalid without any pin; skipping such scenarios would hide their failures.
+    private static func checkReadable(_ scenario: Scenario) throws {
+        do { _ = try CommandLineTool.current.parse(scenario.text) } catch {
+            throw UsageError("--set needs scenarios that can be written down: \(error.errors[0].message)")
+        }
+    }
+
+    /// What the scenarios generated for a custom protocol cannot check.
+    var warnings: [String] {
+        let subjects = CommandLineTool.current.customSubjects
+        let name = Self.plainName(name)
+        return subjects.first { "\($0.vocabulary.custom?.name ?? "")" == name }?.generatorWarnings ?? []
+    }
+
+    /// Takes apart the name of a program's profile: `program`, `:WORKLOAD` and `:MODEL` if given, and the command.
+    private static func parts(_ name: String) -> (command: String, choices: [String])? {
+        let head = name.prefix { $0 != " " }
+        let words = head.split(separator: ":").map(String.init)
+        guard words.first == "program", head.count < name.count else { return nil }
+        return (String(name.dropFirst(head.count + 1)), Array(words.dropFirst()))
+    }
+
+    static func isProgram(_ name: String) -> Bool { parts(plainName(name)) != nil }
+
+    /// Looks up a profile by the name that a record stores.
+    static func named(_ name: String) throws -> ScenarioProfile {
+        if let (settings, original) = pinnedParts(name) {
+            return try named(original).pinning(PinnedSetting.list(settings))
+        }
+        if let honest = honestName(name) { return try named(honest).withByzantineNodes }
+        if let (command, choices) = parts(name) {
+            return try program(command, workload: choices.first, consistency: choices.dropFirst().first)
+        }
+        return try OptionValueParser.choice(name, "profile", among: all) { $0.name }
+    }
+
+    /// The command-line options that select the profile with this name.
+    static func option(_ name: String) -> String {
+        if let (settings, original) = pinnedParts(name) { return option(original) + " --set \(settings)" }
+        if let honest = honestName(name) { return option(honest) + " --byzantine" }
+        guard let (command, choices) = parts(name) else { return "--profile \(name)" }
+        return "--program \"\(command)\"" + zip(ProgramTrial.options, choices).map { " \($0.name) \($1)" }.joined()
+    }
+
+    /// The profile for an external program, given the command that starts it.
+    static func program(_ command: String, workload: String?, consistency: String?) throws -> ScenarioProfile {
+        let trial = try ProgramTrial(command, workload: workload, consistency: consistency)
+        let head = ["program", workload, consistency].compactMap { $0 }.joined(separator: ":")
+        return ScenarioProfile(name: "\(head) \(command)") { try trial.scenario(seed: $0) }
+    }
+}
+
+/// Measures when a protocol elects its first leader, which takes a run, and caches the answer.
+private final class LeaderProbe: Sendable {
+    private let subject: any Subject.Type
+    private let answer = Mutex<Interval??>(nil)
+
+    init(_ subject: any Subject.Type) { self.subject = subject }
+
+    var electionTime: Interval? {
+        answer.withLock { answer in
+            let measured = answer ?? subject.electionTime
+            answer = .some(measured)
+            return measured
+        }
+    }
+}

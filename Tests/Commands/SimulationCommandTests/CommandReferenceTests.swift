@@ -1,0 +1,63 @@
+import CommandTestKit
+import Foundation
+import Testing
+
+/// Checks that docs/reference/commands.md matches the help texts, or regenerates it if `MESH_WRITE_REFERENCE` is 1.
+@Suite("The command reference")
+struct CommandReferenceTests {
+    /// A heading of `mesh --help` and the commands below it.
+    private struct Group {
+        var title: String
+        var commands: [(name: String, summary: String)] = []
+    }
+
+    /// Separates the introduction, which is edited in the page, from the generated part.
+    private static let marker =
+        "<!-- Generated from here on: MESH_WRITE_REFERENCE=1 scripts/test --suite CommandReferenceTests -->\n"
+
+    private static func help(_ command: [String]) throws -> String {
+        let result = try MeshCommand.run(command + ["--help"])
+        try #require(result.status == 0, "\(command): \(result.error)")
+        return result.output.trimmingCharacters(in: .newlines)
+    }
+
+    private static func groups() throws -> [Group] {
+        var groups: [Group] = []
+        for line in try help([]).split(separator: "\n") {
+            if let match = line.wholeMatch(of: /(\S.*):/) {
+                groups.append(Group(title: String(match.1)))
+            } else if let match = line.wholeMatch(of: /\ {2}(\S+) +(.+)/), let last = groups.indices.last {
+                groups[last].commands.append((String(match.1), String(match.2)))
+            }
+        }
+        return groups
+    }
+
+    private static func section(for group: Group) throws -> String {
+        var text = "\n## \(group.title)\n\n"
+        for (name, summary) in group.commands {
+            text += "- [`mesh \(name)`](#mesh-\(name)): \(summary)\n"
+        }
+        for (name, _) in group.commands {
+            text += "\n### mesh \(name)\n\n```text\n\(try help([name]))\n```\n"
+        }
+        return text
+    }
+
+    @Test("has the current help of every command")
+    func isCurrent() throws {
+        let file = MeshCommand.root.appendingPathComponent("docs/reference/commands.md")
+        let page = try String(contentsOf: file, encoding: .utf8)
+        let marker = try #require(page.range(of: Self.marker), "the page lacks the line \(Self.marker)")
+        let groups = try Self.groups()
+        try #require(!groups.isEmpty && groups.allSatisfy { !$0.commands.isEmpty })
+        let sections = try groups.map { try Self.section(for: $0) }
+        let generated = String(page[..<marker.upperBound]) + sections.joined()
+        if ProcessInfo.processInfo.environment["MESH_WRITE_REFERENCE"] == "1" {
+            try generated.write(to: file, atomically: true, encoding: .utf8)
+        } else {
+            let isCurrent = generated == page
+            #expect(isCurrent, "run this test with MESH_WRITE_REFERENCE=1")
+        }
+    }
+}

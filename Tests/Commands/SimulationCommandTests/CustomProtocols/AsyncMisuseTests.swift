@@ -1,0 +1,72 @@
+import CommandTestKit
+import Foundation
+import Testing
+
+/// Programs that leave the simulation or crash it; see `Tests/Commands/AsyncMisuse`.
+@Suite("Fatal misuse of the simulation")
+struct AsyncMisuseTests {
+    private func replay(_ mistake: String, seeds: String = "7") throws -> MeshCommand.Result {
+        let text = "scenario \"t\"\nformat 2\nduration 2s\ncluster\n  nodes 3\n  run slip\n  slip \(mistake) on\n"
+        var result: MeshCommand.Result?
+        try MeshCommand.withFile(text) { path in
+            result = try MeshCommand.run(
+                ["replay", path, "--seed", seeds], environment: ["SWIFT_BACKTRACE": "enable=no"],
+                program: "async-misuse")
+        }
+        return try #require(result)
+    }
+
+    @Test("A thread that resumes a task ends the command in the run in which it happens")
+    func resumes() throws {
+        let result = try replay("resumes")
+        #expect(result.status == 4, "\(result.output)\(result.error)")
+        #expect(
+            result.error.contains(
+                /not deterministic n\d: a thread .* resumes a task, in the run of: async-misuse replay/))
+        #expect(result.error.contains("--seed 7"))
+    }
+
+    @Test("A thread that uses a node ends the command")
+    func calls() throws {
+        let result = try replay("calls")
+        #expect(result.status == 4, "\(result.output)\(result.error)")
+        #expect(result.error.contains(/n[123]: a thread .* writes an output, in the run of: .*--seed 7/))
+    }
+
+    @Test(
+        "Code that uses real time is named, however early or late it acts",
+        arguments: [
+            ("spawns", "n1: a task starts a thread"), ("waits", "n1: a task sets a timer of Dispatch"),
+            ("lingers", "goes on after the last run"), ("listens", "n1: a task opens a socket"),
+        ])
+    func leaves(_ mistake: String, _ text: String) throws {
+        let result = try replay(mistake)
+        #expect(result.status == 4, "\(result.output)\(result.error)")
+        #expect(result.error.contains(text))
+    }
+
+    @Test("A trap and an endless recursion name the command that repeats the run", arguments: ["traps", "recurses"])
+    func crashes(_ mistake: String) throws {
+        let result = try replay(mistake)
+        #expect(result.status != 0, "\(result.output)\(result.error)")
+        #expect(result.error.contains(/\ncrashed in the run of: async-misuse replay .*test.mesh --seed 7\n/))
+    }
+
+    @Test("A campaign names the seed that traps")
+    func campaign() throws {
+        // This generated scenario has "traps on" and no other misuse.
+        let result = try MeshCommand.run(
+            ["fuzz", "--seeds", "222+1", "--shrink-budget", "0"], environment: ["SWIFT_BACKTRACE": "enable=no"],
+            program: "async-misuse")
+        #expect(
+            result.error.contains(/crashed in the run of: async-misuse fuzz --profile slip --seeds [0-9]+\+1 --explore/)
+        )
+    }
+
+    @Test("An error that ends a program is named")
+    func errors() throws {
+        let result = try replay("throws")
+        #expect(result.status == 1)
+        #expect(result.output.contains("throws no error\": Refusal(reason: \"the disk is not mine\")"))
+    }
+}

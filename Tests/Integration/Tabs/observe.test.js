@@ -1,0 +1,78 @@
+// An observed object must behave like a plain one. These tests need no browser and no core.
+import assert from "node:assert/strict";
+import { KeyValue } from "../../../web/library/key-value.js";
+import { observe } from "../../../web/library/observe.js";
+import { read } from "../../../web/library/tree.js";
+import { seededRandom } from "./support/random.js";
+
+class LocalMap extends KeyValue {
+    constructor() {
+        super(async (assignments) => this.confirm(assignments, false));
+        this.markLoaded();
+    }
+}
+
+const copy = (value) => JSON.parse(JSON.stringify(value));
+const contains = (outer, inner) =>
+    outer === inner || (typeof outer === "object" && Object.values(outer).some((next) => contains(next, inner)));
+
+/** Each takes an object or an array that the program holds, another value, and a small number. */
+const OBJECT_STEPS = [
+    (object, value, number) => void (object[`k${number}`] = value),
+    (object, _, number) => void delete object[`k${number}`],
+    (object, _, number) => object[`k${number}`],
+    (object, _, number) => object[`k${number}`],
+];
+const ARRAY_STEPS = [
+    (array, value) => array.push(value),
+    (array, value, number) => array.splice(number, 1, value)[0],
+    (array, value) => array.indexOf(value),
+    (array, _, number) => array[number],
+    (array) => array.shift(),
+    (array) => array.reverse(),
+    (array, value) => array.filter((other) => other !== value).length,
+    (array) => void (array.length > 1 && ([array[0], array[1]] = [array[1], array[0]])),
+];
+
+export const tests = {
+    async "random programs that hold references store what they make of a plain object"() {
+        for (let seed = 1; seed <= 60; seed++) {
+            const [random, map] = [seededRandom(seed), new LocalMap()];
+            const [plain, observed] = [[{}], [await observe(map)]];
+            for (let count = 0; count < 60; count++) {
+                const [first, second, number] = [random(2) * random(plain.length), random(plain.length), random(3)];
+                const steps = Array.isArray(plain[first]) ? ARRAY_STEPS : OBJECT_STEPS;
+                const [step, fresh] = [steps[random(steps.length)], [count, { k0: {} }, [{}, {}, []]][random(3)]];
+                const isHeld = random(3) === 0 && !contains(plain[second], plain[first]);
+                const [expected, actual] = [plain, observed].map((held) =>
+                    step(held[first], isHeld ? held[second] : copy(fresh), number),
+                );
+                assert.deepEqual(
+                    copy([actual, observed, read(map, [])]),
+                    copy([expected, plain, plain[0]]),
+                    `seed ${seed}`,
+                );
+                if (typeof expected === "object") plain.push(expected), observed.push(actual);
+            }
+        }
+    },
+
+    async "a held element follows the edits of another writer, or refuses to be written"() {
+        const map = new LocalMap();
+        const [state, other] = [await observe(map), await observe(map)];
+        state.list = [{ text: "edited" }, { text: "moved" }, { id: 1, text: "a" }];
+        const [edited, moved, named] = state.list;
+        other.list = [{ id: 1, text: "b" }, { text: "changed" }, { text: "new" }, { text: "moved" }];
+        moved.done = named.done = true;
+        assert.throws(() => (edited.done = true), /removed or replaced/);
+        assert.throws(() => (moved.cycle = [state]), /cannot contain itself/);
+        assert.throws(() => state.list.push({ bad: new Map() }), { code: "bad-argument" });
+        assert.deepEqual(copy(state), copy(other));
+        assert.deepEqual(copy(other.list), [
+            { id: 1, text: "b", done: true },
+            { text: "changed" },
+            { text: "new" },
+            { text: "moved", done: true },
+        ]);
+    },
+};

@@ -1,0 +1,262 @@
+# The steps of scripts/test, which reads this file in the root of the repository.
+# shellcheck shell=bash
+
+# Each step has a name, a tier, a lane and a description. Steps of the lane "turn" run one after the other, and mostly
+# wait for nodes, timers or a browser. The others keep the processors busy meanwhile: "early" during the build, which
+# leaves a core idle at first, and "beside" after it.
+# shellcheck disable=SC2034 # scripts/test reads it
+steps=(
+    "install|main|turn|installs what the other selected steps need, by Debian package name"
+    "format|main|early|swift format, shellcheck, ESLint, tsc, ruff and mypy report no problems"
+    "build|main|turn|everything builds, with --quick in debug; warnings are errors"
+    "runtime|main|turn|the tests of the runtime, with nodes inside the test process"
+    "commands|main|turn|the tests of the subcommands, but for those that start clusters"
+    "cluster|main|turn|the quick start of docs/guides/running-a-cluster.md starts real nodes that replicate a write"
+    "real|main|turn|short scenarios hold with real processes"
+    "examples|main|turn|the programs under Examples/ behave as documented"
+    "released|main|turn|the programs and files of each released commit still work"
+    "hostile|main|turn|a node rejects 20,000 bad inputs, each for the right reason, and keeps responding"
+    "libraries|main|beside|the tests of all other modules"
+    "replay|main|beside|every scenario holds on its own seeds, mostly 6 (MESH_SEEDS=1..100 for all), and two processes agree"
+    "conformance|main|beside|the data-driven tests pass, and etcd's quorum tests too if they are in ../shared"
+    "purity|main|beside|the pure targets reference no clock, system randomness, task or file"
+    "docs|main|beside|the links in documentation comments resolve, and the Swift blocks of the manual compile"
+    "nodes|main|beside|real nodes keep every property on simulated sockets, files and clocks"
+    "clusters|integration|turn|nodes as processes join, leave, lose disks, back up and share every kind of data"
+    "attach|integration|turn|attached databases verify and report on themselves, and Django and SQLAlchemy migrate and write to them"
+    "hub|integration|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
+    "webrtc|integration|turn|native nodes exchange data over WebRTC with aiortc, Chromium and each other"
+    "browser|integration|turn|the pages work in a headless browser: content, keyboard and frame rate"
+    "tabs|integration|turn|the JavaScript library, as npm installs it, works in Chromium, Firefox and Node.js, and beside native nodes"
+    "released-library|integration|turn|the JavaScript programs and the tabs' storage of each released commit still work"
+    "deploy|integration|turn|the files under deploy/ parse and agree with each other"
+    "wasm|integration|beside|the pure targets compile as Embedded Swift, for the playground and for the JavaScript library"
+    "embedded|integration|beside|every scenario has the same digests under wasm32"
+    "crash-matrix|integration|beside|the log survives 6,000 each of crash points, flipped bits, truncated files, full disks and recycled files; a Raft group survives 2,000 crash points, and 400 with bit rot"
+    "decoders|integration|beside|200,000 corrupt messages, 20,000 corrupt logs and corrupt handshakes, tokens and datagrams are read without a trap, in bounded memory"
+    "marks|integration|beside|campaigns of every profile hit the coverage marks in Tests/Fixtures/Corpus/marks"
+    "packages|integration|beside|the archive, the Debian package and the wheel work when installed in an empty folder, and so does mesh new"
+    "bench|integration|beside|the benchmarks run and allocate no more than Benchmarks/thresholds.txt allows"
+    "more-tabs|long|turn|fifteen tabs deliver every message, closed channels reach only their members, stores refuse without a majority, and tabs recover from a blocked network and from being frozen"
+    "first|long|turn|the README's first build stays within its budget, and has the digests of the release build"
+    "alone|long|turn|the example of docs/guides/installing.md builds as a dependency on a plain clone, without OpenSSL or another system library"
+    "mutants|long|turn|every mutant is caught, the correct code passes the same campaigns, and injected nondeterminism is detected"
+    "recorded-bug|long|turn|a recording of real nodes with a mutant replays to the same violation"
+    "soak|long|turn|five real nodes under load, killed and paused for two minutes, keep every property and leak no resources"
+    "wrong-steps|long|turn|operator errors (copied folders, swapped keys, removal of needed voters), twenty times each, are rejected or harmless"
+    "afternoon|long|turn|five nodes of a released commit are upgraded, killed, paused, filled up and lost under load, and lose no acknowledged write"
+    "channel|long|turn|three real nodes share 150,000 entries, and one that joins late or was away gets all of them"
+    "tables|long|turn|three databases on real nodes end equal, although nodes and attachments are killed; so do two after 1,000 concurrent writes by Django and SQLAlchemy"
+    "overlay|long|turn|fifty real nodes with five links each deliver every message and find every value while a fifth are killed"
+    "nat|long|turn|nodes join, restart and are revoked over WebRTC; they and Chromium link through NATs in network namespaces, with STUN and TURN, or the doctor says why not"
+    "bft|long|turn|Byzantine consensus holds in all 262,144 cases of one twin and four views, in 1,000 generated scenarios, and on real nodes with a twin and 50 rounds of kills"
+    "hpke|long|turn|an independent implementation of HPKE opens what a node seals, and the reverse; the published vectors of HPKE and Ed25519 pass"
+    "sanitize|long|turn|no use after free, overflow or leak where unsafe code is, and in the simulator on top of it"
+    "editors|long|turn|Vim, Neovim and Emacs highlight a scenario, and Neovim shows an error and its correction"
+    "slurm|long|turn|a real Slurm job array with one shard killed gives the digest of a single run"
+)
+
+# Names what the selected steps need; alone, it installs what both tiers need.
+step_install() {
+    local name needs=()
+    # shellcheck disable=SC2154 # scripts/test sets it
+    for name in "${selected[@]}"; do [ "$name" = install ] || needs+=("$name"); done
+    [ "${#needs[@]}" -gt 0 ] || needs=(--tiers)
+    scripts/checks/install "${needs[@]}"
+}
+
+step_format() {
+    local places=(Package.swift Sources Tests Examples Benchmarks/Package.swift Benchmarks/Sources scripts/build packaging)
+    swift format lint --strict --recursive "${places[@]}" || return
+    scripts/lint && scripts/linters/self-test
+}
+
+# Tests run several times faster on a release build, which every other step needs as well. After an edit, a debug
+# build is ready sooner.
+configuration=release
+
+# Multiplies the size of the campaigns.
+scale=1
+
+# All at once: the modules of a release build compile one after the other and leave a core idle.
+step_build() { swift build -c "$configuration" --build-tests; }
+
+step_wasm() { scripts/build/build-embedded && scripts/build/build-browser && scripts/build/pack-library; }
+
+# The later steps wait for it, or run it if it is not selected.
+needs_wasm() { wait_for wasm && step_wasm; }
+
+step_docs() { MESH_MODULES=".build/$configuration/Modules" scripts/checks/check-docs; }
+
+# Runs the test executable directly, because `swift test` would lock the build folder against the other steps.
+run_tests() {
+    local said status=0
+    said="$(mktemp)"
+    NO_COLOR=1 ".build/$configuration/meshPackageTests.xctest" --testing-library swift-testing "$@" 2>&1 |
+        tee "$said" || status=$?
+    # Failures are repeated at the end, because thousands of lines can follow the first.
+    [ "$status" -eq 0 ] || grep -F '✘' "$said" | grep -vF 'known issue at' | cut -c1-600 | tail -n 40
+    rm "$said"
+    return $status
+}
+
+runtime_tests='^(MeshRuntimeTests|AsyncRuntimeTests)\.'
+webrtc_tests='^WebRTCTests\.'
+command_tests='^[A-Za-z]+CommandTests\.'
+cluster_tests='^ClusterTests\.'
+
+# Nodes inside the test process need its thread pool, which other tests would block for minutes. If all of them started
+# at once, each would wait for the pool as long as all take, and could time out.
+run_node_tests() { SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=6 run_tests --filter "$1"; }
+
+step_runtime() { run_node_tests "$runtime_tests"; }
+
+step_commands() { run_tests --filter "$command_tests"; }
+
+step_clusters() { run_tests --filter "$cluster_tests"; }
+
+step_libraries() {
+    run_tests --skip "$runtime_tests" --skip "$webrtc_tests" --skip "$command_tests" --skip "$cluster_tests"
+}
+
+step_sanitize() { scripts/build/run-suite --sanitize address OutboxTests RingTests BytesTests SimulationTests; }
+
+step_examples() { Examples/try --built; }
+
+step_released() { Tests/Released/run; }
+
+step_released-library() { needs_wasm && Tests/Released/run --library; }
+
+step_attach() { Tests/Integration/Attach/run; }
+
+step_hub() { Tests/Integration/Hub/run; }
+
+step_packages() { scripts/checks/check-packages; }
+
+step_cluster() { scripts/checks/demo-cluster; }
+
+step_conformance() {
+    local places=(Tests/Fixtures/Conformance)
+    [ -d ../shared/vectors/etcd-raft/quorum ] && places+=(../shared/vectors/etcd-raft/quorum)
+    .build/release/mesh conformance "${places[@]}"
+}
+
+# A file's own seed range reflects the cost of its runs. Every file is also run by two processes in the steps digests and
+# embedded.
+step_replay() {
+    local file own seeds limit
+    local -A files=()
+    while read -r file; do
+        own="$(sed -nE 's/^seeds 1(\.\.([0-9]+))?$/0\2/p' "$file")"
+        [ -n "$own" ] || own=20
+        seeds=$((10#$own))
+        [ "$seeds" -gt 0 ] || seeds=1
+        # A failure that the file expects may occur in few of its runs.
+        limit=$((6 * scale))
+        ! grep -qE '^ +failure ' "$file" || limit=30
+        [ "$seeds" -le "$limit" ] || seeds=$limit
+        files[${MESH_SEEDS:-1..$seeds}]+=" $file"
+    done < <(find scripts/build/embedded scenarios -name '*.mesh' | LC_ALL=C sort)
+    for seeds in "${!files[@]}"; do
+        # No name of ours has a space.
+        # shellcheck disable=SC2086
+        .build/release/mesh replay ${files[$seeds]} --seed "$seeds" || return
+    done
+    .build/release/mesh replay scenarios/regressions scenarios/storage --verify
+}
+
+step_crash-matrix() {
+    local kind
+    for kind in log rot cut full recycled; do
+        .build/release/mesh crash-matrix --points $((6000 * scale)) --only "$kind" || return
+    done
+    .build/release/mesh crash-matrix --points $((2000 * scale)) --only raft &&
+        .build/release/mesh crash-matrix --points $((400 * scale)) --only raft-rot
+}
+
+# Screenshots are kept in .build/browser.
+step_browser() { needs_wasm && Tests/Integration/Browser/run; }
+
+# A clean build in its own folder. It is unoptimised, so it runs only the first seconds of each scenario.
+step_first() {
+    rm -rf .build/first
+    scripts/checks/build-cost --into .build/first &&
+        MESH_DEBUG=.build/first/quick/release/mesh-sim MESH_DEBUG_UNTIL="${MESH_DEBUG_UNTIL:-2s}" scripts/checks/check-digests
+}
+
+step_mutants() {
+    scripts/campaigns/mutants --quick && scripts/campaigns/leaks && scripts/campaigns/fuzz-nodes --plants
+}
+
+step_real() { scripts/checks/real; }
+
+# Outside of the top folder a campaign does not begin with the scenarios of known bugs.
+step_nodes() {
+    .build/release/fuzz-nodes replay Tests/Node/FuzzNodes/scenarios --seed 1..2 --verify &&
+        (cd .build && release/fuzz-nodes fuzz --seeds 1..16)
+}
+
+step_recorded-bug() { scripts/campaigns/recorded-bug; }
+
+step_editors() { scripts/checks/check-editors .build/release/mesh; }
+
+step_soak() { scripts/campaigns/soak; }
+
+step_wrong-steps() {
+    MESH_WRONG_STEPS=20 run_tests --filter 'CopiedFolderTests|RemoveTests/wrongSteps|RenamedFileTests|ValueTests/exact'
+}
+
+step_afternoon() { scripts/campaigns/afternoon; }
+
+step_channel() { Benchmarks/scale/channel; }
+
+step_tables() { Benchmarks/scale/tables && MESH_ATTACH_WRITES=1000 Tests/Integration/Attach/run test_django test_sqlalchemy; }
+
+step_overlay() { Tests/Integration/Overlay/run; }
+
+step_tabs() { needs_wasm && Tests/Integration/Tabs/run; }
+
+step_more-tabs() { needs_wasm && Tests/Integration/Tabs/run --long; }
+
+step_webrtc() { run_node_tests "$webrtc_tests" && Tests/Integration/WebRTC/run; }
+
+step_nat() { Tests/Integration/WebRTC/run lifecycle && Tests/Integration/WebRTC/run nat; }
+
+step_bft() {
+    MESH_BFT_VIEWS=4 MESH_BFT_SEEDS=1000 MESH_BFT_KILLS=50 run_tests --filter 'BFTTests|BFTClusterTests'
+}
+
+step_hpke() {
+    Tests/Integration/HPKE/run .build/release/mesh &&
+        MESH_VECTORS="$(echo "$PWD"/.build/hpke/lib/*/site-packages/cryptography_vectors)" \
+            run_tests --filter PublishedVectorTests
+}
+
+step_decoders() {
+    .build/release/torture decoders --count $((200000 * scale)) && .build/release/torture logs --corpus Tests/Fixtures/Corpus/wal &&
+        .build/release/torture logs --count $((20000 * scale)) && .build/release/torture links Tests/Fixtures/Corpus/links
+}
+
+step_hostile() { .build/release/torture peers --count 20000; }
+
+step_alone() { scripts/checks/check-alone; }
+
+step_purity() { scripts/checks/check-purity; }
+
+step_embedded() { scripts/checks/check-embedded --seeds 1; }
+
+step_marks() { scripts/checks/marks; }
+
+step_deploy() { scripts/checks/check-deploy; }
+
+step_slurm() { deploy/slurm/try; }
+
+step_bench() {
+    scripts/build/build-nested Benchmarks &&
+        scripts/checks/check-usage &&
+        .build/release/bench --quick --check Benchmarks/thresholds.txt &&
+        .build/release/transport-bench --quick &&
+        .build/release/channels liar --entries 1000 &&
+        .build/release/tables-bench --rows 1000 --rounds 1 &&
+        Benchmarks/peers/files/run --quick
+}
