@@ -1,4 +1,3 @@
-
 // MARK: - Prebuilt libraries
 //
 // scripts/build/pack-harness appends this section to the manifest of a binary package. It replaces the targets of the
