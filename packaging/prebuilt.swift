@@ -4,7 +4,7 @@
 // harness with optimised libraries, if they are here and the compiler can read them.
 
 /// The libraries; their name is a hash of the sources, so those of another version are never used.
-let prebuiltFolder: String = "Prebuilt/@SOURCES@.artifactbundle"
+let prebuiltFolder: String = "Prebuilt/@SOURCES@"
 let prebuiltModules: [String] = "@MODULES@".split(separator: " ").map(String.init)
 let prebuiltCompiler: String = "@COMPILER@"
 let prebuiltTriple: String = "@TRIPLE@"
@@ -38,7 +38,7 @@ func currentCompiler() -> String? {
         guard prebuiltModules.contains(name), let target = targets.first(where: { $0.name == name }) else {
             return [name]
         }
-        return ["MeshPrebuilt"] + replacing(target.dependencyNames, in: targets)
+        return ["MeshPrebuilt", "MeshPrebuiltImports"] + replacing(target.dependencyNames, in: targets)
     }
     return Set(replaced).sorted()
 }
@@ -66,5 +66,7 @@ if let obstacle {
         target.dependencies = replacing(target.dependencyNames, in: targets).map { .byName(name: $0) }
         target.swiftSettings?.append(.unsafeFlags(["-package-name", prebuiltPackageName]))
     }
-    package.targets = compiled + [.binaryTarget(name: "MeshPrebuilt", path: prebuiltFolder)]
+    package.targets = compiled
+    package.targets.append(.binaryTarget(name: "MeshPrebuilt", path: "\(prebuiltFolder)/Mesh.artifactbundle"))
+    package.targets.append(.target(name: "MeshPrebuiltImports", path: "\(prebuiltFolder)/Imports"))
 }
