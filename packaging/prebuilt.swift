@@ -48,7 +48,7 @@ let obstacle: String? =
         "its prebuilt libraries need \(prebuiltCompiler) for \(prebuiltTriple), and this is "
             + (currentCompiler() ?? "another platform")
     } else if !exists("\(Context.packageDirectory)/\(prebuiltFolder)") {
-        "\(prebuiltFolder) is missing, as in any clone; \"mesh new\" of the same version writes a Vendor/mesh that has it"
+        "\(prebuiltFolder) is missing, as in any clone; \"mesh new\" of the same version writes it"
     } else {
         nil
     }

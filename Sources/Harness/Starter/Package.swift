@@ -13,7 +13,7 @@ let package = Package(
                 .product(name: "MeshCore", package: "mesh"),
             ],
             // Simulates at full speed in debug builds too. Remove this to step through the code in a debugger.
-            swiftSettings: [.unsafeFlags(["-O", "-whole-module-optimization"])]),
+            swiftSettings: [.unsafeFlags(["-O"])]),
         .testTarget(
             name: "starterTests", dependencies: ["starter", .product(name: "MeshTesting", package: "mesh")]),
     ]

@@ -5,7 +5,8 @@
 /// in the projects that their comments name.
 ///
 /// Each protocol declares and lists its mutants in `X/Mutant+X.swift`. A new mutant takes the next unused number.
-/// `scripts/campaigns/mutants` fails if a declared mutant is missing from ``allCases`` or if two mutants share a number.
+/// `scripts/campaigns/mutants` fails if a declared mutant is missing from ``allCases`` or if two mutants share a
+/// number.
 public struct Mutant: Equatable, CaseIterable, Sendable, CustomStringConvertible {
     /// Identifies the mutant, and orders ``allCases``.
     private let number: UInt8

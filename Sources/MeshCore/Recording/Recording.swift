@@ -11,7 +11,7 @@ public enum Recording {
     /// Recordings of earlier versions stay readable; a replay reports where a machine reacts differently.
     public static var version: UInt32 { 3 }
 
-    /// The released commit whose machines behave as in recordings of a version; `nil` for an unreleased version.
+    /// The released commit whose machines behave as in recordings of a version; `nil` for the current version.
     public static func commit(of version: UInt32) -> StaticString? {
         switch version {
         case 1: "c5b3f83"

@@ -2,8 +2,8 @@ public import MeshCore
 
 /// A small, named, handwritten scenario that reaches a state which random faults rarely produce.
 ///
-/// Fuzzing runs templates at several time scales, and `scripts/campaigns/mutants` runs them unchanged. To add a template, append
-/// it to one of its protocol's lists.
+/// Fuzzing runs templates at several time scales, and `scripts/campaigns/mutants` runs them unchanged. To add a
+/// template, append it to one of its protocol's lists.
 public struct ScenarioTemplate: Sendable {
     /// The name by which a mutant refers to the template.
     public let name: Bytes

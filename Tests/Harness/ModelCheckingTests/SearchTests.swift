@@ -123,7 +123,8 @@ struct SearchTests {
         }
         #expect(try measure(TwoPhase.self, TwoPhase.scenario(resources: 8), isReducing: false) == 1_745_408)
         let paxos = Paxos.scenario(acceptors: 3, proposers: 3)
-        // SPIN finds the same numbers for the models in Tests/Harness/Promela, besides the state before its processes start.
+        // SPIN finds the same numbers for the models in Tests/Harness/Promela, besides the state before its processes
+        // start.
         #expect(try measure(Paxos.self, paxos, isReducing: false) == 1_712_384)
         #expect(try measure(Paxos.self, paxos, isReducing: true) < 1_712_384)
     }

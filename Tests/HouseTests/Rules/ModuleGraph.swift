@@ -189,7 +189,7 @@ extension Rule {
     static let imports = Rule(
         "imports", in: .sources,
         advice:
-            "imports go one way only: MeshCore <- Simulator <- Scenarios <- the commands; move the code or pass a value",
+            "imports go one way only: MeshCore <- Simulator <- Scenarios <- commands; move the code or pass a value",
         rejects: [
             Snippet("Sources/MeshCore/A.swift", "import Simulator"),
             Snippet("Sources/MeshCore/A.swift", "public import Foundation"),
@@ -213,7 +213,7 @@ extension Rule {
 
     static let targetDependencies = Rule(
         "target dependencies", in: .manifest,
-        advice: "keep the dependencies of Package.swift to MeshCore <- Simulator <- Scenarios <- the commands",
+        advice: "keep the dependencies of Package.swift to MeshCore <- Simulator <- Scenarios <- commands",
         rejects: [
             Snippet("Package.swift", ".target(name: \"MeshCore\", dependencies: [\"Simulator\"])"),
             Snippet("Package.swift", ".target(name: \"Unheard\", dependencies: [])"),

@@ -20,11 +20,12 @@ package struct CommandLineTool: Sendable {
     /// The protocols that a scenario can name, other than those of `MeshNode`.
     private var named: [any Subject.Type] { customSubjects + [Programs.subject] + protocols.map(\.subject) }
 
-    private static let storage: Mutex<CommandLineTool?> = Mutex(nil)
+    private static let storage: Mutex<CommandLineTool> = Mutex(
+        CommandLineTool(customSubjects: [], protocols: [], nodes: .missing("real nodes", hint: "")))
 
     /// The running tool, which ``main()`` sets before any subcommand runs.
     static var current: CommandLineTool {
-        get { storage.withLock { $0! } }
+        get { storage.withLock { $0 } }
         set { storage.withLock { $0 = newValue } }
     }
 

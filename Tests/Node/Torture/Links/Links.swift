@@ -3,8 +3,8 @@ import MeshCore
 
 /// Fuzzes every decoder that a hostile peer can reach: handshakes, trust updates, tokens, beacons and datagrams.
 ///
-/// Each decoder must reject the input or return a value that round-trips, and must not trap. `scripts/campaigns/fuzz-links` does
-/// the same with libFuzzer.
+/// Each decoder must reject the input or return a value that round-trips, and must not trap.
+/// `scripts/campaigns/fuzz-links` does the same with libFuzzer.
 enum Links {
     static let help = """
         torture links FOLDER [--count N]
