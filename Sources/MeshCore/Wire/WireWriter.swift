@@ -37,11 +37,14 @@ public struct WireWriter: Sendable {
         return writer
     }
 
-    // Encoders call the next methods in long loops. Inlining them there costs a tenth of this module's compile time.
+    // Encoders call the next methods in long loops. Inlining them there makes the module slow to optimise.
 
     /// Writes one byte.
     @inline(never)
-    public mutating func byte(_ value: UInt8) {
+    public mutating func byte(_ value: UInt8) { append(value) }
+
+    @inline(__always)
+    private mutating func append(_ value: UInt8) {
         count += 1
         guard !isCounting else { return }
         if bytes.capacity == 0 { bytes.reserveCapacity(Self.firstCapacity) }
@@ -55,10 +58,10 @@ public struct WireWriter: Sendable {
     public mutating func number(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
-            byte(UInt8(truncatingIfNeeded: rest) | 0x80)
+            append(UInt8(truncatingIfNeeded: rest) | 0x80)
             rest >>= 7
         }
-        byte(UInt8(truncatingIfNeeded: rest))
+        append(UInt8(truncatingIfNeeded: rest))
     }
 
     /// Writes a signed number, small magnitudes in few bytes (zigzag).
