@@ -66,7 +66,10 @@ if let obstacle {
         target.dependencies = replacing(target.dependencyNames, in: targets).map { .byName(name: $0) }
         target.swiftSettings?.append(.unsafeFlags(["-package-name", prebuiltPackageName]))
     }
-    package.targets = compiled
-    package.targets.append(.binaryTarget(name: "MeshPrebuilt", path: "\(prebuiltFolder)/Mesh.artifactbundle"))
-    package.targets.append(.target(name: "MeshPrebuiltImports", path: "\(prebuiltFolder)/Imports"))
+    let replacements: [Target] = [
+        .binaryTarget(name: "MeshPrebuilt", path: "\(prebuiltFolder)/Mesh.artifactbundle"),
+        .target(name: "MeshPrebuiltImports", path: "\(prebuiltFolder)/Imports", plugins: ["MeshSourceCheck"]),
+        .plugin(name: "MeshSourceCheck", capability: .buildTool(), path: "\(prebuiltFolder)/SourceCheck"),
+    ]
+    package.targets = compiled + replacements
 }

@@ -1,0 +1,3 @@
+// Makes the linker add the system libraries that the prebuilt modules use internally.
+import Foundation
+import Synchronization
