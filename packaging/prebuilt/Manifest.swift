@@ -61,14 +61,25 @@ if let obstacle {
         guard let library = product as? Product.Library else { return product }
         return .library(name: library.name, targets: replacing(library.targets, in: targets))
     }
-    let compiled = targets.filter { !prebuiltModules.contains($0.name) }
-    for target in compiled where target.type != .system {
-        target.dependencies = replacing(target.dependencyNames, in: targets).map { .byName(name: $0) }
-        target.swiftSettings?.append(.unsafeFlags(["-package-name", prebuiltPackageName]))
+    let compiled = targets.filter { !prebuiltModules.contains($0.name) }.map { target -> Target in
+        guard let settings = target.swiftSettings else { return target }
+        let dependencies = replacing(target.dependencyNames, in: targets).map { Target.Dependency.byName(name: $0) }
+        let renamed = settings + [.unsafeFlags(["-package-name", prebuiltPackageName])]
+        return target.type == .executable
+            ? .executableTarget(
+                name: target.name, dependencies: dependencies, path: target.path, packageAccess: false,
+                swiftSettings: renamed)
+            : .target(
+                name: target.name, dependencies: dependencies, path: target.path, packageAccess: false,
+                swiftSettings: renamed)
     }
+    // SwiftPM passes a flag for Apple's frameworks when it links a binary target.
+    let quiet: LinkerSetting = .unsafeFlags(["-Xclang-linker", "-Wno-unused-command-line-argument"])
     let replacements: [Target] = [
         .binaryTarget(name: "MeshPrebuilt", path: "\(prebuiltFolder)/Mesh.artifactbundle"),
-        .target(name: "MeshPrebuiltImports", path: "\(prebuiltFolder)/Imports", plugins: ["MeshSourceCheck"]),
+        .target(
+            name: "MeshPrebuiltImports", path: "\(prebuiltFolder)/Imports", linkerSettings: [quiet],
+            plugins: ["MeshSourceCheck"]),
         .plugin(name: "MeshSourceCheck", capability: .buildTool(), path: "\(prebuiltFolder)/SourceCheck"),
     ]
     package.targets = compiled + replacements
