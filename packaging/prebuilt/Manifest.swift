@@ -57,21 +57,16 @@ if let obstacle {
     print("Mesh is built from source, which takes minutes: \(obstacle).")
 } else {
     let targets = package.targets
-    package.products = package.products.map { product in
-        guard let library = product as? Product.Library else { return product }
-        return .library(name: library.name, targets: replacing(library.targets, in: targets))
+    // The executables are installed already, and SwiftPM would build them as possible tools of the plugin.
+    package.products = package.products.compactMap { product in
+        (product as? Product.Library).map { .library(name: $0.name, targets: replacing($0.targets, in: targets)) }
     }
-    let compiled = targets.filter { !prebuiltModules.contains($0.name) }.map { target -> Target in
+    let compiled = targets.filter { !prebuiltModules.contains($0.name) && $0.type != .executable }.map { target in
         guard let settings = target.swiftSettings else { return target }
-        let dependencies = replacing(target.dependencyNames, in: targets).map { Target.Dependency.byName(name: $0) }
-        let renamed = settings + [.unsafeFlags(["-package-name", prebuiltPackageName])]
-        return target.type == .executable
-            ? .executableTarget(
-                name: target.name, dependencies: dependencies, path: target.path, packageAccess: false,
-                swiftSettings: renamed)
-            : .target(
-                name: target.name, dependencies: dependencies, path: target.path, packageAccess: false,
-                swiftSettings: renamed)
+        return Target.target(
+            name: target.name, dependencies: replacing(target.dependencyNames, in: targets).map { .byName(name: $0) },
+            path: target.path, packageAccess: false,
+            swiftSettings: settings + [.unsafeFlags(["-package-name", prebuiltPackageName])])
     }
     // SwiftPM passes a flag for Apple's frameworks when it links a binary target.
     let quiet: LinkerSetting = .unsafeFlags(["-Xclang-linker", "-Wno-unused-command-line-argument"])

@@ -4,18 +4,26 @@ import PackagePlugin
 /// Stops a build with prebuilt libraries if their sources were edited, because the edit would have no effect.
 @main
 struct SourceCheck: BuildToolPlugin {
-    func createBuildCommands(context: PluginContext, target: any Target) -> [Command] {
-        let script: String = """
-            cd "$1" && sha256sum --check --quiet "$2/../sources.sha256" >&2 && exit
-            echo "These sources differ from the prebuilt libraries. To compile them: rm -r $1/Prebuilt $1/Package@*" >&2
-            exit 1
-            """
-        let folders: [String] = [context.package.directoryURL.path, target.directoryURL.path]
+    private static let script: String = """
+        cd "$1" && sha256sum --check --quiet "$2" >&2 && : >"$3" && exit
+        echo "error: these sources differ from the prebuilt libraries." >&2
+        echo "To compile them, run: rm -r Vendor/mesh/Prebuilt Vendor/mesh/Package@*" >&2
+        exit 1
+        """
+
+    func createBuildCommands(context: PluginContext, target: any Target) throws -> [Command] {
+        let root: URL = context.package.directoryURL
+        let checksums: URL = target.directoryURL.deletingLastPathComponent().appending(path: "sources.sha256")
+        let sources: [URL] = try String(contentsOf: checksums, encoding: .utf8).split(separator: "\n")
+            .map { root.appending(path: $0.drop { $0 != " " }.dropFirst(2)) }
+        // SwiftPM runs a command only for the sake of its output.
+        let output: URL = context.pluginWorkDirectoryURL.appending(path: "Checked.swift")
         return [
-            .prebuildCommand(
+            .buildCommand(
                 displayName: "Comparing the sources of Mesh with its prebuilt libraries",
-                executable: URL(filePath: "/bin/sh"), arguments: ["-c", script, "sh"] + folders,
-                outputFilesDirectory: context.pluginWorkDirectoryURL)
+                executable: URL(filePath: "/bin/sh"),
+                arguments: ["-c", Self.script, "sh", root.path, checksums.path, output.path],
+                inputFiles: sources, outputFiles: [output])
         ]
     }
 }
