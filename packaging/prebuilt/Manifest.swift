@@ -3,8 +3,10 @@
 // scripts/build/pack-harness appends this section to the manifest of a binary package. It replaces the targets of the
 // harness with optimised libraries, if they are here and the compiler can read them.
 
-/// The libraries; their name is a hash of the sources, so those of another version are never used.
-let prebuiltFolder: String = "Prebuilt/@SOURCES@"
+/// True in Package@swift-6.3.swift, which SwiftPM prefers and which Git ignores like the libraries.
+///
+/// SwiftPM caches a manifest's result by its text, so one manifest that looks for the libraries would go stale.
+let hasPrebuilt: Bool = "@PRESENT@" == "yes"
 let prebuiltModules: [String] = "@MODULES@".split(separator: " ").map(String.init)
 let prebuiltCompiler: String = "@COMPILER@"
 let prebuiltTriple: String = "@TRIPLE@"
@@ -47,8 +49,8 @@ let obstacle: String? =
     if currentCompiler() != prebuiltCompiler {
         "its prebuilt libraries need \(prebuiltCompiler) for \(prebuiltTriple), and this is "
             + (currentCompiler() ?? "another platform")
-    } else if !exists("\(Context.packageDirectory)/\(prebuiltFolder)") {
-        "\(prebuiltFolder) is missing, as in any clone; \"mesh new\" of the same version writes it"
+    } else if !hasPrebuilt {
+        "its prebuilt libraries are missing, as in any clone. \"mesh new\" writes a Vendor/mesh that has them"
     } else {
         nil
     }
@@ -68,14 +70,14 @@ if let obstacle {
             path: target.path, packageAccess: false,
             swiftSettings: settings + [.unsafeFlags(["-package-name", prebuiltPackageName])])
     }
-    // SwiftPM passes a flag for Apple's frameworks when it links a binary target.
-    let quiet: LinkerSetting = .unsafeFlags(["-Xclang-linker", "-Wno-unused-command-line-argument"])
+    // SwiftPM passes a flag for Apple's frameworks, and puts the archive after the static libraries that it needs.
+    let linking: LinkerSetting = .unsafeFlags(["-Xclang-linker", "-Wno-unused-command-line-argument", "-use-ld=lld"])
     let replacements: [Target] = [
-        .binaryTarget(name: "MeshPrebuilt", path: "\(prebuiltFolder)/Mesh.artifactbundle"),
+        .binaryTarget(name: "MeshPrebuilt", path: "Prebuilt/Mesh.artifactbundle"),
         .target(
-            name: "MeshPrebuiltImports", path: "\(prebuiltFolder)/Imports", linkerSettings: [quiet],
+            name: "MeshPrebuiltImports", path: "Prebuilt/Imports", linkerSettings: [linking],
             plugins: ["MeshSourceCheck"]),
-        .plugin(name: "MeshSourceCheck", capability: .buildTool(), path: "\(prebuiltFolder)/SourceCheck"),
+        .plugin(name: "MeshSourceCheck", capability: .buildTool(), path: "Prebuilt/SourceCheck"),
     ]
     package.targets = compiled + replacements
 }

@@ -1,12 +1,12 @@
 import Foundation
 import PackagePlugin
 
-/// Stops a build with prebuilt libraries if their sources were edited, because the edit would have no effect.
+/// Stops a build with prebuilt libraries if their sources have changed, because the change would have no effect.
 @main
 struct SourceCheck: BuildToolPlugin {
     private static let script: String = """
         cd "$1" && sha256sum --check --quiet "$2" >&2 && : >"$3" && exit
-        echo "error: these sources differ from the prebuilt libraries." >&2
+        echo "error: these files were edited or upgraded, and no longer match the prebuilt libraries." >&2
         echo "To compile them, run: rm -r Vendor/mesh/Prebuilt Vendor/mesh/Package@*" >&2
         exit 1
         """
@@ -23,7 +23,7 @@ struct SourceCheck: BuildToolPlugin {
                 displayName: "Comparing the sources of Mesh with its prebuilt libraries",
                 executable: URL(filePath: "/bin/sh"),
                 arguments: ["-c", Self.script, "sh", root.path, checksums.path, output.path],
-                inputFiles: sources, outputFiles: [output])
+                inputFiles: sources.filter { FileManager.default.fileExists(atPath: $0.path) }, outputFiles: [output])
         ]
     }
 }

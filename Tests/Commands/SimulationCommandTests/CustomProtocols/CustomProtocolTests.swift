@@ -144,6 +144,7 @@ struct NewTests {
             let files = FileManager.default
             let sources = [
                 "Package.swift", "LICENSE", "Sources/MeshCore/A.swift", "Sources/.hidden/b", "web/c.js", "Prebuilt/e/f",
+                "Package@swift-6.3.swift",
             ]
             for name in sources + ["COMMIT", "scenarios/d.mesh"] {
                 let file = folder.appendingPathComponent("prefix/share/mesh/\(name)")
@@ -165,7 +166,7 @@ struct NewTests {
             }
             #expect(try text("craq/Package.swift", in: folder).contains("path: \"Vendor/mesh\", "))
             for name in sources { #expect(try text("craq/Vendor/mesh/\(name)", in: folder) == name) }
-            #expect(try text("craq/Vendor/mesh/.gitignore", in: folder).contains("/Prebuilt/\n"))
+            #expect(try text("craq/Vendor/mesh/.gitignore", in: folder).contains("/Prebuilt\n"))
             #expect(!files.fileExists(atPath: folder.appendingPathComponent("craq/Vendor/mesh/scenarios").path))
             #expect(try text("paxos/Package.swift", in: folder).contains("revision: \"0123abc\", "))
             #expect(!files.fileExists(atPath: folder.appendingPathComponent("paxos/Vendor").path))

@@ -78,20 +78,11 @@ enum NewSubcommand {
             .contains { FileManager.default.isExecutableFile(atPath: "\($0)/swift") }
     }
 
-    /// Copies the optimised libraries, which the manifest prefers to the sources, and keeps them out of Git.
+    /// Copies the optimised libraries and the manifest that uses them, and keeps both out of Git.
     private static func copyPrebuiltLibraries(from sources: String, to destination: String) throws {
-        try copy(["Prebuilt"], from: sources, to: destination)
-        // SwiftPM caches the result of a manifest by its path and text, and would not notice that `git clean` has
-        // removed the libraries. It prefers a manifest of this name, which `git clean` removes together with them.
-        let alias = "Package@swift-6.3.swift"
-        do {
-            try FileManager.default.createSymbolicLink(
-                atPath: "\(destination)/\(alias)", withDestinationPath: "Package.swift")
-        } catch {
-            // Only the cache depends on it, and some file systems have no links.
-            Terminal.error("note: \(destination)/\(alias) cannot be created: \(Files.reason(error))")
-        }
-        try Files.write(Array("/Prebuilt/\n/\(alias)\n".utf8), to: "\(destination)/.gitignore")
+        let names = ["Prebuilt", "Package@swift-6.3.swift"]
+        try copy(names, from: sources, to: destination)
+        try Files.write(Array(names.map { "/\($0)\n" }.joined().utf8), to: "\(destination)/.gitignore")
     }
 
     /// Copies files and folders out of an installation, which also holds the gallery and the editor files.
