@@ -14,7 +14,7 @@ public import Testing
 ///
 /// The issue names the seed and the violated property. Its attachments are the shrunk scenario, which any subcommand of
 /// your tool accepts, and that scenario's run as an HTML page and as text. `swift test --attachments-path FOLDER` saves
-/// them. A debug build simulates up to 80 times slower than a release build, and `swift test -c release` also tests
+/// them. A debug build simulates about 40 times slower than a release build, and `swift test -c release` also tests
 /// what you ship.
 ///
 /// The verdict is that of `mesh replay --seed RANGE`, which also runs every cell of a parameter sweep. If no run fails

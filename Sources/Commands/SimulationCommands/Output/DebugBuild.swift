@@ -1,6 +1,6 @@
 import Foundation
 
-/// Warns users of long-running subcommands that a debug build is 40 to 80 times slower.
+/// Warns users of long-running subcommands that a debug build is about 40 times slower.
 enum DebugBuild {
     /// Whether this is an unoptimised build, according to the conditions that the package manager defines.
     static var isCurrent: Bool {
@@ -17,7 +17,7 @@ enum DebugBuild {
         let words = [CommandLineTool.current.name] + CommandLine.arguments.dropFirst().map(\.shellWord)
         Terminal.write(
             """
-            \(Terminal.yellow("note")): a debug build simulates 40 to 80 times slower than a release build:
+            \(Terminal.yellow("note")): a debug build simulates about 40 times slower than a release build:
               swift run -c release \(words.joined(separator: " "))
 
             """, to: .standardError)
