@@ -1,17 +1,7 @@
-package import MeshCore
+import MeshCore
 
 /// What the trackers of changes to the Raft group have in common.
-package enum GroupChange {
-    /// Why a change was not confirmed.
-    package enum Failure: Error, Equatable, Sendable {
-        /// A request may still take effect.
-        case outcomeUnknown
-        /// Every request was rejected, the last one for this reason.
-        case rejected(Raft.Rejection)
-        /// The change is impossible or unsafe, as the text explains.
-        case refused(String)
-    }
-
+enum GroupChange {
     /// Numbers the requests to Raft, from a random start in the half that the store's proposals do not use.
     struct Requests: Sendable {
         private var last: UInt64

@@ -19,7 +19,7 @@ package struct PromotionTracker: Sendable {
     private var requests: GroupChange.Requests
     package private(set) var nextDeadline: Instant?
     /// The finished promotions, each with whether its node was a learner; the caller drains it.
-    package var outcomes: [(id: UInt64, result: Result<Bool, GroupChange.Failure>)] = []
+    package var outcomes: [(id: UInt64, result: Result<Bool, RequestFailure>)] = []
 
     package init(seed: UInt64) { requests = GroupChange.Requests(seed: seed) }
 
@@ -52,7 +52,7 @@ package struct PromotionTracker: Sendable {
 
     private static func result(
         of promotion: Promotion, _ status: Raft.Status, isRevoked: Bool, at now: Instant
-    ) -> Result<Bool, GroupChange.Failure>? {
+    ) -> Result<Bool, RequestFailure>? {
         let duties = status.configuration.duties(of: promotion.node)
         if isRevoked || duties.isEmpty && status.leader != nil {
             return .failure(.refused("\(promotion.node) is not a member of the group"))

@@ -22,7 +22,7 @@ package struct RemovalTracker: Sendable {
     package struct Outcome: Sendable {
         package let id: UInt64
         /// Whether the node was a member.
-        package var result: Result<Bool, GroupChange.Failure>
+        package var result: Result<Bool, RequestFailure>
         package var consequence: Consequence
     }
 
@@ -46,7 +46,7 @@ package struct RemovalTracker: Sendable {
         /// A forced revocation waits little longer than the replies to a ``VoterProbe`` take.
         var blockedTimeout: Interval { isForced ? .milliseconds(500) : .seconds(3) }
 
-        var failure: GroupChange.Failure {
+        var failure: RequestFailure {
             guard open.isEmpty else { return .outcomeUnknown }
             let advice = key == nil ? "" : "; nothing was revoked: to revoke the key anyway, add --force"
             return blocker.map { .refused($0.text + advice) } ?? .rejected(rejection)
@@ -59,7 +59,7 @@ package struct RemovalTracker: Sendable {
     private var removals: [Removal] = []
     private var requests: GroupChange.Requests
     /// The nodes with a revoked key, which any leader removes as soon as the quorum allows.
-    private var revoked: SortedSet<NodeID> = []
+    private(set) var revoked: SortedSet<NodeID> = []
     package private(set) var nextDeadline: Instant?
     /// The finished removals; the caller drains it.
     package var outcomes: [Outcome] = []
@@ -142,7 +142,7 @@ package struct RemovalTracker: Sendable {
         return commands
     }
 
-    private mutating func finish(_ removal: Removal, _ result: Result<Bool, GroupChange.Failure>, in ownID: NodeID) {
+    private mutating func finish(_ removal: Removal, _ result: Result<Bool, RequestFailure>, in ownID: NodeID) {
         var outcome = Outcome(id: removal.id, result: result, consequence: .nothing)
         let hasSucceeded = if case .success = result { true } else { false }
         if removal.node == ownID {

@@ -192,7 +192,7 @@ final class ChannelHost: Sendable {
     func refreshCluster(at now: Instant, of node: @autoclosure () -> MeshNode, _ trusted: () -> [NodeID]) {
         guard state.withLock({ $0.clusterRefreshTime <= now }) else { return }
         let node = node()
-        let cluster = node.clusterMembers(among: trusted() + configuration.node.peers)
+        let cluster = Set(node.clusterMembers(among: trusted() + configuration.node.peers))
             .filter { !node.hasDeparted($0, revoked: []) }.union([node.id])
         let isNew = state.withLock { state in
             state.clusterRefreshTime = now + .seconds(1)

@@ -44,7 +44,7 @@ extension ControlHandler {
             diverged += await BackupQuery.diverged(among: Array(asked), askedBy: mesh).map(BFTDivergence.text(of:))
         }
         // Peers with the same entries can all lack part of a value.
-        let incomplete = try await incompleteKeys(on: mesh).map { StalledValueMonitor.text($0) }
+        let incomplete = try await incompleteKeys(on: mesh).map { RequestHandler.stalledText($0) }
         return [
             "applied": .number(applied(status)), "new": .number(applied(status) - min(applied(status), before)),
             "keys": ["store": .count(status.keyCounts.store), "state": .count(status.keyCounts.gossip)],

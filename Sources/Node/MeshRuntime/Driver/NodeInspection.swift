@@ -18,7 +18,7 @@ package struct NodeInspection: Sendable {
     let peers: PeerTable
     let revoked: Set<NodeID>
     let overview: TransportOverview
-    let lastSyncs: [NodeID: Instant]
+    let lastSyncs: SortedMap<NodeID, Instant>
     let applyTimes: ApplyTimes
     let runsBFT: Bool
     let bft: Mesh.BFTStatus?
@@ -46,6 +46,14 @@ package struct NodeInspection: Sendable {
     var hasBFTQuorum: Bool {
         guard let bft else { return false }
         return bft.voters.count { $0 == node.id || linked.contains($0) } >= bft.quorum
+    }
+}
+
+extension MeshNode {
+    /// The members of this node's Raft group; `nil` if it knows of none.
+    var groupMembers: Set<NodeID>? {
+        guard let group = raft?.configuration.members, !group.isEmpty else { return nil }
+        return Set(group.map(\.id))
     }
 }
 

@@ -38,9 +38,9 @@ where Log.Stable == MeshNode.Stable {
         _ channels: ChannelHost, _ services: ServiceHost, _ copies: CopyKeeper, _ room: GuestTable
     ) {
         var handler = handler
-        handler.writeRefusal = restart.amnesiaGuard?.writeRefusal
-        channels.refuseEdits(because: handler.writeRefusal)
-        services.refuseWrites(because: handler.writeRefusal)
+        handler.tracker.writeRefusal = restart.amnesiaGuard?.writeRefusal
+        channels.refuseEdits(because: handler.tracker.writeRefusal)
+        services.refuseWrites(because: handler.tracker.writeRefusal)
         // From here on, requests are queued for the first iteration.
         mailbox.open(transport.alarm)
         channels.open { mailbox.post(.sendEnvelopes($0)) }
@@ -102,7 +102,7 @@ where Log.Stable == MeshNode.Stable {
         counters.iterations += 1
         var now = SystemClock.now
         if let failure = handler.bft?.failure { throw failure }
-        if handler.pause.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
+        if handler.tracker.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
         takeArrived(at: now)
         checkStanding()
         let isAmnesiac = driver.machine.raft?.isAmnesiac == true
@@ -127,7 +127,7 @@ where Log.Stable == MeshNode.Stable {
         // A lease that serves a read must be valid after the read was requested, however long this thread was stalled.
         if !requests.isEmpty { now = SystemClock.now }
         takeRequests(at: now)
-        if handler.pause.beginIfDue(at: now.elapsed) { beginPause(at: now) }
+        if handler.tracker.beginPauseIfDue(at: now.elapsed) { beginPause(at: now) }
         let revoked = transport.takeRevoked()
         if !revoked.isEmpty {
             handler.note(revoked: revoked, at: now.elapsed)
@@ -143,8 +143,7 @@ where Log.Stable == MeshNode.Stable {
         let running = RunningNodes(linked: peers.linked, isSparse: transport.isSparse)
         handler.advance(driver.machine, running, at: now.elapsed)
         for change in handler.takeTrustChanges() { _ = transport.apply(change) }
-        while let probe = handler.members.nextProbe() { send(probe.message, to: probe.to) }
-        advanceGossipSyncs(at: now)
+        while let probe = handler.tracker.members.nextProbe() { send(probe.message, to: probe.to) }
         takeCommands(at: now)
         // Release the effects that need no sync before the disk write, so that peers write in parallel with this node.
         releaseEffects(at: now)
@@ -154,7 +153,8 @@ where Log.Stable == MeshNode.Stable {
         try driver.settle(at: machineTime(now))
         if isWriting { metrics.noteSync(SystemClock.now.elapsed - before) }
         releaseEffects(at: now)
-        handler.complete(driver.machine, at: now.elapsed)
+        handler.tracker.complete(driver.machine, at: now.elapsed)
+        handler.deliverReports()
         // The first wait may have consumed a request's wakeup.
         let isDue =
             restartIfNeeded(at: now) || hasNewTopology || !arrived.isEmpty || !handler.commands.isEmpty
@@ -167,10 +167,10 @@ where Log.Stable == MeshNode.Stable {
     private mutating func checkStanding() {
         let standing = handler.bft?.standing
         if standing == .shutOut { fatalFailure = .shutOut }
-        handler.members.clusterID = restart.amnesiaGuard?.clusterID ?? 0
+        handler.tracker.members.clusterID = restart.amnesiaGuard?.clusterID ?? 0
         let refusal = standing ?? .member == .member ? restart.amnesiaGuard?.writeRefusal : BFTHost.removedText
-        guard refusal != handler.writeRefusal else { return }
-        handler.writeRefusal = refusal
+        guard refusal != handler.tracker.writeRefusal else { return }
+        handler.tracker.writeRefusal = refusal
         channels.refuseEdits(because: refusal)
         services.refuseWrites(because: refusal)
     }
@@ -194,7 +194,7 @@ where Log.Stable == MeshNode.Stable {
     }
 
     private mutating func didRestart(at now: ClockReading) {
-        handler.didRestart(at: now.elapsed)
+        handler.tracker.noteRestart(at: now.elapsed)
         for peer in peers.reachable { monitorHeartbeats(of: peer, at: now) }
         for guest in room.guests.values { startMessages(with: guest, at: now) }
         hasNewTopology = true
@@ -204,7 +204,7 @@ where Log.Stable == MeshNode.Stable {
     ///
     /// It would otherwise declare all members dead, and tell them so when it resumes.
     private func machineTime(_ now: ClockReading) -> ClockReading {
-        handler.pause.pausedAt.map { ClockReading(wall: now.wall, elapsed: $0) } ?? now
+        handler.tracker.pausedAt.map { ClockReading(wall: now.wall, elapsed: $0) } ?? now
     }
 
     private mutating func step(_ command: MeshNode.Command, at now: ClockReading) {
@@ -221,7 +221,7 @@ where Log.Stable == MeshNode.Stable {
     }
 
     private var nextDeadline: Instant? {
-        guard handler.pause.pausedAt == nil, let timer = driver.nextDeadline else { return handler.nextDeadline }
+        guard handler.tracker.pausedAt == nil, let timer = driver.nextDeadline else { return handler.nextDeadline }
         return handler.nextDeadline.map { min($0, timer) } ?? timer
     }
 
@@ -249,7 +249,9 @@ where Log.Stable == MeshNode.Stable {
                 if reason == .revoked, !handler.revoked.contains(peer) { handler.bft?.noteRevocation(by: peer) }
                 // A node that stops for its revocation cannot form a second cluster.
                 let stops = events.contains { if case .shutOut = $0 { true } else { false } }
-                if reason == .revoked, !stops, isOtherMember(peer), transport.overview.connections[peer] != nil {
+                if reason == .revoked, !stops, driver.machine.isOtherMember(peer),
+                    transport.overview.connections[peer] != nil
+                {
                     handler.notifier.problems.raiseRevocation(by: peer)
                 }
                 log("no link with \(peer): \(reason)", at: now)
@@ -279,25 +281,12 @@ where Log.Stable == MeshNode.Stable {
             return handler.notifier.problems.report(
                 .messageIgnored, subject: "\(peer)", "ignored a membership change from \(peer): \(text)")
         }
-        handler.members.noteMessage(from: peer, at: now.elapsed)
-        if case .gossip(let message) = message { handler.note(message, at: now.elapsed) }
-        if case .gossip(let message) = message, let hash = GossipSyncTracker.senderHash(in: message),
-            let ownHash = driver.machine.gossip?.stateHash,
-            handler.gossipSyncs.note(hash, of: peer, ownHash: ownHash, at: now)
-        {
-            handler.notifier.publish(Mesh.Notice(.synced, peer: peer))
-        }
+        handler.tracker.members.noteMessage(from: peer, at: now.elapsed)
+        if case .gossip(let message) = message { handler.note(message, from: peer, driver.machine, at: now) }
         if case .raft(let raft) = message, restart.amnesiaGuard?.state.admits(raft, from: peer) == false { return }
         if case .broadcast = message, hasNewTopology || hasSwimInput { updateTopology(at: now) }
         if case .swim = message { hasSwimInput = true }
         driver.take(.receive(message, from: peer), at: now)
-    }
-
-    private mutating func advanceGossipSyncs(at now: ClockReading) {
-        guard let due = handler.gossipSyncs.nextDeadline, due <= now.elapsed,
-            let hash = driver.machine.gossip?.stateHash
-        else { return }
-        for command in handler.gossipSyncs.advance(ownHash: hash, at: now.elapsed) { step(command, at: now) }
     }
 
     private mutating func takeRequests(at now: ClockReading) {
@@ -308,24 +297,20 @@ where Log.Stable == MeshNode.Stable {
                 continue
             }
             switch request {
-            case .trust(.revoke(let key), let reply) where isOtherMember(key.id):
-                handler.revoke(key, isForced: true, at: now.elapsed, reply)
-            case .revokeUnlessNeeded(let key, let reply) where isOtherMember(key.id):
-                handler.revoke(key, isForced: false, at: now.elapsed, reply)
+            // The key of a member is revoked only after its removal.
+            case .trust(.revoke(let key), _) where driver.machine.isOtherMember(key.id),
+                .revokeUnlessNeeded(let key, _) where driver.machine.isOtherMember(key.id):
+                handler.take(request, at: now.elapsed, driver.machine, peers: peers)
             case .trust(let change, let reply): reply(.success(transport.apply(change)))
             case .revokeUnlessNeeded(let key, let reply): reply(.success(transport.apply(.revoke(key))))
             case .sendEnvelopes(let envelopes):
                 for envelope in envelopes where !peers.suspension.contains(envelope.peer) {
                     if let envelope = room.route(envelope) { transport.send(own: envelope.content, to: envelope.peer) }
                 }
-            case .setPaused(let isPaused, let reply): setPaused(isPaused, at: now, reply)
+            case .setPaused(false, let reply): reply(.success(resume(at: now)))
             case .suspend(let peer, let isSuspended, let reply): reply(setSuspended(isSuspended, peer, at: now))
             case .inspect(let body): body(.success(inspection(at: now)))
-            case _:
-                let timed = metrics.timed(request, at: now.elapsed)
-                let isForOnePeer = if case .syncGossip(.some, _) = request { true } else { false }
-                handler.take(
-                    timed, at: now.elapsed, driver.machine, linked: isForOnePeer ? peers.reachable : peers.linked)
+            case _: handler.take(metrics.timed(request, at: now.elapsed), at: now.elapsed, driver.machine, peers: peers)
             }
         }
         requests.removeAll(keepingCapacity: true)
@@ -333,13 +318,13 @@ where Log.Stable == MeshNode.Stable {
 
     private func inspection(at now: ClockReading) -> NodeInspection {
         var counters = counters
-        counters.retries = handler.retryCount
+        counters.retries = handler.tracker.retryCount
         return NodeInspection(
             node: driver.machine, linked: peers.linked, uptime: now.elapsed - startTime, timerCount: driver.timerCount,
             problems: handler.notifier.problems.current, problemCounts: handler.notifier.problems.counts,
             counters: counters, transport: transport.counters, duplicateCommands: handler.duplicateCommands,
             metrics: metrics, peers: peers, revoked: handler.revoked, overview: transport.overview,
-            lastSyncs: handler.gossipSyncs.lastSyncs,
+            lastSyncs: handler.tracker.lastSyncs,
             applyTimes: handler.applyTimes, runsBFT: handler.bft != nil, bft: handler.bft?.status,
             isRefilled: copies.isReady)
     }
@@ -368,19 +353,14 @@ where Log.Stable == MeshNode.Stable {
         return nil
     }
 
-    /// Whether `id` is a member of the Raft group other than this node.
-    private func isOtherMember(_ id: NodeID) -> Bool {
-        guard id != driver.machine.id, let group = driver.machine.raft?.configuration else { return false }
-        return group.members.contains { $0.id == id }
-    }
-
     private mutating func updateTopology(at now: ClockReading) {
         hasSwimInput = false
         let hasChanged = exchange(&hasNewTopology, with: false)
-        for command in peers.broadcastCommands(for: driver.machine, guests: room.messaging, isSparse: hasLinksOnDemand)
-        {
-            step(command, at: now)
+        let (isSparse, suspension) = (hasLinksOnDemand, peers.suspension)
+        let commands = driver.machine.broadcastCommands(linked: peers.linked, guests: room.messaging) {
+            isSparse && !suspension.contains($0)
         }
+        for command in commands { step(command, at: now) }
         guard hasChanged, let overlay else { return }
         overlay.pinVoters(of: driver.machine.raft?.configuration)
         updateReachable(at: now)
@@ -441,14 +421,9 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         if !updateReachable(at: now).contains(peer) { channels.greet(peer) }
         handler.bft?.greet(peer)
         handler.notifier.problems.clear(.revokedByMember, subject: "\(peer)")
-        // Two meshes merge when their nodes trust each other, and a member that was given up returns.
-        if let swim = driver.machine.swim, !swim.hasLeft, swim.status(of: peer) ?? .dead == .dead {
-            step(.swim(.join([peer])), at: now)
-        }
-        // Catch up without waiting for anti-entropy. On-demand links come and go too often for that.
-        if driver.machine.gossip != nil, !hasLinksOnDemand || peers.linked.count == 1 {
-            handler.gossipSyncs.begin(with: peer, at: now.elapsed, until: now.elapsed + .seconds(5))
-        }
+        // On-demand links come and go too often to reconcile over each.
+        let catchesUp = !hasLinksOnDemand || peers.linked.count == 1
+        handler.tracker.noteLink(with: peer, catchesUp: catchesUp, driver.machine, at: now.elapsed)
         let reason = overlay?.reason(forLinkWith: peer)
         log("linked with \(peer)" + (reason.map { ": \($0)" } ?? ""), at: now)
         handler.notifier.events.publish(.connected(peer))
@@ -473,7 +448,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         peers.linked.removeAll { $0 == peer }
         hasNewTopology = true
         updateReachable(at: now)
-        handler.gossipSyncs.abandon(peer)
+        handler.tracker.noteLostLink(with: peer)
         step(.raft(.reportUnreachable(peer)), at: now)
         log("lost \(peer): \(reason)", at: now)
         handler.notifier.publish(.disconnected(peer, reason: reason))
@@ -485,30 +460,25 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         step(.heartbeat(.addPeer(peer)), at: now)
     }
 
-    private mutating func setPaused(_ isPaused: Bool, at now: ClockReading, _ reply: @escaping Reply<Bool>) {
-        guard !isPaused else {
-            let isLeader = driver.machine.raft?.leader == driver.machine.id
-            return handler.commands += handler.pause.pause(isLeader: isLeader, at: now.elapsed, reply)
-        }
-        guard handler.pause.resume() else { return reply(.success(false)) }
+    /// Ends a pause, and returns whether there was one.
+    private mutating func resume(at now: ClockReading) -> Bool {
+        guard handler.tracker.resume() else { return false }
         peers.suspension.isTotal = false
         channels.setAllPaused(false)
         services.setPaused(false)
         log("resumed", at: now)
         handler.notifier.publish(Mesh.Notice(.resumed))
         applySuspension(at: now)
-        reply(.success(true))
+        return true
     }
 
     private mutating func beginPause(at now: ClockReading) {
         peers.suspension.isTotal = true
         channels.setAllPaused(true)
         services.setPaused(true)
-        handler.abandonReceipts()
         applySuspension(at: now)
         log("paused", at: now)
         handler.notifier.publish(Mesh.Notice(.paused))
-        for reply in handler.pause.takeReplies() { reply(.success(true)) }
     }
 
     private mutating func setSuspended(

@@ -7,8 +7,7 @@ import Synchronization
 /// all others, and any of them can acknowledge those. A marker has no details, which could name a closed channel.
 struct SharedWarnings {
     static let kinds: [Mesh.Problem.Kind] = [.writesMayBeLost, .editsLost, .dataLeftBehind]
-    /// Applications see no key with the prefix of chunks, and no chunk has the slot 2.
-    private static let prefix: Bytes = Bytes(ChunkedGossipValue.reservedPrefix.storage + [2])
+    private static let prefix: Bytes = key("")
 
     /// Says that a node has an unacknowledged warning of a kind.
     struct Marker: Hashable {
@@ -37,7 +36,7 @@ struct SharedWarnings {
     }
 
     /// The key of a note that nodes keep for each other, which is no data of the application.
-    static func key(_ name: String) -> Bytes { Bytes(prefix.storage + Array(name.utf8)) }
+    static func key(_ name: String) -> Bytes { ChunkedGossipValue.key(ofNote: name) }
 
     static func isMarker(_ key: Bytes) -> Bool { key.hasPrefix(prefix) }
 

@@ -29,12 +29,6 @@ package final class KeySubscription: Sendable {
         self.onUpdate = onUpdate
     }
 
-    func matches(_ key: Bytes) -> Bool {
-        guard let pattern else { return false }
-        guard pattern.slice.last == UInt8(ascii: "*") else { return key == pattern }
-        return key.hasPrefix(pattern.part(0..<(pattern.count - 1)))
-    }
-
     func publish(_ change: Mesh.Change) {
         update { state in
             if state.newest.updateValue(change, forKey: change.key) == nil { state.order.append(change.key) }

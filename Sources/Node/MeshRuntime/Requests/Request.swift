@@ -155,11 +155,56 @@ extension Request {
         }
     }
 
-    /// Whether the request needs other nodes, so that a paused node refuses it.
-    var needsPeers: Bool {
+    /// The operation that the tracker performs for this request, if it has one.
+    func operation(_ peers: borrowing PeerTable) -> RequestTracker.Operation? {
         switch self {
-        case .propose, .proposeCommand, .read, .send, .syncGossip, .remove, .leave, .promote, .chooseVoterCount: true
-        case _: false
+        case .propose(let operation, _): .propose(operation)
+        case .proposeCommand(let command, _): .proposeCommand(command)
+        case .read(let key, _): .read(key)
+        case .set(let key, let value, let timeToLive, _): .set(key, value, timeToLive: timeToLive)
+        case .get(let key, _): .get(key)
+        case .send(let payload, let node, let awaitsReceipt, _): .send(payload, to: node, awaitsReceipt: awaitsReceipt)
+        case .syncGossip(let peer, _): .syncGossip(peer, among: peer == nil ? peers.linked : peers.reachable)
+        case .setPaused(true, _): .pause
+        case .remove(let node, _): .remove(node)
+        case .trust(.revoke(let key), _): .revoke(key, isForced: true)
+        case .revokeUnlessNeeded(let key, _): .revoke(key, isForced: false)
+        case .promote(let node, _): .promote(node)
+        case .chooseVoterCount(let count, _): .chooseVoterCount(count)
+        case .leave: .leave
+        case .setPaused, .suspend, .trust, .inspect, .command, .subscribe, .sendEnvelopes, .unsubscribe, .stop: nil
+        }
+    }
+
+    /// Replies with the result of that operation.
+    func answer(_ answer: RequestAnswer) {
+        switch (self, answer) {
+        case (.propose(_, let reply), .result(let result)): reply(.success(result))
+        case (.proposeCommand(_, let reply), .index(let index)): reply(.success(index))
+        case (.read(_, let reply), .value(let value)), (.get(_, let reply), .value(let value)): reply(.success(value))
+        case (.set(_, _, _, let reply), .done), (.chooseVoterCount(_, let reply), .done): reply(.success(()))
+        case (.send(_, _, _, let reply), .message(let id)): reply(.success(id))
+        case (.syncGossip(_, let reply), .peers(let peers)): reply(.success(peers))
+        case (.setPaused(_, let reply), .flag(let flag)), (.remove(_, let reply), .flag(let flag)),
+            (.trust(_, let reply), .flag(let flag)), (.revokeUnlessNeeded(_, let reply), .flag(let flag)),
+            (.promote(_, let reply), .flag(let flag)), (.leave(let reply), .flag(let flag)):
+            reply(.success(flag))
+        case _: invariant(false, "each operation has one type of answer")
+        }
+    }
+}
+
+extension MeshError {
+    init(_ failure: RequestFailure) {
+        switch failure {
+        case .outcomeUnknown: self = .outcomeUnknown
+        case .rejected(let reason): self = .unavailable(reason)
+        case .refused(let text): self = .configuration(text)
+        case .invalidEntry(let reason): self = .refused(reason)
+        case .tooLarge: self = .tooLarge
+        case .busy: self = .busy
+        case .switchedOff(let name): self = .switchedOff(name)
+        case .paused, .stopped: self = .notRunning
         }
     }
 }

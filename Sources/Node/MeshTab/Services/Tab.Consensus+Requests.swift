@@ -1,20 +1,23 @@
 import MeshCore
+import MeshPortable
 import MeshRoom
 
 /// The application's calls on the replicated store.
 ///
-/// A write is sent again only after a reply has said that it had no effect, so it takes effect at most once.
+/// A write has no session, so it is sent again only after a reply has said that it had no effect.
 extension Tab.Consensus {
     /// The ticks after which a call fails: 10 s.
     static var timeoutTicks: Int64 { 40 }
 
     struct Request: Sendable {
+        let call: Int64
         let operation: KeyValueStore.Operation
-        let deadline: Int64
         /// The attempts that have not been answered; on a slow link, the reply to a read outlasts its attempt.
-        var attempts: [(id: UInt64, server: NodeID, tick: Int64)] = []
-        var attemptCount: Int = 0
+        var attempts: [(id: UInt64, server: NodeID)] = []
     }
+
+    /// The time of a tick on the clock of the requests, which stands still while the browser freezes the tab.
+    private static func time(_ tick: Int64) -> Instant { .zero + .milliseconds(250 * tick) }
 
     mutating func perform(_ call: Tab.Call, _ context: inout Tab.ServiceContext) throws(Tab.Failure) {
         guard context.mayWrite || call.method == "raft.get" else { throw .readOnly }
@@ -33,8 +36,10 @@ extension Tab.Consensus {
         guard Room.StoreRequest(Room.StoreRequest(id: 0, operation: operation).frame) != nil else {
             throw Tab.Failure("too-large", "a key has at most 1 KiB, and a value at most 1 MiB")
         }
-        requests[call.id] = Request(operation: operation, deadline: tick + Self.timeoutTicks)
-        send(call.id, &context)
+        // A read is repeated after the longest election timeout among tabs.
+        let rule: RetryRule = operation.isWrite ? .write : .read(after: .seconds(2))
+        let deadline = Self.time(tick + Self.timeoutTicks)
+        send(requests.add(Request(call: call.id, operation: operation), rule, until: deadline), &context)
     }
 
     /// Creates a group, unless this tab already knows one.
@@ -46,13 +51,14 @@ extension Tab.Consensus {
         context.effects.append(.emitWhenDurable(.done(call.id)))
     }
 
-    private mutating func send(_ call: Int64, _ context: inout Tab.ServiceContext) {
-        guard var request = requests[call], case let servers = servers(context), !servers.isEmpty else { return }
-        let (number, server) = (makeNumber(), servers[request.attemptCount % servers.count])
-        request.attempts.append((number, server, tick))
-        request.attemptCount += 1
-        requests[call] = request
-        let message = Room.StoreRequest(id: number, operation: request.operation)
+    private mutating func send(_ key: UInt64, _ context: inout Tab.ServiceContext) {
+        guard let request = requests[key], case let servers = servers(context), !servers.isEmpty else { return }
+        let (number, server, now) = (makeNumber(), servers[request.attemptCount % servers.count], Self.time(tick))
+        requests.update(key) {
+            $0.content.attempts.append((number, server))
+            $0.noteSent(at: now)
+        }
+        let message = Room.StoreRequest(id: number, operation: request.content.operation)
         if server == id {
             serve(message, of: id, &context)
         } else {
@@ -61,16 +67,11 @@ extension Tab.Consensus {
     }
 
     mutating func advanceRequests(_ context: inout Tab.ServiceContext) {
-        for call in requests.keys {
-            guard let request = requests[call] else { continue }
-            let mayHaveEffect = !request.attempts.isEmpty && request.operation.isWrite
-            if request.deadline <= tick {
-                requests[call] = nil
-                context.emit(.error(call, timeout(mayHaveEffect: mayHaveEffect, context)))
-            } else if !mayHaveEffect, request.attempts.last.map({ tick - $0.tick > 8 }) ?? true {
-                send(call, &context)
-            }
+        let (expired, due) = requests.check(at: Self.time(tick))
+        for request in expired {
+            context.emit(.error(request.content.call, timeout(mayHaveEffect: request.mayHaveEffect, context)))
         }
+        for key in due { send(key, &context) }
     }
 
     private func timeout(mayHaveEffect: Bool, _ context: Tab.ServiceContext) -> Tab.Failure {
@@ -84,14 +85,19 @@ extension Tab.Consensus {
     }
 
     mutating func handle(_ reply: Room.StoreReply, from server: NodeID, _ context: inout Tab.ServiceContext) {
-        let answered = requests.first { $0.value.attempts.contains { $0.id == reply.id && $0.server == server } }
-        guard let (call, request) = answered else { return }
+        let answered = requests.ids.first { key in
+            requests[key]?.content.attempts.contains { $0.id == reply.id && $0.server == server } == true
+        }
+        guard let key = answered, let request = requests[key]?.content else { return }
+        let call = request.call
         let item: CBOR
         switch reply.result {
         case .failure(let failure):
             guard failure.cause != .unavailable else {
-                requests[call]?.attempts.removeAll { $0.id == reply.id }
-                return
+                return requests.update(key) {
+                    $0.content.attempts.removeAll { $0.id == reply.id }
+                    $0.noteRejected(.noLeader)
+                }
             }
             item = .error(call, Tab.Failure(failure))
         case .success(.value(let value)): item = .done(call, CBOR(optional: value))
@@ -100,7 +106,7 @@ extension Tab.Consensus {
             if case .compareAndSwap = request.operation { item = .done(call, .flag(true)) } else { item = .done(call) }
         case .success(.session), .success(.refused): item = .error(call, Tab.Failure(Room.Failure(.outcomeUnknown)))
         }
-        requests[call] = nil
+        requests.remove(key)
         context.effects.append(.emitWhenDurable(item))
     }
 }

@@ -1,5 +1,6 @@
 import MeshCore
 import MeshCryptography
+import MeshPortable
 import MeshRoom
 
 extension Tab {
@@ -40,7 +41,7 @@ extension Tab {
         private var poll: Poll = Poll()
         private var lastNumber: UInt64
         var tick: Int64 = 0
-        var requests: SortedMap<Int64, Request> = SortedMap()
+        var requests: RetryTracker<Request> = RetryTracker(seed: 0)
         private var reportedLeader: NodeID?
 
         init(_ plan: Plan) {

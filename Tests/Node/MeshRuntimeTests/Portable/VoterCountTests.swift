@@ -49,7 +49,7 @@ struct VoterCountTests {
         }
 
         /// Asks the first node to promote another, and returns the outcome.
-        mutating func promote(_ node: UInt64) -> Result<Bool, GroupChange.Failure>? {
+        mutating func promote(_ node: UInt64) -> Result<Bool, RequestFailure>? {
             var (tracker, seen) = (PromotionTracker(seed: 7), raft[1].outputs.count)
             tracker.add(NodeID(node), id: 1, at: now, until: now + .seconds(5))
             while tracker.nextDeadline != nil {

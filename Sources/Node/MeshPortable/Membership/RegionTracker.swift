@@ -4,14 +4,14 @@ import MeshCore
 struct RegionTracker: Sendable {
     /// This node's region; empty if it has none.
     private var name = Bytes()
-    private var peerRegions: [NodeID: Bytes] = [:]
+    private var peerRegions: SortedMap<NodeID, Bytes> = SortedMap()
 
     /// Sets this node's region, and reclassifies the peers.
     mutating func setOwnRegion(_ name: Bytes) -> [MeshNode.Command] {
         let before = self.name
         self.name = name
         guard name != before else { return [] }
-        return peerRegions.sorted { $0.key < $1.key }.flatMap { node, region in
+        return peerRegions.flatMap { node, region in
             Self.classify(node, in: name, from: region == before, region)
         }
     }
@@ -22,7 +22,7 @@ struct RegionTracker: Sendable {
     mutating func handle(_ output: Swim.Output) -> [MeshNode.Command] {
         switch output {
         case .described(let node, let metadata):
-            let old = peerRegions.updateValue(metadata.region, forKey: node)
+            let old = exchange(&peerRegions[node], with: metadata.region)
             return Self.classify(node, in: name, from: old == name && old != nil, metadata.region)
         case .alive(let node): return peerRegions[node].map { Self.classify(node, in: name, from: false, $0) } ?? []
         case .left(let node):

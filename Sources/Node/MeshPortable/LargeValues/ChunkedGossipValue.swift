@@ -1,11 +1,11 @@
-import MeshCore
+package import MeshCore
 
 /// The manifest of a gossip value of up to 8 MiB that is split into chunks because it does not fit in one entry.
 ///
 /// Each chunk is stored under its own key, and the manifest under the value's key. They all share one version, so one
 /// of two concurrent values wins as a whole. Values alternate between two slots, so other nodes can still read the
 /// current value until the new manifest arrives, after its chunks.
-struct ChunkedGossipValue: Equatable {
+package struct ChunkedGossipValue: Equatable {
     /// The maximum size of a chunked value.
     static let byteLimit = KeyValueStore.longValueByteLimit
 
@@ -23,14 +23,19 @@ struct ChunkedGossipValue: Equatable {
     }
 
     /// The prefix of all chunk keys and all manifests.
-    static let reservedPrefix: Bytes = "\0mesh piece\0"
+    package static let reservedPrefix: Bytes = "\0mesh piece\0"
     /// The bytes that a chunk's key adds to the value's key: the prefix, the slot and the chunk number.
     private static let keyOverhead = reservedPrefix.count + 3
     /// The size of a chunk's header.
     private static let chunkOverhead = 8
 
     /// Whether a key belongs to a chunk, and so is hidden from the application.
-    static func isChunkKey(_ key: Bytes) -> Bool { !key.isEmpty && key[0] == 0 && key.hasPrefix(reservedPrefix) }
+    package static func isChunkKey(_ key: Bytes) -> Bool {
+        !key.isEmpty && key[0] == 0 && key.hasPrefix(reservedPrefix)
+    }
+
+    /// The key of a note that nodes keep for each other, which is hidden like a chunk; no chunk has the slot 2.
+    package static func key(ofNote name: String) -> Bytes { Bytes(reservedPrefix.storage + [2] + Array(name.utf8)) }
 
     /// The key of the value that an entry can make incomplete, because it is a manifest or replaces a chunk.
     static func affectedKey(of entry: Gossip.Entry) -> Bytes? {
@@ -40,12 +45,12 @@ struct ChunkedGossipValue: Equatable {
     }
 
     /// The number of keys, excluding chunk keys.
-    static func keyCount(_ gossip: borrowing Gossip.Node) -> Int {
+    package static func keyCount(_ gossip: borrowing Gossip.Node) -> Int {
         gossip.keyCount - gossip.keyCount(under: reservedPrefix)
     }
 
     /// Parses a manifest; `nil` for an ordinary value.
-    init?(_ value: Bytes) {
+    package init?(_ value: Bytes) {
         guard value.count == Self.reservedPrefix.count + 17, value.hasPrefix(Self.reservedPrefix) else { return nil }
         var reader = WireReader(value.part(Self.reservedPrefix.count..<value.count))
         guard let slot = try? reader.byte(), let number = try? reader.fixed64(), let count = try? reader.fixed64(),
@@ -77,8 +82,8 @@ struct ChunkedGossipValue: Equatable {
 extension ChunkedGossipValue {
     /// The assignments that write or delete a value; `nil` if the key neither has nor needs chunks.
     static func assignments(
-        _ key: Bytes, _ value: Bytes?, _ gossip: borrowing Gossip.Node
-    ) throws(MeshError) -> [Gossip.Assignment]? {
+        _ key: Bytes, _ value: Bytes?, number: UInt64, _ gossip: borrowing Gossip.Node
+    ) throws(RequestFailure) -> [Gossip.Assignment]? {
         let current = gossip.value(of: key).flatMap { ChunkedGossipValue($0) }
         let valueLimit = gossip.settings.valueLimit
         // If entries are too small even for chunks, the gossip node rejects the value.
@@ -87,11 +92,10 @@ extension ChunkedGossipValue {
             let stale = staleChunkDeletions(key, 0, from: 0, gossip) + staleChunkDeletions(key, 1, from: 0, gossip)
             return current == nil && stale.isEmpty ? nil : stale + [.init(key, value)]
         }
-        guard value.count <= byteLimit else { throw .refused(.valueTooLong(value.count, limit: byteLimit)) }
+        guard value.count <= byteLimit else { throw .invalidEntry(.valueTooLong(value.count, limit: byteLimit)) }
         let keyLimit = gossip.settings.keyLimit - keyOverhead
-        guard key.count <= keyLimit else { throw .refused(.keyTooLong(key.count, limit: keyLimit)) }
-        let new = ChunkedGossipValue(
-            number: .random(in: 0 ... .max), slot: 1 - (current?.slot ?? 1), byteCount: value.count)
+        guard key.count <= keyLimit else { throw .invalidEntry(.keyTooLong(key.count, limit: keyLimit)) }
+        let new = ChunkedGossipValue(number: number, slot: 1 - (current?.slot ?? 1), byteCount: value.count)
         var all: [Gossip.Assignment] = []
         var start = 0
         while start < value.count {
@@ -132,7 +136,7 @@ extension ChunkedGossipValue {
     }
 
     /// Whether a key has a manifest of which chunks are missing; it copies none.
-    static func isIncomplete(_ key: Bytes, _ gossip: borrowing Gossip.Node) -> Bool {
+    package static func isIncomplete(_ key: Bytes, _ gossip: borrowing Gossip.Node) -> Bool {
         guard let chunked = gossip.value(of: key).flatMap({ ChunkedGossipValue($0) }) else { return false }
         return !chunked.forEachChunk(of: key, gossip) { _ in }
     }
@@ -149,54 +153,5 @@ extension ChunkedGossipValue {
             (index, count) = (index + 1, count + chunk.count - Self.chunkOverhead)
         }
         return true
-    }
-}
-
-/// The reads and subscriptions that wait for the remaining chunks of a value.
-struct IncompleteValueTracker {
-    private var reads: [(key: Bytes, reply: Reply<Bytes?>, deadline: Instant)] = []
-    /// The keys whose subscribers are notified once the value is complete.
-    private var changes: [Bytes: Gossip.Version] = [:]
-
-    var isEmpty: Bool { reads.isEmpty && changes.isEmpty }
-
-    mutating func add(_ key: Bytes, until deadline: Instant, _ reply: @escaping Reply<Bytes?>) {
-        reads.append((key, reply, deadline))
-    }
-
-    /// Records the newest entry of a subscribed key.
-    ///
-    /// - Returns: Whether the change can be published immediately.
-    mutating func note(_ change: Mesh.Change) -> Bool {
-        let isComplete = change.value.flatMap { ChunkedGossipValue($0) } == nil
-        changes[change.key] = isComplete ? nil : change.version
-        return isComplete
-    }
-
-    /// Completes the reads whose values have arrived, and fails those that have timed out.
-    ///
-    /// - Returns: The changes that are complete.
-    mutating func advance(_ gossip: borrowing Gossip.Node, at now: Instant) -> [Mesh.Change] {
-        var remaining: [(key: Bytes, reply: Reply<Bytes?>, deadline: Instant)] = []
-        for read in reads {
-            switch ChunkedGossipValue.read(read.key, gossip) {
-            case .value(let value): read.reply(.success(value))
-            case .incomplete where read.deadline <= now: read.reply(.failure(.unavailable(.busy)))
-            case .incomplete: remaining.append(read)
-            }
-        }
-        reads = remaining
-        var completed: [Mesh.Change] = []
-        for (key, version) in changes {
-            guard case .value(let value) = ChunkedGossipValue.read(key, gossip) else { continue }
-            changes[key] = nil
-            completed.append(Mesh.Change(key: key, value: value, version: version))
-        }
-        return completed
-    }
-
-    mutating func failAll(_ error: MeshError) {
-        for read in reads { read.reply(.failure(error)) }
-        reads = []
     }
 }
