@@ -1,5 +1,6 @@
 """Tests `mesh run`."""
 
+import hashlib
 import os
 import pathlib
 import re
@@ -83,6 +84,16 @@ class RunTests(MeshTest):
                 self.assertTrue(processes_with(word))
                 mesh.send_signal(number)
             self.assertTrue(wait_until(lambda word=word: not processes_with(word)))
+
+    def test_mesh_takes_its_fingerprint_from_the_linker_or_else_from_its_content(self):
+        notes = subprocess.check_output(["readelf", "--notes", MESH], text=True)
+        self.assertIn("build " + re.search(r"Build ID: (\w{8})", notes)[1], self.mesh("--version"))
+        content = pathlib.Path(MESH).read_bytes().replace(b"\3\0\0\0GNU\0", b"\0\0\0\0GNU\0", 1)
+        copy = self.folder / "mesh"
+        copy.write_bytes(content)
+        copy.chmod(0o700)
+        version = subprocess.check_output([copy, "--version"], text=True)
+        self.assertIn("build " + hashlib.sha256(content).hexdigest()[:8], version)
 
     def test_gdb_attaches_at_a_virtual_time(self):
         self.write("count.c", "#include <unistd.h>\nint count;\nint main(void) { for (;; count++) sleep(1); }\n")
