@@ -117,6 +117,69 @@ class HostTests(MeshTest):
         for seed in range(1, 6):
             self.assertEqual(sorted(line for _, _, line in self.output(seed)), ["101", "True", "True"])
 
+    def test_short_transfers_split_reads_and_writes_and_lose_nothing(self):
+        program = """
+            import os, select, socket, time
+            data, counts = bytes(range(100)), []
+            if os.environ["MESH_HOST"] == "n1":
+                peer, edges, received = socket.create_server(("", 80)).accept()[0], select.epoll(), b""
+                edges.register(peer, select.EPOLLIN | select.EPOLLET)
+                while len(received) < 100 * len(data) and edges.poll():
+                    # Like nginx, it takes a short read to mean that nothing more is there.
+                    received += peer.recv(999)
+                    counts.append(len(received) % len(data))
+                print("reads", any(counts), received == 100 * data)
+            else:
+                time.sleep(0.1)
+                peer, file = socket.create_connection(("n1", 80)), os.open("file", os.O_RDWR | os.O_CREAT)
+                peer.setblocking(False)
+                for name, write in ("sends", peer.send), ("writes", lambda rest: os.write(file, rest)):
+                    calls = 0
+                    for _ in range(100):
+                        rest = data
+                        while rest:
+                            rest, calls = rest[write(rest):], calls + 1
+                        time.sleep(0.01)
+                    print(name, calls > 100)
+                print("file", os.pread(file, 99999, 0) == 100 * data)
+        """
+        cases = {
+            "": "reads False True, sends False, writes False, file True",
+            'timeline\n  at 0s fault "short transfers" on n1': "reads True True, sends False, writes False, file True",
+            'timeline\n  at 0s fault "short transfers" on n2': "sends True, writes True, file True",
+        }
+        for timeline, expected in cases.items():
+            with self.subTest(timeline):
+                self.scenario(timeline, program, nodes=2)
+                lines = [line for _, _, line in sorted(self.output(), key=lambda entry: entry[1])]
+                self.assertTrue(", ".join(lines).endswith(expected) and lines[0].endswith("True"), lines)
+
+    def test_connections_between_nodes_break_and_those_of_clients_do_not(self):
+        program = """
+            import os, socket, threading, time
+            def echo(peer):
+                try:
+                    while peer.send(peer.recv(1)):
+                        pass
+                except ConnectionResetError:
+                    print("reset")
+            if os.environ["MESH_HOST"] == "n1":
+                server = socket.create_server(("", 80))
+                while True:
+                    threading.Thread(target=echo, args=server.accept()[:1]).start()
+            time.sleep(0.1)
+            peer = socket.create_connection(("n1", 80))
+            try:
+                while peer.send(b"x") and peer.recv(1):
+                    time.sleep(0.01)
+            except ConnectionResetError:
+                print("reset")
+        """
+        timeline = 'timeline\n  at 2s fault "connections break" on n1 for 2s'
+        self.scenario(f'workload process "python3 $MESH_FILES/node.py"\n{timeline}', program, nodes=2)
+        printed = [(2 <= time < 4, host, line) for time, host, line in self.output()]
+        self.assertEqual(printed, [(True, "n1", "reset"), (True, "n2", "reset")])
+
     def test_a_jump_moves_only_the_date_and_a_drift_both_clocks(self):
         program = """
             import time
@@ -156,8 +219,9 @@ class VerdictTests(MeshTest):
             self.mesh("replay", "test.mesh", status=status)
 
     def test_no_pass_if_a_fault_or_the_command_never_happens(self):
-        self.scenario("timeline\n  at 1s failed fsync on n1 for 2s")
-        self.assertIn("had no effect", self.mesh("replay", "test.mesh", status=3))
+        for fault in ("failed fsync", 'fault "short transfers"', 'fault "connections break"'):
+            self.scenario(f"timeline\n  at 1s {fault} on n1 for 2s")
+            self.assertIn("had no effect", self.mesh("replay", "test.mesh", status=3))
         for program, text in (("", "no program ran"), ("import time; time.sleep(2)", "nothing to damage")):
             self.scenario("timeline\n  at 1s bit-rot on n1", program)
             self.assertIn(text, self.mesh("replay", "test.mesh", status=3))
@@ -303,6 +367,7 @@ class VerdictTests(MeshTest):
             '  setup "x" on n7': "n7",
             "timeline\n  at 1s upgrade n1": "restart n1 with",
             '  files "missing"': "missing",
+            'timeline\n  at 1s fault "short transfer" on n1': "short transfers",
         }
         for body, text in cases.items():
             with self.subTest(body):

@@ -100,7 +100,7 @@ struct SimulatedCommand {
             case .failed(let reason):
                 (result.status, result.reason) = (ExitStatus.unknown.rawValue, "unknown: \(reason)")
                 return true
-            case .packet, .sync, .fault, .crashed, .lastProcessExited: break
+            case .packet, .sync, .fault, .transferFault, .crashed, .lastProcessExited: break
             }
         }
         return false

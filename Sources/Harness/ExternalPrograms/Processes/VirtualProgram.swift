@@ -66,7 +66,7 @@ struct VirtualProgram: Sendable {
                     end(.exited, status > 128 ? "was ended by signal \(status - 128)" : "exited with status \(status)"))
             case .failed(let reason): events.append(end(.silent, "cannot be simulated: \(reason)"))
             case .leak(let text): HostWarnings.warnOnce(text)
-            case .packet, .sync, .fault, .needsInput, .crashed, .lastProcessExited, .call: break
+            case .packet, .sync, .fault, .transferFault, .needsInput, .crashed, .lastProcessExited, .call: break
             }
         }
         if partialLine.count > ProgramProcess.byteLimit {

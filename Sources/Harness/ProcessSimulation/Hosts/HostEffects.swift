@@ -49,6 +49,7 @@ struct HostEffects {
             if [.flippedWrite, .misdirectedWrite, .lyingSync].contains(fault) {
                 observers.cluster.hosts[host].isDamaged = true
             }
+        case .transferFault(let fault): observers.cluster.effectiveFaults.insert(fault)
         case .crashed(let text):
             if !isExcused(observers) { fail(ProcessProperties.crashes, "on \(name), \(text)", label: text, &observers) }
         case .leak(let text):

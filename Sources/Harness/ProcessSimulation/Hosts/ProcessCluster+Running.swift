@@ -25,7 +25,9 @@ extension ProcessCluster {
     ) -> Bool {
         defer {
             for index in 0..<observers.cluster.nodeCount {
-                observers.cluster.hosts[index].dueBitRot += simulation.takeBitRot(of: NodeID(UInt64(index + 1)))
+                let node = NodeID(UInt64(index + 1))
+                observers.cluster.hosts[index].dueBitRot += simulation.takeBitRot(of: node)
+                observers.cluster.askedFaults.formUnion(transferFaults(of: node, simulation))
             }
             observers.cluster.isFaultFree = observers.isFaultFree
             observers.hostReport.openReason = observers.cluster.openReason
@@ -116,6 +118,7 @@ extension ProcessCluster {
         guard let node = host.node, !host.isSettingUp else { return request }
         // A step of a node that is slowed down by a factor of one takes 100 microseconds.
         request.conditions.slowdown = max(Int(simulation.stepLength(of: node).nanoseconds / 100_000), 1)
+        request.conditions.transferFaults = transferFaults(of: node, simulation)
         let flips = host.dueBitRot + simulation.takeBitRot(of: node)
         request.actions.insert(contentsOf: (0..<flips).map { _ in .corruptDisk }, at: 0)
         guard diskFaults.contains(where: { simulation.exposure(of: node, to: $0) != (.zero, false) }) else {
@@ -125,6 +128,14 @@ extension ProcessCluster {
         request.conditions.nextFaults = zip(StorageFault.allCases, exposures).filter(\.1.hitsNext).map(\.0)
         request.conditions.faultShares = exposures.map { Int($0.share.millionths) }
         return request
+    }
+
+    private static func transferFaults(of node: NodeID, _ simulation: borrowing Simulation<ProcessNode>)
+        -> [TransferFault]
+    {
+        var faults: [TransferFault] = []
+        for fault in TransferFault.allCases where simulation.hasFault(fault.name, at: node) { faults.append(fault) }
+        return faults
     }
 
     private mutating func exchange(_ request: HostRequest, with index: Int) -> HostResponse {

@@ -40,6 +40,9 @@ struct ProcessCluster: Sendable {
     var violations: [Violation] = []
     var hasEvaluatedAssertion: Bool = false
     var hasCheckedCommand: Bool = false
+    /// The faults that the timeline has enabled, and those that have had an effect on any node.
+    var askedFaults: Set<TransferFault> = []
+    var effectiveFaults: Set<TransferFault> = []
     var lastClientExit: Instant?
     /// Whether no fault was active when the hosts last ran.
     var isFaultFree: Bool = true
@@ -188,6 +191,9 @@ struct ProcessCluster: Sendable {
             if let command = host.awaitedCommand { return "the run ended during \(command) on \(host.name)" }
             if host.dueBitRot > 0 { return "no program ran on \(host.name) after its bit rot" }
             if host.isSettingUp, !host.hasRunCommand { return "the setup of \(host.name) never ended" }
+        }
+        if let fault = TransferFault.allCases.first(where: askedFaults.subtracting(effectiveFaults).contains) {
+            return "the fault \"\(fault.name)\" had no effect"
         }
         guard !hasExpectations, !history.isEmpty else { return nil }
         return "nothing checks the operations that the programs print; expect \"always process-history\""

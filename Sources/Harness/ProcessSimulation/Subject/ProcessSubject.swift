@@ -1,6 +1,7 @@
 import MeshCore
 import Scenarios
 import Simulator
+import VirtualHosts
 
 /// The subject of `run process "COMMAND"`, whose nodes are virtual hosts that run unmodified programs.
 enum ProcessSubject: Subject {
@@ -9,6 +10,7 @@ enum ProcessSubject: Subject {
 
     static var name: StaticString { "process" }
     static var recovers: Bool { true }
+    static var faults: [StaticString] { TransferFault.allCases.map(\.name) }
 
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> ProcessNode { ProcessNode() }
 

@@ -56,8 +56,11 @@ struct FileIdentities {
 extension Tracer {
     func emulateMetadataCall(_ call: SystemCall, _ thread: TracedThread) -> Outcome? {
         switch call {
-        case .stat, .fstat, .lstat: return rewriteResult(at: thread[1], count: 144, thread) { hideStatus(&$0) }
-        case .newfstatat: return rewriteResult(at: thread[2], count: 144, thread) { hideStatus(&$0) }
+        case .stat, .fstat, .lstat: return writeStatus(at: thread[1], isOfDescriptor: call == .fstat, thread)
+        case .newfstatat:
+            let emptyPath = 0x1000
+            let isOfDescriptor = thread[3].int32 == emptyPath && thread.read(thread[1], 1) == [0]
+            return writeStatus(at: thread[2], isOfDescriptor: isOfDescriptor, thread)
         case .statx: return rewriteResult(at: thread[4], count: 256, thread) { hideExtendedStatus(&$0) }
         case .statfs, .fstatfs: return rewriteResult(at: thread[1], count: 120, thread) { hideUsage(&$0) }
         case .getdents, .getdents64: return listDirectory(thread)
@@ -69,6 +72,16 @@ extension Tracer {
             return setTimes(of: thread.resolve(thread[1], in: thread[0]), isExplicit: fraction != present)
         case _: return nil
         }
+    }
+
+    /// The tracer's copy of a descriptor saves a second stop; a path may mean another file in the program.
+    private func writeStatus(at address: Int, isOfDescriptor: Bool, _ thread: TracedThread) -> Outcome {
+        let fields = Buffer(count: 144)
+        guard isOfDescriptor, address != 0, let file = thread.descriptor(thread[0]), system(.fstat, file, fields) == 0
+        else { return rewriteResult(at: address, count: fields.count, thread) { hideStatus(&$0) } }
+        var status = fields.prefix(fields.count)
+        hideStatus(&status)
+        return .result(thread.write(status, at: address))
     }
 
     private func rewriteResult(

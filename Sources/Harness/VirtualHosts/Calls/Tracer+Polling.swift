@@ -9,10 +9,8 @@ extension Tracer {
         guard let descriptor = thread.call.descriptor ?? thread.descriptor(thread[0]), thread[2].int32 > 0 else {
             return .pass
         }
-        let capacity = min(thread[2].int32, 1_024)
-        let entries = Buffer(count: 12 * capacity)
-        let count = system(.epoll_wait, descriptor, entries, capacity, 0)
-        guard count == 0 else { return .result(thread.write(entries.prefix(12 * count), at: thread[1]) + count) }
+        let count = system(.epoll_wait, descriptor, readyEvents, min(thread[2].int32, readyEvents.count / 12), 0)
+        guard count == 0 else { return .result(thread.write(readyEvents.prefix(12 * count), at: thread[1]) + count) }
         (thread.call.signalMask, thread.call.restarts) = (call == .epoll_wait ? 0 : thread[4], false)
         let timeout = call == .epoll_pwait2 ? thread.read(thread[3], 16).time() : Self.timeout(milliseconds: thread[3])
         thread.call.descriptor = descriptor
@@ -69,9 +67,10 @@ extension Tracer {
     /// Returns the events of each of a thread's descriptors, and the wait for any of them.
     private func readiness(of interests: [(number: Int, events: Int)], _ thread: TracedThread) -> ([Int], Wait) {
         let files = interests.map { $0.number < 0 ? nil : thread.descriptor($0.number) }
-        let ready = Descriptor.poll(zip(files, interests).map { ($0?.number ?? -1, $1.events) })
+        var entries = zip(files, interests).map { PollEntry($0?.number ?? -1, $1.events) }
+        entries.poll()
         return (
-            ready.indices.map { files[$0] == nil && interests[$0].number >= 0 ? PollEvent.invalid : ready[$0] },
+            files.indices.map { files[$0] == nil && interests[$0].number >= 0 ? PollEvent.invalid : entries[$0].ready },
             .descriptors(zip(files, interests).compactMap { file, interest in file.map { ($0, interest.events) } })
         )
     }

@@ -139,8 +139,9 @@ extension Tracer {
         _ timer: VirtualTimer, new: Int, old: Int, isAbsolute: Bool, unit: Int, _ thread: TracedThread
     ) -> Outcome {
         let setting = thread.read(new, 32)
-        let previous = [timer.interval, remainingTime(of: timer)].flatMap { [UInt8](time: $0, unit: unit) }
-        thread.write(previous, at: old)
+        if old != 0 {
+            thread.write([timer.interval, remainingTime(of: timer)].flatMap { [UInt8](time: $0, unit: unit) }, at: old)
+        }
         guard new != 0 else { return .result(0) }
         guard let interval = setting.time(unit: unit), let time = setting.time(at: 16, unit: unit) else {
             return .result(Errno.invalid)
@@ -158,7 +159,7 @@ extension Tracer {
 
     func fireTimers() {
         for timer in timers {
-            guard let time = timer.deadline.map(clock.time), time <= now else { continue }
+            guard let time = timer.deadline.map({ clock.time(of: $0) }), time <= now else { continue }
             let count = timer.interval > 0 ? 1 + (now - time) / timer.interval : 1
             timer.deadline = timer.interval > 0 ? .time(time + count * timer.interval) : nil
             timer.file?.expirations += count

@@ -52,7 +52,12 @@ extension Tracer {
             guard let socket = files[status] as? Socket else { return writeUnixSocket(descriptor, transfer, thread) }
             guard socket.isStream else { return sendDatagram(socket, transfer, thread) }
             if transfer.flags.has(MessageFlag.urgent) { reportLeak("sends urgent data", by: thread) }
-            return writeStream(descriptor, transfer, thread) { bytes in
+            // Linux cuts a send short only if it must not block.
+            let mayBeShort =
+                conditions.transferFaults.contains(.short)
+                && (transfer.flags.has(MessageFlag.dontWait) || !descriptor.isBlocking)
+            let part = mayBeShort ? transfer.prefix(network.faults.socketCount(of: transfer.count)) : transfer
+            return writeStream(descriptor, part, thread) { bytes in
                 if socket.isConnecting { return Errno.again }
                 let result = socket.remote == nil ? Errno.brokenPipe : descriptor.send(bytes)
                 return result >= 0 || result == Errno.again ? result : socket.takeError() ?? Errno.brokenPipe
@@ -109,7 +114,7 @@ extension Tracer {
     ) -> Outcome {
         let flags = descriptor.flags
         guard flags.has(OpenFlag.writeOnly | OpenFlag.readWrite) else { return .pass }
-        var bytes = transfer.gather(from: thread)
+        var bytes = transfer.gather(from: thread, limit: network.faults.fileCount(of: transfer.count))
         guard !bytes.isEmpty else { return .result(Errno.fault) }
         let offset = flags.has(OpenFlag.append) ? status.size : transfer.offset ?? descriptor.offset
         guard offset >= 0 else { return .pass }

@@ -59,6 +59,13 @@ struct Transfer {
     /// The number of bytes, up to the most that Linux transfers at once.
     var count: Int { content?.count ?? segments.reduce(0) { min($0 + min(max($1.count, 0), 1 << 31), 0x7fff_f000) } }
 
+    /// The same transfer with at most this many bytes.
+    func prefix(_ limit: Int) -> Transfer {
+        var part = self
+        (part.segments, part.content) = (parts(from: 0, limit: limit), content.map { Array($0.prefix(limit)) })
+        return part
+    }
+
     /// The part of each segment that lies in a range of the transfer.
     private func parts(from start: Int, limit: Int) -> [(address: Int, count: Int)] {
         var (skipped, left) = (start, limit)

@@ -16,7 +16,7 @@ final class Channel {
         var bytes = writer.take()
         bytes.setField(at: 0, size: 4, to: bytes.count)
         while !bytes.isEmpty {
-            let count = system(.sendto, socket, bytes, bytes.count, MessageFlag.noSignal)
+            let count = system(.sendto, socket, bytes, min(bytes.count, buffer.count), MessageFlag.noSignal)
             guard count >= 0 || count == Errno.interrupted else { return }
             bytes.removeFirst(max(count, 0))
         }

@@ -54,7 +54,8 @@ package final class HostConnection {
     }
 
     private static func socketPair() -> (Descriptor, Descriptor)? {
-        Descriptor.pair { system(.socketpair, SocketKind.unix, SocketKind.stream | OpenFlag.closeOnExec, 0, $0) }
+        // A read from a stream would wake the sender, which doubles the task switches of a step.
+        Descriptor.pair { system(.socketpair, SocketKind.unix, SocketKind.packets | OpenFlag.closeOnExec, 0, $0) }
     }
 
     private static func startServer() -> Descriptor? {

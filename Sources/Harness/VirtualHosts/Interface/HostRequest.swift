@@ -21,6 +21,7 @@ package struct HostConditions: Equatable, Sendable {
     /// How many times as long as usual each call takes.
     package var slowdown: Int = 1
     package var reportsCalls: Bool = false
+    package var transferFaults: [TransferFault] = []
     /// The faults that hit the next operation of their kind.
     package var nextFaults: [StorageFault] = []
     /// The share of operations that each fault hits, in millionths and by its raw value; empty for none.
@@ -35,6 +36,17 @@ package enum StorageFault: UInt8, Sendable, CaseIterable {
     case failedSync, lyingSync
     /// The host stops during a write, and waits for ``HostAction/powerFailure(tears:)``.
     case tornWrite
+}
+
+/// A fault of the reads and writes of a host's programs.
+package enum TransferFault: UInt8, Sendable, CaseIterable {
+    /// Calls transfer fewer bytes than they could.
+    case short
+    /// Connections to other nodes are reset at random.
+    case reset
+
+    /// What follows `fault` in a scenario.
+    package var name: StaticString { self == .short ? "short transfers" : "connections break" }
 }
 
 /// Something that happens to a host.
@@ -67,6 +79,7 @@ extension HostRequest: WireCodable {
     package func encode(into writer: inout WireWriter) {
         for number in [time, conditions.epoch, conditions.slowdown] { writer.integer(number) }
         writer.flag(conditions.reportsCalls)
+        writer.items(conditions.transferFaults) { $0.byte($1.rawValue) }
         writer.items(conditions.nextFaults) { $0.byte($1.rawValue) }
         writer.items(conditions.faultShares) { $0.integer($1) }
         writer.items(actions) { $1.encode(into: &$0) }
@@ -77,6 +90,7 @@ extension HostRequest: WireCodable {
         conditions.epoch = try reader.integer()
         conditions.slowdown = try reader.integer()
         conditions.reportsCalls = try reader.flag()
+        for _ in 0..<(try reader.integer()) { conditions.transferFaults.append(try reader.choice()) }
         for _ in 0..<(try reader.integer()) { conditions.nextFaults.append(try reader.choice()) }
         conditions.faultShares = try reader.integers()
         for _ in 0..<(try reader.integer()) { actions.append(try HostAction(from: &reader)) }

@@ -31,6 +31,8 @@ package enum HostEvent: Sendable {
     /// A thread waits for ``HostAction/completeSync(_:)``.
     case sync(Int)
     case fault(StorageFault)
+    /// The fault has had its first effect on this host.
+    case transferFault(TransferFault)
     case needsInput
     /// A process died of a signal such as `SIGSEGV`.
     case crashed(String)
@@ -74,6 +76,9 @@ extension HostEvent: WireCodable {
         case .fault(let fault):
             writer.byte(4)
             writer.byte(fault.rawValue)
+        case .transferFault(let fault):
+            writer.byte(11)
+            writer.byte(fault.rawValue)
         case .needsInput: writer.byte(5)
         case .crashed(let text): writer.tag(6, text: text)
         case .leak(let text): writer.tag(7, text: text)
@@ -97,6 +102,7 @@ extension HostEvent: WireCodable {
         case 7: self = .leak(try reader.text())
         case 8: self = .call(try reader.text())
         case 10: self = try .lastProcessExited(reader.text(), status: reader.integer())
+        case 11: self = .transferFault(try reader.choice())
         case _: self = .failed(try reader.text())
         }
     }

@@ -20,7 +20,7 @@ package enum HostAddress {
     package static func client(_ number: Int) -> Int { clients + number }
 
     package static func name(of address: Int) -> String {
-        address >> 16 == nodes >> 16
+        isNode(address)
             ? "n\(address - nodes)" : address >> 16 == clients >> 16 ? "c\(address - clients)" : text(of: address)
     }
 
@@ -28,6 +28,7 @@ package enum HostAddress {
         [24, 16, 8, 0].map { "\(address >> $0 & 255)" }.joined(separator: ".")
     }
 
+    static func isNode(_ address: Int) -> Bool { address >> 16 == nodes >> 16 }
     static func isSimulated(_ address: Int) -> Bool { address >> 24 == 10 }
 }
 

@@ -18,6 +18,14 @@ extension Array: Argument where Element: FixedWidthInteger {
     func withWord(_ body: (Int) -> Int) -> Int { unsafe withUnsafeBytes { body(Int(bitPattern: $0.baseAddress)) } }
 }
 
+/// An `iovec`, which needs no allocation.
+struct MemoryRange: Argument {
+    let address: Int
+    let count: Int
+
+    func withWord(_ body: (Int) -> Int) -> Int { unsafe withUnsafePointer(to: self) { body(Int(bitPattern: $0)) } }
+}
+
 /// Makes a system call, and returns its result or an ``Errno``.
 @discardableResult
 func system(
@@ -89,6 +97,13 @@ final class Buffer: Argument {
 
     private func check(_ offset: Int, _ length: Int) {
         if offset < 0 || offset + length > count { fatalError("an access outside a buffer") }
+    }
+}
+
+extension Array where Element: BitwiseCopyable {
+    /// Lets a call change the elements.
+    mutating func updating(_ call: (_ address: Int) -> Int) -> Int {
+        unsafe withUnsafeMutableBytes { call(Int(bitPattern: $0.baseAddress)) }
     }
 }
 

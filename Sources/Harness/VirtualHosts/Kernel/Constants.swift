@@ -75,10 +75,10 @@ enum SocketOption {
 
 /// The requests and the events of `ptrace`.
 enum Trace {
-    static let traceMe: Int = 0, peekText: Int = 1, peekUser: Int = 3, pokeText: Int = 4, resume: Int = 7
-    static let getRegisters: Int = 12, setRegisters: Int = 13, detach: Int = 17, resumeUntilCall: Int = 24
+    static let traceMe: Int = 0, peekText: Int = 1, peekUser: Int = 3, pokeText: Int = 4, pokeUser: Int = 6
+    static let resume: Int = 7, getRegisters: Int = 12, detach: Int = 17, resumeUntilCall: Int = 24
     static let setOptions: Int = 0x4200, getEventMessage: Int = 0x4201, peekSignals: Int = 0x4209
-    static let getSignalMask: Int = 0x420a, setSignalMask: Int = 0x420b
+    static let getSignalMask: Int = 0x420a, setSignalMask: Int = 0x420b, getCallInformation: Int = 0x420e
     /// Marks the stops at calls, follows forks, threads and `exec`, obeys the filter, and kills with the tracer.
     static let options: Int = 0x10_009f
     static let forkEvent: Int = 1, vforkEvent: Int = 2, cloneEvent: Int = 3, execEvent: Int = 4, filterEvent: Int = 7

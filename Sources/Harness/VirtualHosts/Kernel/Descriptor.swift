@@ -14,9 +14,9 @@ struct FileStatus {
     /// The major and minor number of a device.
     let deviceNumber: Int
 
-    private init?(_ call: (Buffer) -> Int) {
-        let words = Buffer(count: 144)
-        guard call(words) == 0 else { return nil }
+    private init?(_ call: (_ address: Int) -> Int) {
+        var words = [Int](repeating: 0, count: 18)
+        guard words.updating(call) == 0 else { return nil }
         id = FileID(device: words[0], inode: words[1])
         linkCount = words[2]
         kind = FileKind(rawValue: words[3] >> 12 & 15) ?? .other
@@ -70,6 +70,24 @@ struct Path: Argument, Equatable, ExpressibleByStringInterpolation {
     private static let slash: UInt8 = UInt8(ascii: "/")
 }
 
+/// A `pollfd`.
+struct PollEntry: BitwiseCopyable {
+    private let word: Int
+
+    init(_ descriptor: Int, _ events: Int) { word = descriptor & 0xffff_ffff | (events & 0xffff) << 32 }
+
+    /// Those of the events that the last poll found ready, and any error or hang-up.
+    var ready: Int { word >> 48 & 0xffff }
+}
+
+extension [PollEntry] {
+    /// Updates the entries without waiting.
+    mutating func poll() {
+        let count = count
+        while updating({ system(.poll, $0, count, 0) }) == Errno.interrupted {}
+    }
+}
+
 /// A file descriptor of this process, which is closed with its last reference.
 final class Descriptor: Argument {
     let number: Int
@@ -107,15 +125,10 @@ final class Descriptor: Argument {
     var path: Path { "/proc/self/fd/\(number)" }
 
     /// Returns those of the events that are ready, and any error or hang-up.
-    func poll(_ events: Int) -> Int { Self.poll([(number, events)])[0] }
-
-    static func poll(_ interests: [(number: Int, events: Int)]) -> [Int] {
-        let entries = Buffer(count: interests.count * 8)
-        for (index, interest) in interests.enumerated() {
-            entries[index] = interest.number & 0xffff_ffff | (interest.events & 0xffff) << 32
-        }
-        while system(.poll, entries, interests.count, 0) == Errno.interrupted {}
-        return interests.indices.map { entries[$0] >> 48 & 0xffff }
+    func poll(_ events: Int) -> Int {
+        var entries = [PollEntry(number, events)]
+        entries.poll()
+        return entries[0].ready
     }
 
     /// Runs a call with the file in non-blocking mode, which no program can notice while all are stopped.
@@ -136,8 +149,8 @@ final class Descriptor: Argument {
 
     /// Writes to a socket without blocking.
     @discardableResult
-    func send(_ bytes: [UInt8]) -> Int {
-        system(.sendto, number, bytes, bytes.count, MessageFlag.dontWait | MessageFlag.noSignal)
+    func send(_ bytes: [UInt8], count: Int = .max) -> Int {
+        system(.sendto, number, bytes, min(count, bytes.count), MessageFlag.dontWait | MessageFlag.noSignal)
     }
 
     /// Reads from a socket without blocking.

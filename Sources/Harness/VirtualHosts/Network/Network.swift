@@ -5,6 +5,7 @@ final class Network {
     /// Linux's range of ephemeral ports.
     private static let ephemeralPorts: ClosedRange<Int> = 32_768...60_999
 
+    var faults: TransferFaultInjector
     private let address: Int
     /// The open sockets that have a port of their own.
     private var bound: [Socket] = []
@@ -15,9 +16,10 @@ final class Network {
     private var nextPort: Int
     private var connectionCount: Int = 0
 
-    init(address: Int, random: RandomStream) {
-        var random = random
+    init(address: Int, seed: UInt64) {
+        var random = RandomStream(seed: seed, purpose: 3)
         self.address = address
+        faults = TransferFaultInjector(seed: seed)
         nextPort = random.number(below: Self.ephemeralPorts.count)
     }
 
@@ -173,6 +175,7 @@ final class Network {
         let header = packet.reply(.ack)
         if let link = links.first(where: { $0.tcp.header.connection == header.connection && $0.tcp.header == header }) {
             let wasAccepting = link.tcp.state == .accepting
+            if faults.breaksConnection(of: packet) { link.tcp.abort(at: now) }
             link.tcp.receive(packet, at: now)
             if wasAccepting, link.tcp.state == .established { enqueue(link, at: listeners(), now) }
             update(link, at: now)
@@ -210,10 +213,10 @@ final class Network {
 
     // MARK: Connections
 
-    var nextDeadline: Int { links.reduce(.max) { min($0, $1.tcp.deadline) } }
+    var nextDeadline: Int { links.reduce(.max) { min($0, $1.deadline) } }
 
     func fireTimers(at now: Int) {
-        for link in links where link.tcp.deadline <= now {
+        for link in links where link.deadline <= now {
             link.tcp.expire(at: now)
             update(link, at: now)
         }
@@ -222,11 +225,14 @@ final class Network {
 
     /// Moves bytes between a connection and its socket, and sends its packets.
     private func update(_ link: Link, at now: Int) {
+        if link.nextPieceTime <= now || link.tcp.state == .closed { link.nextPieceTime = .max }
         if let socket = link.socket, let end = socket.end { exchangeBytes(link, socket, end, at: now) }
         link.tcp.transmit(at: now)
         for packet in link.tcp.packets { send(packet) }
         link.tcp.packets = []
         guard link.tcp.state == .closed else { return }
+        // A closed connection has no timer, so the pieces that it holds back are due.
+        guard link.nextPieceTime == .max else { return update(link, at: now) }
         links.removeAll { $0 === link }
         guard let socket = link.socket, link.tcp.inbound.isEmpty else { return }
         (socket.error, socket.wasReset, link.socket) = (link.tcp.error, link.tcp.error != nil, nil)
@@ -255,7 +261,12 @@ final class Network {
             if count < 0 { break }
         }
         while !link.tcp.inbound.isEmpty {
-            let count = end.send(link.tcp.inbound)
+            guard link.nextPieceTime == .max else { return }
+            // The pieces are real, so that a program which waits for an edge of `epoll` gets one for each.
+            let available = link.tcp.inbound.count
+            let length = link.tcp.state == .closed ? available : faults.socketCount(of: available)
+            if length < available { link.nextPieceTime = now + TransferFaultInjector.pieceDelay }
+            let count = end.send(link.tcp.inbound, count: length)
             guard count != Errno.again else { return }
             guard count > 0 || socket.isReadShut else { return link.tcp.abort(at: now) }
             link.tcp.inbound.removeFirst(count > 0 ? count : link.tcp.inbound.count)

@@ -72,6 +72,10 @@ final class Link {
     var tcp: TCPConnection
     weak var socket: Socket?
     var hasDeliveredEnd: Bool = false
+    /// When the socket gets more of the bytes that have arrived, if a short read holds them back.
+    var nextPieceTime: Int = .max
 
     init(_ tcp: TCPConnection) { self.tcp = tcp }
+
+    var deadline: Int { min(tcp.deadline, nextPieceTime) }
 }

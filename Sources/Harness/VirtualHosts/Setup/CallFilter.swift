@@ -27,6 +27,9 @@ enum CallFilter {
         .futex_waitv, .perf_event_open, .userfaultfd,
     ]
 
+    /// The commonest calls that stop, which need not be compared with all others first.
+    private static let frequent: [SystemCall] = [.futex, .read, .write, .epoll_wait, .epoll_pwait, .sendto, .recvfrom]
+
     private static let allow: Int = 0x7fff_0000
     private static let stop: Int = 0x7ff0_0000
     private static let refuse: Int = 0x5_0000 - Errno.notImplemented
@@ -36,6 +39,7 @@ enum CallFilter {
         let (x86, sharedMapping, anonymousMapping) = (0xc000_003e, 1, 0x20)
         let (waitForLock, waitForFileLock) = (7, 38)
         var code = [load(4), skip(ifEqual: x86, 1, else: 0), finish(stop), load(0)]
+        for call in frequent { code += rule(call, [finish(stop)]) }
         code += rule(
             .mmap,
             [load(argument: 3), skip(ifAny: anonymousMapping, 2, else: 0), skip(ifAny: sharedMapping, 0, else: 1)]

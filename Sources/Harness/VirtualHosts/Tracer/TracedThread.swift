@@ -79,7 +79,16 @@ final class TracedThread {
         case r9, r8, rax, rcx, rdx, rsi, rdi, callNumber, rip, cs
         case rsp = 19
 
-        static let arguments: [Register] = [.rdi, .rsi, .rdx, .r10, .r8, .r9]
+        static func argument(_ index: Int) -> Register {
+            switch index {
+            case 0: .rdi
+            case 1: .rsi
+            case 2: .rdx
+            case 3: .r10
+            case 4: .r8
+            case _: .r9
+            }
+        }
     }
 
     var id: Int
@@ -97,8 +106,10 @@ final class TracedThread {
     /// How many calls in a row have only looked at the clock, polled in vain or yielded.
     var idleCalls: Int = 0
 
-    private let registers: Buffer = Buffer(count: 216)
-    private var hasChangedRegisters: Bool = false
+    /// A `user_regs_struct`, and after it a `ptrace_syscall_info`.
+    private let registers: Buffer = Buffer(count: 216 + 80)
+    /// A bit for each register that the thread does not have yet.
+    private var changedRegisters: Int = 0
 
     init(id: Int, process: TracedProcess) { (self.id, self.process) = (id, process) }
 
@@ -107,28 +118,44 @@ final class TracedThread {
     subscript(register: Register) -> Int {
         get { registers[register.rawValue] }
         set {
+            if registers[register.rawValue] != newValue { changedRegisters |= 1 << register.rawValue }
             registers[register.rawValue] = newValue
-            hasChangedRegisters = true
         }
     }
 
     /// An argument of the present call.
     subscript(index: Int) -> Int {
-        get { self[Register.arguments[index]] }
-        set { self[Register.arguments[index]] = newValue }
+        get { self[Register.argument(index)] }
+        set { self[Register.argument(index)] = newValue }
     }
 
-    var arguments: [Int] { Register.arguments.map { self[$0] } }
+    var arguments: [Int] { (0..<6).map { self[$0] } }
 
     func loadRegisters() {
         system(.ptrace, Trace.getRegisters, id, 0, registers)
-        hasChangedRegisters = false
+        changedRegisters = 0
+    }
+
+    /// Loads only the registers of a call at which the filter has stopped, which takes half as long.
+    func loadCall() {
+        let (start, size) = (27, 80)
+        system(.ptrace, Trace.getCallInformation, id, size, registers.address + 8 * start)
+        self[.rip] = registers[start + 1]
+        self[.callNumber] = registers[start + 3]
+        self[.rax] = Errno.notImplemented
+        for index in 0..<6 { self[index] = registers[start + 4 + index] }
+        changedRegisters = 0
     }
 
     func resume(_ request: Int) {
-        if hasChangedRegisters { system(.ptrace, Trace.setRegisters, id, 0, registers) }
+        // Most calls change two registers, and setting all at once takes longer than that.
+        while changedRegisters != 0 {
+            let index = changedRegisters.trailingZeroBitCount
+            system(.ptrace, Trace.pokeUser, id, 8 * index, registers[index])
+            changedRegisters &= changedRegisters - 1
+        }
         system(.ptrace, request, id, 0, signal)
-        (hasChangedRegisters, signal) = (false, 0)
+        signal = 0
     }
 
     /// Returns the word that a request of `ptrace` reads; `nil` if the thread has been killed.
@@ -149,7 +176,11 @@ final class TracedThread {
     /// Reads memory, as far as it is mapped.
     func read(_ address: Int, _ count: Int) -> [UInt8] {
         guard count > 0, address != 0 else { return [] }
-        return [UInt8](capacity: count) { system(.process_vm_readv, id, [$0, count], 1, [address, count], 1) }
+        return [UInt8](capacity: count) { copy(.process_vm_readv, count, local: $0, remote: address) }
+    }
+
+    private func copy(_ call: SystemCall, _ count: Int, local: Int, remote: Int) -> Int {
+        system(call, id, MemoryRange(address: local, count: count), 1, MemoryRange(address: remote, count: count), 1)
     }
 
     func readWord(_ address: Int, size: Int = 8) -> Int { read(address, size).field(at: 0, size: size) }
@@ -163,7 +194,7 @@ final class TracedThread {
     @discardableResult
     func write(_ bytes: [UInt8], at address: Int) -> Int {
         guard address != 0, !bytes.isEmpty else { return 0 }
-        let count = bytes.withWord { system(.process_vm_writev, id, [$0, bytes.count], 1, [address, bytes.count], 1) }
+        let count = bytes.withWord { copy(.process_vm_writev, bytes.count, local: $0, remote: address) }
         return count == bytes.count ? 0 : Errno.fault
     }
 

@@ -68,17 +68,18 @@ extension Tracer {
 
     private func wakePollingThreads() {
         streams.pumpInput()
-        var ready: [Int]
-        var interests = [(number: files.changes.number, events: PollEvent.readable)]
+        interests.removeAll(keepingCapacity: true)
+        interests.append(PollEntry(files.changes.number, PollEvent.readable))
         for thread in threads {
             guard case .descriptors(let list)? = thread.wait else { continue }
-            for entry in list { interests.append((entry.file.number, entry.events)) }
+            for entry in list { interests.append(PollEntry(entry.file.number, entry.events)) }
         }
-        repeat { ready = Descriptor.poll(interests) } while ready[0] != 0 && serviceFiles()
+        repeat { interests.poll() } while interests[0].ready != 0 && serviceFiles()
+        guard interests.contains(where: { $0.ready != 0 }) else { return }
         var position = 1
         for thread in threads {
             guard case .descriptors(let list)? = thread.wait else { continue }
-            if ready[position..<position + list.count].contains(where: { $0 != 0 }) { thread.wait = nil }
+            if interests[position..<position + list.count].contains(where: { $0.ready != 0 }) { thread.wait = nil }
             position += list.count
         }
     }
@@ -109,7 +110,7 @@ extension Tracer {
         if !thread.repeatsCall { progress += 1 }
         thread.resume(Trace.resume)
         guard let status = waitForStop(of: thread) else { return }
-        thread.loadRegisters()
+        if status >> 16 == Trace.filterEvent { thread.loadCall() } else { thread.loadRegisters() }
         switch status >> 16 {
         case Trace.filterEvent: beginCall(of: thread)
         case Trace.execEvent: didExecute(thread)

@@ -38,6 +38,10 @@ final class Tracer {
     /// Whether anything has happened that can make a descriptor ready.
     var mayHaveChangedFiles: Bool = false
     var hasNamedPipes: Bool = false
+    /// The descriptors that threads wait for; it is kept only for its memory.
+    var interests: [PollEntry] = []
+    /// The memory for the results of `epoll_wait`, which returns up to 1,024 events of 12 bytes here.
+    let readyEvents: Buffer = Buffer(count: 12 * 1_024)
     /// The limit on open files that programs get.
     let fileLimit: Buffer = Buffer(count: 16)
     private var leaks: Set<String> = []
@@ -49,7 +53,7 @@ final class Tracer {
         files = try VirtualFiles()
         scheduling = RandomStream(seed: settings.seed, purpose: 1)
         entropy = RandomStream(seed: settings.seed, purpose: 2)
-        network = Network(address: settings.address, random: RandomStream(seed: settings.seed, purpose: 3))
+        network = Network(address: settings.address, seed: settings.seed)
         disk = settings.hasDisk ? Disk(settings) : nil
         streams = StandardStreams(settings)
         longestSlice = [2, 8, 32, 256][scheduling.number(below: 4)]
@@ -69,6 +73,8 @@ final class Tracer {
     func step(_ request: HostRequest) -> HostResponse {
         conditions = request.conditions
         disk?.conditions = conditions
+        network.faults.active = conditions.transferFaults
+        let knownFaults = network.faults.effective.count
         clock.now = max(now, request.time)
         clock.epoch = conditions.epoch
         isHalted = hasFailed
@@ -77,6 +83,7 @@ final class Tracer {
         defer { events = [] }
         // A fault comes first, because it may explain an exit.
         events.insert(contentsOf: (disk?.takeFaults() ?? []).map { .fault($0) }, at: 0)
+        for fault in network.faults.effective.dropFirst(knownFaults) { events.append(.transferFault(fault)) }
         events += network.takePackets().map { .packet($0) }
         return HostResponse(events: events, wakeTime: hasFailed ? nil : wakeTime, digest: digest.value)
     }

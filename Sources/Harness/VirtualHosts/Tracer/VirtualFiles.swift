@@ -39,6 +39,7 @@ final class VirtualFiles {
     /// The `epoll` descriptor that reports what programs do with their ends.
     let changes: Descriptor
     var signalFiles: [SignalFile] = []
+    private let buffer: Buffer = Buffer(count: 12 * 256)
     private var byInode: [Int: VirtualFile] = [:]
     /// The sockets to which the programs' ends are connected, by type.
     private var listeners: [Int: Descriptor] = [:]
@@ -78,7 +79,6 @@ final class VirtualFiles {
 
     /// Returns the files that programs have written, read or closed, in the order of their creation.
     func takeChanged() -> [VirtualFile] {
-        let buffer = Buffer(count: 12 * 256)
         let entries = buffer.prefix(12 * system(.epoll_wait, changes, buffer, 256, 0))
         return stride(from: 4, to: entries.count, by: 12).compactMap { byInode[entries.field(at: $0)] }
             .sorted { $0.number < $1.number }
