@@ -17,6 +17,8 @@ from oracle import Oracle, Violation
 
 # A careless operator sometimes destroys all that there was to read. More such runs than this test too little.
 UNTESTED_SHARE = 0.2
+# Whether these rules hold can depend on a warning that takes time to begin or to end, or on edits in transit.
+SLOW_RULES = {"unreported-loss", "backup-incomplete", "disagreement", "dwindled", "lasting-warning", "silently-stuck"}
 
 
 @dataclass
@@ -34,10 +36,13 @@ class Run:
 
 
 def execute(plan: plans.Plan, simulator: str, files: pathlib.Path) -> Run:
+    """Most plans end without waiting. If waiting may change the verdict, the same run is repeated with it."""
     start = time.monotonic()
     result = simulation.simulate(plan, simulator, files)
     oracle = Oracle(result.events)
     violations = oracle.judge() + ([Violation("crash", result.complaint)] if result.complaint else [])
+    if violations and not plan["is_patient"] and all(violation.rule in SLOW_RULES for violation in violations):
+        return execute(plan | {"is_patient": True}, simulator, files)
     return Run(plan, result, violations, oracle.counts, time.monotonic() - start)
 
 
@@ -87,6 +92,7 @@ def report(run: Run, options: argparse.Namespace) -> None:
     words = ["--plan", str(options.out / f"{seed}.json")] if options.shrink or options.plan else ["--seeds", str(seed)]
     words += ["--simulator", options.simulator, "--node", options.node]
     words += ["--old", options.old] if options.old else []
+    words += ["--mutant", options.mutant] if options.mutant else []
     print(f"  output: {options.out}/{seed}.log\n  repeat: Tests/Integration/Nodes/run {shlex.join(words)}")
 
 
@@ -103,6 +109,8 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--simulator", required=True, metavar="EXECUTABLE", help="default: mesh in MESH_BUILD")
     parser.add_argument("--node", metavar="EXECUTABLE", help="what the nodes run; default: the simulator")
     parser.add_argument("--old", metavar="EXECUTABLE", help="begin each run with this release, and upgrade it")
+    parser.add_argument("--mutant", metavar="NAME", help="enable this mutant in the nodes, which must be built with it")
+    parser.add_argument("--until-failure", action="store_true", help="stop at the first run that fails")
     parser.add_argument("--shrink", action="store_true", help="shrink the plan of each failure")
     parser.add_argument("--plan", type=pathlib.Path, metavar="FILE", help="run this saved plan instead of seeds")
     parser.add_argument("--out", type=pathlib.Path, default=".build/nodes", help="the folder for failures")
@@ -115,6 +123,7 @@ def main() -> int:
     options = parse()
     work = [plans.generate(seed, bool(options.old)) for seed in options.seeds]
     work = [json.loads(options.plan.read_text())] if options.plan else work
+    work = [plan | {"mutant": options.mutant} for plan in work]
     verdicts: Counter[str] = Counter()
     totals: Counter[str] = Counter()
     with tempfile.TemporaryDirectory() as folder:
@@ -138,6 +147,8 @@ def main() -> int:
                 verdicts[run.verdict.split()[0].lower()] += 1
                 totals.update(run.counts)
                 totals.update(event["event"] for event in run.result.events)
+                if run.violations and options.until_failure:
+                    break
         finally:
             pool.shutdown(cancel_futures=True)
     print(f"{verdicts['held']} held, {verdicts['failed']} failed, {verdicts['untested']} tested nothing")

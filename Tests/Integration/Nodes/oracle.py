@@ -3,6 +3,7 @@
 With a careful operator, no acknowledged write is lost. With a careless one, every loss is reported.
 """
 
+import math
 from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any
@@ -14,7 +15,7 @@ Event = dict[str, Any]
 # A value with a time to live may be read for this many seconds longer, because a read takes time too.
 EXPIRY_MARGIN = 1
 # How many nodes know that an item exists, by the guides of the DHT and the vault. Of other kinds, all do.
-WITNESSES = {"dht": 8, "vault": 5}
+WITNESSES = {"dht": 8, "vault": 5, "document": 5}
 # The problems that may remain in a healthy cluster: they tell of a repaired disk, or of a departed checkpoint author.
 HARMLESS = {"channel-repaired", "service-log-damaged", "channel-not-erased"}
 
@@ -26,22 +27,36 @@ class Violation:
 
 
 class Oracle:
-    """Positions in the journal serve as times, because the operator does one thing at a time."""
+    """Positions in the journal serve as times. A request lasts from the position `since` to its own, `at`."""
 
     def __init__(self, events: list[Event]) -> None:
-        self.events = [event | {"at": position} for position, event in enumerate(events)]
+        self.events = [{"since": position} | event | {"at": position} for position, event in enumerate(events)]
         self.end = len(events)
+        careless = [event for event in self.all("discard", "haste") if not event.get("careful")]
+        self.careless_from = careless[0]["at"] if careless else self.end
+        beyond_tolerance = careless[1:] if careless and self.is_tolerated(careless[0]) else careless
+        self.store_at_risk_from = beyond_tolerance[0]["at"] if beyond_tolerance else self.end
+        self.restored_from = min((event["at"] for event in self.all("restore")), default=self.end)
         self.writes: dict[tuple[str, str], list[Event]] = defaultdict(list)
         for write in self.all("write"):
+            # From this position on it has certainly taken effect. Without an answer it may at any time, or never.
+            write["done"] = write["at"] if write["status"] == 200 else math.inf
             self.writes[write["kind"], write["key"]].append(write)
-        careless = [event["at"] for event in self.all("discard", "haste") if not event.get("careful")]
-        self.careless_from = min(careless, default=self.end)
-        self.restored_from = min((event["at"] for event in self.all("restore")), default=self.end)
+        # The store is linearizable, so a read confirms a write too.
+        for read in self.all("read", before=self.restored_from):
+            for write in self.writes["store", read["key"]] if read["kind"] == "store" and read["value"] else []:
+                if write["value"] == read["value"]:
+                    write["done"] = min(write["done"], read["at"])
         # How many reads returned an acknowledged value, and how many losses were reported or beyond notice.
         self.counts = {"verified": 0, "reported": 0, "unnoticeable": 0}
 
     def all(self, *names: str, after: int = -1, before: int | None = None) -> list[Event]:
         return [event for event in self.events[after + 1 : before] if event["event"] in names]
+
+    def is_tolerated(self, event: Event) -> bool:
+        """The store survives one emptied log, or one faulty Byzantine voter, however careless the operator is."""
+        earlier = self.all("discard", "settled", before=event["at"])
+        return event.get("way") in ("empty", "fault") and (not earlier or earlier[-1]["event"] == "settled")
 
     def judge(self) -> list[Violation]:
         found = [Violation("hang", event["text"]) for event in self.all("hang")]
@@ -66,32 +81,34 @@ class Oracle:
 
     def check_read(self, read: Event) -> list[Violation]:
         audit, is_restored = self.audit_of(read), read["at"] > self.restored_from
-        moment = self.backup()["at"] if is_restored else read["at"]
-        writes = [write for write in self.writes[read["kind"], read["key"]] if write["at"] < moment]
-        last = next((write for write in reversed(writes) if write["status"] == 200), None)
-        # A write without an acknowledgement may take effect at any later time, or never.
-        possible = [write for write in writes if write is last or write["status"] != 200]
+        period = self.backup() if is_restored else read
+        moment = period["at"]
+        writes = [write for write in self.writes[read["kind"], read["key"]] if write["since"] <= moment]
+        last = max((each for each in writes if each["done"] < period["since"]), key=lambda w: w["since"], default=None)
+        # A write is replaced by one that began after it was done.
+        possible = [write for write in writes if last is None or write["done"] >= last["since"]]
         if read["value"] is None:
             if last is None or any(write["value"] is None or "expires" in write for write in possible):
                 return []
         for write in possible:
             # A restored value may live for its whole time again, and so may one whose write was delayed.
-            is_alive = is_restored or write is not last or read["time"] < write.get("expires", 1e9) + EXPIRY_MARGIN
-            if write["value"] == read["value"] and is_alive:
-                self.counts["verified"] += write is last
+            expiry = math.inf if is_restored or write["status"] != 200 else write.get("expires", math.inf)
+            if write["value"] == read["value"] and read.get("began", read["time"]) < expiry + EXPIRY_MARGIN:
+                self.counts["verified"] += write["status"] == 200
                 return []
         found = read.get("error") or read["value"] or "nothing"
         text = f"{read['kind']} {read['key']}: {read['node'] or 'the cluster'} has {found}"
         if last is None or read["value"] not in [None, *(write["value"] for write in writes)]:
             return [Violation("invented", f"{text}, which nobody has written")]
         text += f" instead of {last['value'] or 'nothing'}, which {last['node']} acknowledged at {last['time']} s"
-        if moment > self.careless_from:
+        is_answer_of_store = read["kind"] == "store" and "error" not in read
+        if moment > (self.store_at_risk_from if is_answer_of_store else self.careless_from):
             # While disks are being harmed a read may be stale; only what stays missing is a loss.
             if audit is None or self.is_excused(last, moment, audit):
                 return []
             return [Violation("backup-incomplete" if is_restored else "unreported-loss", text)]
         is_deleted = last["value"] is None or "expires" in last
-        rule = "resurrected" if is_deleted else "lost" if audit else "stale-read"
+        rule = "resurrected" if is_deleted else "lost" if audit else "unavailable" if "error" in read else "stale-read"
         return [Violation("backup-incomplete" if is_restored else rule, text)]
 
     def is_excused(self, write: Event, moment: int, audit: Event) -> bool:
@@ -119,7 +136,7 @@ class Oracle:
     def is_unnoticeable(self, write: Event, moment: int) -> bool:
         """There are two losses of which no node can know."""
         discarded: set[str] = set()
-        has_spread = write["kind"] not in ("gossip", "channel", "closed")
+        has_spread = write["kind"] not in reports.CHANNELS | {"gossip"}
         for event in self.all("settled", "discard", after=write["at"], before=moment):
             if event["event"] == "settled":
                 discarded, has_spread = set(), True
@@ -136,14 +153,14 @@ class Oracle:
     def check_channel(self, channel: Event) -> list[Violation]:
         """Treats a channel's copies as a read of each of its entries."""
         kind, scope = channel["kind"], channel["scope"]
-        if kind == "closed" and channel["at"] > self.restored_from and scope not in self.backup()["closed"]:
+        if kind != "channel" and channel["at"] > self.restored_from and scope not in self.backup()["closed"]:
             return []
         written = {write["value"] for write in self.all("write", before=channel["at"]) if write.get("scope") == scope}
         found = []
         for node, entries in (channel["copies"] or {"": []}).items():
             if len(set(entries)) < len(entries):
                 found.append(Violation("invented", f"{kind} {scope}: {node} has an entry twice"))
-            for value in sorted(written | set(entries)):
+            for value in sorted(written - {None} | set(entries)):
                 read = {"key": f"{scope}/{value}", "node": node, "value": value if value in entries else None}
                 found += self.check_read(channel | read)
         return found
@@ -171,13 +188,16 @@ class Oracle:
         found = []
         for revocation in self.all("revoke"):
             scope, start = revocation["scope"], revocation["at"]
-            # In a channel, only the creator is certain to know of the removal when it writes.
+            grants = [each for each in self.all("grant", after=start) if each["node"] == revocation["node"]]
+            end = next((grant["at"] for grant in grants if grant["scope"] == scope), None)
+            # In a closed channel, only the creator is certain to know of the removal when it writes.
             secrets = {
                 write["value"]
                 for write in self.all("write", after=start)
-                if write.get("scope") == scope and (write["kind"] == "vault" or write["node"] == revocation["by"])
+                if write.get("scope") == scope and write["since"] > start
+                if write["kind"] != "closed" or write["node"] == revocation["by"]
             }
-            for peek in self.all("peek", after=start):
+            for peek in self.all("peek", after=start, before=end):
                 # The guides say that a revocation can be lost with several disks.
                 harmed = sum(not event["careful"] for event in self.all("discard", after=start, before=peek["at"]))
                 leaked = secrets.intersection(peek["values"])
@@ -206,7 +226,7 @@ class Oracle:
             for name, node in audit["nodes"].items() if not audit["obstacle"] else []:
                 for kind, _, text in node["problems"]:
                     if kind not in HARMLESS and kind not in reports.LOSSES and not self.is_short(kind, text, audit):
-                        found.append(Violation("false-warning", f"{name} still has {kind} at rest: {text}"))
+                        found.append(Violation("lasting-warning", f"{name} still has {kind} at rest: {text}"))
         return found
 
     def is_short(self, kind: str, text: str, audit: Event) -> bool:

@@ -7,92 +7,128 @@ import random
 from typing import Any
 
 Plan = dict[str, Any]
+Step = dict[str, Any]
 
-KINDS = ["store", "gossip", "channel", "closed", "dht", "vault"]
-OPTIONS = ["deletes", "expiry", "few-copies", "immutable", "large", "checkpoints"]
+# The share of the plans that have each kind of data, and each behaviour of clients.
+KINDS = {"store": 0.65, "gossip": 0.45, "channel": 0.65, "closed": 0.35, "document": 0.25, "dht": 0.65, "vault": 0.5}
+OPTIONS = {
+    "deletes": 0.7,
+    "expiry": 0.7,
+    "immutable": 0.6,
+    "few-copies": 0.2,
+    "large": 0.3,
+    "checkpoints": 0.7,
+    "commands": 0.3,
+}
 # The weights of the steps. The harmless ones discard no disk and take no node out.
-HARMLESS = {"stop": 3, "start": 2, "restart": 2, "pause": 2, "read": 2, "sleep": 1, "move": 1, "join": 1, "backup": 1}
-HARMFUL = {"empty": 4, "roll-back": 3, "corrupt": 2, "leave": 3, "remove": 3, "revoke": 1}
-FAULTS = ["power", "blackout", "kill", "isolate", "halves", "loss", "freeze", "disk-full", "failed-fsync"]
+HARMLESS = {"stop": 3, "start": 2, "restart": 2, "pause": 3, "sync": 2, "move": 1, "join": 1, "backup": 2}
+HARMFUL = {"empty": 5, "roll-back": 4, "corrupt": 2, "leave": 4, "remove": 3, "revoke": 1}
+FAULTS = ["power", "blackout", "kill", "isolate", "halves", "loss", "resets", "freeze", "disk-full", "failed-fsync"]
 # About the virtual time that a step takes, so that the faults fall among the steps.
-SECONDS_PER_STEP = 2
+SECONDS_PER_STEP = 1.5
 
 
 def generate(seed: int, has_old: bool = False) -> Plan:
     """With an old release, the cluster begins with some or all nodes on it, and is upgraded one node at a time."""
     rng = random.Random(seed)
-    is_bft = rng.random() < 0.25
-    size = rng.choices([3, 4, 5, rng.randint(6, 8), rng.randint(9, 14)], [50, 15, 17, 8, 0 if has_old else 10])[0]
-    size = min(max(size, 4), 7) if is_bft else size
+    theme = rng.choices([mixed, maintenance, incidents, crowd], [26, 36, 33, 0 if has_old else 5])[0]
+    is_bft = theme is not crowd and rng.random() < 0.18
+    size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75, 11, 10, 4 * (theme is mixed)])[0]
+    size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
     plan: Plan = {
         "seed": seed,
         "size": size,
         "bft": is_bft,
-        "max_peers": rng.randint(4, 6) if not is_bft and rng.random() < (0.6 if size > 5 else 0.25) else 0,
-        "careful": rng.random() < 0.6,
-        "kinds": KINDS if has_old else subset(rng, KINDS, 0.55),
-        "options": subset(rng, OPTIONS, 0.45),
+        "max_peers": rng.randint(4, 6) if not is_bft and rng.random() < (0.5 if size > 4 else 0.15) else 0,
+        "careful": rng.random() < {incidents: 0.25, maintenance: 0.55}.get(theme, 0.7),
+        "kinds": list(KINDS) if has_old else subset(rng, KINDS),
+        "options": subset(rng, OPTIONS),
         "old": rng.choice([size, rng.randint(1, size)]) if has_old else 0,
-        "has_slow_timers": rng.random() < 0.8,
-        "network": rng.choice(["latency 200us..1ms", "latency 1ms..10ms", "latency 10ms..40ms  bandwidth 1MiB/s"]),
+        # How many clients of each kind work at once, and a factor for their numbers of keys and requests.
+        "clients": rng.choice([1, 1, 2, 3]),
+        "load": 1,
+        "is_patient": rng.random() < 0.1,
+        "has_slow_timers": rng.random() < 0.85,
+        "segment": rng.choice([8192, 32768, 262144]),
+        # In milliseconds, and in KiB/s or 0 for no limit.
+        "latency": rng.choices([1, 8, 40], [6, 3, 1])[0],
+        "bandwidth": rng.choice([0, 0, 0, 1024]),
+        "short_transfers": [rng.randint(1, size)] if rng.random() < 0.25 else [],
     }
-    plan["steps"] = [make_step(rng, "write", True)] + upgrade(rng, plan) + operations(rng, plan)
-    joins = sum(step["do"] == "join" or step["do"] in HARMFUL for step in plan["steps"])
-    plan["hosts"] = size + min(joins, 2)
-    plan["faults"] = faults(rng, plan)
+    steps = theme(rng, plan)
+    if "roll-back" in (actions := [step["do"] for step in steps]):
+        snapshot = make_step(rng, "snapshot", True, steps[actions.index("roll-back")]["rolling"])
+        steps.insert(rng.randint(0, actions.index("roll-back")) // 2, snapshot)
+    plan["steps"] = [make_step(rng, "write", True), *upgrade(rng, plan), *steps]
+    plan["hosts"] = size + min(2, sum(action in ("join", "leave", "remove", "revoke", "recover") for action in actions))
+    # These take a Byzantine voter out, or may end in a recovery.
+    plan["hosts"] = max(plan["hosts"], size + (is_bft or not plan["careful"]))
+    plan["faults"] = faults(rng, plan) if rng.random() < (0.9 if theme is mixed else 0.35) else []
     return plan
 
 
-def subset(rng: random.Random, names: list[str], share: float) -> list[str]:
-    return [name for name in names if rng.random() < share] or [rng.choice(names)]
+def subset(rng: random.Random, shares: dict[str, float]) -> list[str]:
+    return [name for name, share in shares.items() if rng.random() < share] or [rng.choice(list(shares))]
 
 
-def make_step(rng: random.Random, action: str, is_careful: bool) -> dict[str, Any]:
+def make_step(rng: random.Random, action: str, is_careful: bool, is_rolling: bool = False) -> Step:
     """A step has its own seed for its details, so it keeps them when shrinking drops another step."""
-    return {"do": action, "careful": is_careful or rng.random() < 0.25, "seed": rng.getrandbits(24)}
+    return {"do": action, "careful": is_careful, "rolling": is_rolling, "seed": rng.getrandbits(24)}
 
 
-def upgrade(rng: random.Random, plan: Plan) -> list[dict[str, Any]]:
+def draw(rng: random.Random, plan: Plan, weights: dict[str, int], count: int) -> list[Step]:
+    # Byzantine consensus refuses these commands.
+    refused = ["leave", "revoke", "recover"] if plan["bft"] else ["recover"] if plan["careful"] else []
+    actions = rng.choices(list(weights), [weight * (name not in refused) for name, weight in weights.items()], k=count)
+    return [make_step(rng, action, plan["careful"] or rng.random() < 0.2) for action in actions]
+
+
+def mixed(rng: random.Random, plan: Plan) -> list[Step]:
+    """Some of all steps, in any order."""
+    weights = HARMLESS | HARMFUL | {"recover": 1}
+    weights = {name: weights[name] for name in subset(rng, dict.fromkeys(weights, 0.4))}
+    return draw(rng, plan, weights | {"write": 1 + sum(weights.values()) // 3}, rng.randint(3, 8))
+
+
+def maintenance(rng: random.Random, plan: Plan) -> list[Step]:
+    """The same harm to one node after the other, perhaps while one is away, or with data that takes seconds to copy."""
+    action = draw(rng, plan, HARMFUL | {"empty": 7, "leave": 8}, 1)[0]["do"]
+    if rng.random() < (0.5 if action == "empty" else 0.1) and not plan["old"]:
+        plan |= {"load": 3, "bandwidth": 256, "options": [*plan["options"], "large"], "kinds": plan["kinds"][-2:]}
+    actions = [action] * plan["size"]
+    if not plan["careful"] and rng.random() < 0.8:
+        actions[0] = "stop"
+    rolling = [make_step(rng, action, plan["careful"], is_rolling=True) for action in actions]
+    return draw(rng, plan, HARMLESS | {"write": 8}, rng.randint(0, 1)) + rolling
+
+
+def incidents(rng: random.Random, plan: Plan) -> list[Step]:
+    """A few accidents with disks."""
+    return draw(rng, plan, {"empty": 6, "roll-back": 6, "corrupt": 1, "sync": 1, "backup": 1}, rng.randint(1, 3))
+
+
+def crowd(rng: random.Random, plan: Plan) -> list[Step]:
+    """A short run of more nodes than an item has replicas, with enough keys to fall on many sets of them."""
+    plan |= {"load": 4, "kinds": sorted({"dht", rng.choice(plan["kinds"])})}
+    plan["options"] = [option for option in plan["options"] if option != "large"]
+    second = {"pause": 4, "empty": 2, "join": 1, "leave": 1, "remove": 1}
+    return draw(rng, plan, {"pause": 3, "stop": 1}, 1) + draw(rng, plan, second, 1)
+
+
+def upgrade(rng: random.Random, plan: Plan) -> list[Step]:
     actions = []
     for _ in range(plan["old"]):
-        actions += ["upgrade", "write", rng.choice(["read", "restart", "pause", "sleep"])]
+        actions += ["upgrade", "write", rng.choice(["restart", "pause", "sync"])]
     return [make_step(rng, action, True) for action in actions]
-
-
-def operations(rng: random.Random, plan: Plan) -> list[dict[str, Any]]:
-    harmful = dict(HARMFUL)
-    if plan["bft"]:
-        # Byzantine consensus refuses these commands, and counts a rolled-back voter as a faulty one.
-        harmful = {name: weight for name, weight in harmful.items() if name not in ("leave", "revoke", "roll-back")}
-    elif not plan["careful"]:
-        harmful["recover"] = 1
-    weights = {name: HARMLESS[name] for name in subset(rng, list(HARMLESS), 0.45)}
-    weights |= {name: 2 * harmful[name] for name in subset(rng, list(harmful), 0.35)}
-    weights["write"] = rng.choice([1, sum(weights.values()) // 3, sum(weights.values())])
-    actions = rng.choices(list(weights), list(weights.values()), k=rng.randint(4, 12))
-    # Every run ends with an audit, and its reads repair some losses, so only a few runs have another.
-    if rng.random() < 0.15:
-        actions.insert(len(actions) // 2, "audit")
-    steps = [make_step(rng, action, plan["careful"]) for action in actions]
-    # Rolling maintenance does the same to one node after the other.
-    if plan["size"] <= 6 and rng.random() < 0.35:
-        action = rng.choices(list(harmful), [weight * (name != "recover") for name, weight in harmful.items()])[0]
-        rolling = [make_step(rng, action, plan["careful"]) | {"rolling": True} for _ in range(plan["size"])]
-        steps = steps[:2] + rolling + steps[2:5]
-    if "roll-back" in (actions := [step["do"] for step in steps]):
-        steps.insert(rng.randint(0, actions.index("roll-back")), make_step(rng, "snapshot", True))
-    return steps
 
 
 def faults(rng: random.Random, plan: Plan) -> list[dict[str, Any]]:
     """Returns faults that do not overlap, in the order of their times. None of them may lose synced data."""
-    if rng.random() < 0.3:
-        return []
-    kinds = subset(rng, FAULTS, 0.35)
+    kinds = subset(rng, dict.fromkeys(FAULTS, 0.25) | {"blackout": 0.4})
     result = []
-    time = 3.0
-    while (time := time + rng.uniform(1, 14)) < SECONDS_PER_STEP * len(plan["steps"]) + 5:
-        length = rng.choice([0.3, 1, 3, 8])
+    time = 2.0
+    while (time := time + rng.uniform(0.5, 5)) < SECONDS_PER_STEP * len(plan["steps"]) + 4:
+        length = rng.choices([0.3, 1, 3, 8], [6, 6, 3, 1])[0]
         host = rng.randint(1, plan["size"])
         result.append({"kind": rng.choice(kinds), "host": host, "at": round(time, 3), "for": length})
         time += length

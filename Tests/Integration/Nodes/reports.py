@@ -3,8 +3,9 @@
 import re
 from typing import Any
 
-EVERYTHING = frozenset(["store", "gossip", "channel", "closed", "dht", "vault"])
-CHANNELS = frozenset(["channel", "closed"])
+EVERYTHING = frozenset(["store", "gossip", "channel", "closed", "document", "dht", "vault"])
+CHANNELS = frozenset(["channel", "closed", "document"])
+VAULT = frozenset(["vault", "document"])
 
 # Problems that assert a loss, or a second history. None of them is true in a cluster with a careful operator.
 LOSSES = {
@@ -25,7 +26,7 @@ REPAIRS = {
     "channel-damaged": CHANNELS,
     "channel-checkpoint-rejected": CHANNELS,
     "channel-members-removed": CHANNELS,
-    "service-log-damaged": frozenset(["dht", "vault"]),
+    "service-log-damaged": VAULT | {"dht"},
     "refilling": EVERYTHING,
 }
 WORDS = {
@@ -33,7 +34,7 @@ WORDS = {
     r"gossip": frozenset(["gossip"]),
     r"channel|\bedits\b": CHANNELS,
     r"\bdht\b": frozenset(["dht"]),
-    r"vault": frozenset(["vault"]),
+    r"vault": VAULT,
 }
 
 

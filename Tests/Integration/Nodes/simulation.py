@@ -21,6 +21,7 @@ ACTIONS = {
     "isolate": "isolate n{host}",
     "halves": "partition halves",
     "loss": "loss 20% on n{host}",
+    "resets": 'fault "connections break" on n{host}',
     "freeze": "pause n{host}",
     "disk-full": "disk full on n{host}",
     "failed-fsync": "failed fsync on n{host}",
@@ -36,10 +37,10 @@ cluster
   nodes {hosts}
   files "{files}"
   spin-limit 120s
-  run process "SWIFT_BACKTRACE=enable=no exec /usr/bin/python3 -S $MESH_FILES/hosts/agent.py"
+  run process "{variables} exec /usr/bin/python3 -S $MESH_FILES/hosts/agent.py"
 
 network
-  {network}
+  latency {shortest}us..{latency}ms{limit}
 
 disk
   write 20us..200us  fsync 200us..3ms  torn-writes on
@@ -72,8 +73,15 @@ def action(fault: dict[str, Any]) -> str:
 
 
 def scenario(plan: Plan, files: pathlib.Path, name: str) -> str:
-    lines = [f"  at {round(fault['at'] * 1000)}ms  {action(fault)}\n" for fault in plan["faults"]]
-    return SCENARIO.format(files=files, name=name, **plan) + ("\ntimeline\n" + "".join(lines) if lines else "")
+    lines = [f'  at 0s  fault "short transfers" on n{host}\n' for host in plan["short_transfers"]]
+    lines += [f"  at {round(fault['at'] * 1000)}ms  {action(fault)}\n" for fault in plan["faults"]]
+    details = {
+        "variables": "SWIFT_BACKTRACE=enable=no" + (f" MESH_BUG={plan['mutant']}" if plan.get("mutant") else ""),
+        "shortest": 200 * plan["latency"],
+        "limit": f"  bandwidth {plan['bandwidth']}KiB/s" if plan["bandwidth"] else "",
+    }
+    text = SCENARIO.format(files=files, name=name, **details, **plan)
+    return text + ("\ntimeline\n" + "".join(lines) if lines else "")
 
 
 def simulate(plan: Plan, simulator: str, files: pathlib.Path) -> Result:

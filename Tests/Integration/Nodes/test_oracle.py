@@ -1,8 +1,12 @@
 """Shows for each rule of the oracle a journal that breaks it, and a similar one that does not."""
 
+import pathlib
 import unittest
+from unittest import mock
 
+import campaign
 import plan
+import simulation
 from campaign import Run
 from oracle import Oracle
 from simulation import Result
@@ -28,8 +32,8 @@ def channel(kind="channel", **copies):
     return event("channel", kind=kind, scope="c", copies=copies)
 
 
-def discard(node="a", careful=False):
-    return event("discard", node=node, careful=careful, members=3)
+def discard(node="a", careful=False, way="roll-back"):
+    return event("discard", node=node, way=way, careful=careful, members=3)
 
 
 def problem(kind, subject=""):
@@ -65,11 +69,41 @@ class OracleTests(unittest.TestCase):
         self.check("", write("1", status=504), write("2"), read("1"), read("2"))
         self.check("", write("1", status=504), *audit(read(None)))
 
+    def test_concurrent_requests_may_take_effect_in_either_order(self):
+        self.check("", write("1"), write("2", since=0), read("1"), read("2"))
+        self.check("", write("1"), write("2"), read("1", since=1))
+        self.check("", write("1"), read("2"), write("2", since=1))
+        self.check("invented", write("1"), read("2"), write("2", since=2))
+        self.check("stale-read", write("1"), write("2", since=1), read("1", since=2))
+        self.check("stale-read", write("1"), write("2"), write("3", since=1), read("1"))
+
+    def test_a_read_of_the_store_confirms_a_write(self):
+        for kind, rules in (("store", "stale-read"), ("dht", "")):
+            self.check(rules, write("1", kind), write("2", kind, 504), read("2", kind), read("1", kind))
+        self.check("", write("1", "store"), write("2", "store", 504), read("2", "store"), read("1", "store", since=2))
+
+    def test_the_store_survives_one_careless_wipe(self):
+        written, wipe = write("1", "store"), discard(way="empty")
+        loss = [problem("writes-may-be-lost"), *audit(read(None, "store"))]
+        self.check("lost", written, wipe, *loss)
+        self.check("lost", written, discard(way="fault"), *loss)
+        self.check("lost", written, discard("b", careful=True), SETTLED, wipe, *loss)
+        self.check("", written, discard("b", careful=True), wipe, *loss)
+        self.check("", written, wipe, wipe, *loss)
+        self.check("", written, discard(), *loss)
+
+    def test_a_value_is_readable_without_one_node(self):
+        self.check("unavailable", write("1"), *audit(read("1")), read(None, error="the status 503"))
+
     def test_deleted_and_expired_values_stay_away(self):
         self.check("resurrected", write("1"), write(None), read("1"))
         self.check("resurrected", write("1"), write("2", expires=5), read("1"))
         self.check("resurrected", write("1", expires=5), read("1", time=7))
         self.check("", write("1", expires=5), read("1", time=4), read(None, time=7))
+        self.check("", write("1", expires=5), read("1", began=4, time=7))
+        entry = append("1", kind="document")
+        self.check("resurrected", entry, entry | {"value": None}, *audit(channel("document", a=["1"])))
+        self.check("", entry, entry | {"value": None}, *audit(channel("document", a=[])))
 
     def test_nothing_is_invented(self):
         self.check("invented", write("1"), discard(), problem("data-lost"), *audit(read("2")))
@@ -104,19 +138,22 @@ class OracleTests(unittest.TestCase):
         self.check("disagreement", write("1", "gossip", 504), *audit(read("1", "gossip", "a"), read(None, "gossip")))
 
     def test_a_revoked_reader_reads_nothing_new(self):
-        for kind in ("vault", "closed"):
+        for kind in ("vault", "closed", "document"):
             revoke = event("revoke", kind=kind, scope="c", node="b", by="a")
             peek = event("peek", kind=kind, scope="c", node="b", values=["1"])
             self.check("leak", revoke, append("1", kind=kind), peek)
             self.check("", append("1", kind=kind), revoke, peek)
+            self.check("", revoke, append("1", kind=kind) | {"since": 0}, peek)
+            self.check("", revoke, append("1", kind=kind), event("grant", scope="c", node="b"), peek)
+            self.check("leak", revoke, append("1", kind=kind), event("grant", scope="c", node="c"), peek)
 
     def test_no_warning_is_false(self):
         self.check("false-warning", discard(careful=True), problem("writes-may-be-lost"))
         self.check("", discard(), problem("writes-may-be-lost"))
         self.check("false-warning", event("unconfirmed", text=""))
         self.check("", discard(), event("unconfirmed", text=""))
-        self.check("false-warning", *audit(problems=["copies-missing"]))
-        self.check("false-warning", event("voters", voters=3), *audit(problems=["voters-missing"]))
+        self.check("lasting-warning", *audit(problems=["copies-missing"]))
+        self.check("lasting-warning", event("voters", voters=3), *audit(problems=["voters-missing"]))
 
     def test_redundancy_does_not_dwindle_without_a_warning(self):
         self.check("dwindled", event("voters", voters=3), *audit(voters=2))
@@ -139,6 +176,21 @@ class OracleTests(unittest.TestCase):
         self.assertEqual([violation.rule for violation in Oracle([]).judge()], ["unfinished"])
         oracle = Oracle([write("1", status=503), *audit(read(None)), event("done")])
         self.assertEqual(Run({}, Result([], "", ""), oracle.judge(), oracle.counts, 0).verdict, "untested")
+
+    def test_only_a_verdict_that_waiting_may_change_is_left_to_a_patient_run(self):
+        def verdict(*journals):
+            results = [Result([*journal, event("done")], "", "") for journal in journals]
+            with mock.patch("simulation.simulate", side_effect=results):
+                return campaign.execute({"is_patient": False}, "", pathlib.Path()).verdict
+
+        good, warned = [write("1"), *audit(read("1"))], audit(problems=["copies-missing"])
+        self.assertEqual(verdict(warned, good), "held")
+        self.assertEqual(verdict(warned, warned), "FAILED lasting-warning")
+        self.assertEqual(verdict([*good, read(None), *warned], good), "FAILED lasting-warning stale-read")
+
+    def test_a_mutant_reaches_the_hosts(self):
+        self.assertIn("MESH_BUG=x exec", simulation.scenario(plan.generate(1) | {"mutant": "x"}, pathlib.Path(), ""))
+        self.assertNotIn("MESH_BUG", simulation.scenario(plan.generate(1), pathlib.Path(), ""))
 
     def test_a_seed_gives_one_plan(self):
         self.assertEqual(plan.generate(7), plan.generate(7))

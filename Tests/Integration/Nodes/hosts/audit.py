@@ -2,47 +2,66 @@
 
 import random
 import time
+from functools import partial
 
 import membership
-from clients import Clients
-from cluster import Cluster, Node, Stuck
-from waiting import insist, unready, unsettled, wait
-from wire import record
+from channels import Channels
+from clients import Clients, together
+from cluster import PATIENCE, Cluster, Node, Stuck
+from waiting import insist, unhealthy, unready, unsettled, wait
+from wire import now, record
+
+# Seconds until a warning of too few copies begins or ends: a count may take 2 s to start, and is confirmed for 2 s.
+WARNING_DELAY = 4.5
 
 
-def audit(cluster: Cluster, clients: Clients, rng: random.Random, was_careless: bool) -> None:
-    obstacle = wait(cluster, lambda: unsettled(cluster), 25) if was_careless else ""
-    if obstacle:
+def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
+    """A patient operator gives warnings all the time that they may take to begin and to end."""
+    is_patient, settle = cluster.plan["is_patient"], partial(unsettled, cluster)
+    if cluster.was_careless and wait(cluster, settle, 25 if is_patient else 6):
         repair(cluster, rng)
-    obstacle = wait(cluster, lambda: unsettled(cluster))
-    if not obstacle and not cluster.is_calm(30):
-        cluster.await_calm(30)
-        obstacle = wait(cluster, lambda: unsettled(cluster))
-    if not obstacle:
+    # A refill that stalls gives up after 30 s.
+    obstacle = wait(cluster, settle, 35 if cluster.was_careless and not is_patient else PATIENCE)
+    if not obstacle and (is_patient or cluster.plan["max_peers"]):
         # Edits are relayed in an overlay, and a node calls data lost only after it has been missing for 15 s.
-        time.sleep(18 if was_careless else 4)
-        obstacle = wait(cluster, lambda: unsettled(cluster))
-        if not was_careless:
-            wait(cluster, lambda: unready(cluster) or restore_copies(cluster, clients), 70)
-            # A warning ends with the next count of copies, which takes up to two seconds to begin.
-            time.sleep(3)
-            obstacle = wait(cluster, lambda: unsettled(cluster))
+        time.sleep((18 if cluster.was_careless else 4) if is_patient else 1)
+        obstacle = wait(cluster, settle, PATIENCE)
+    if not obstacle and any(isinstance(kind, Channels) for kind in clients.kinds):
+        time.sleep(max(0, cluster.last_departure + WARNING_DELAY - now()))
+    if not obstacle and not cluster.was_careless and (is_patient or unready(cluster) or shortage(cluster)):
+        wait(cluster, lambda: unhealthy(cluster) or restore_copies(cluster, clients), 70)
+        wait(cluster, lambda: unready(cluster) or shortage(cluster), WARNING_DELAY)
+        obstacle = wait(cluster, settle)
     record("audit")
-    for kind in clients.kinds:
-        kind.audit(rng)
+    clients.audit(rng)
     for node in cluster.members:
-        cluster.observe(node)
+        cluster.observe(node, fully=True)
     record("audited", obstacle=obstacle, nodes={node.name: summary(node) for node in cluster.members})
     if obstacle:
         raise Stuck(obstacle)
+    if not cluster.was_careless:
+        read_without_one(cluster, clients, rng)
+
+
+def shortage(cluster: Cluster) -> str:
+    kinds = ("voters-missing", "copies-missing")
+    return " ".join(kind for kind in kinds for node in cluster.members if node.has_problem(kind))
+
+
+def read_without_one(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
+    """Reads the DHT while a node is down, since no other read shows whether a value has a second copy."""
+    for dht in (kind for kind in clients.kinds if kind.kind == "dht"):
+        cluster.stop([rng.choice(cluster.members)], kills=True)
+        keys = [key for key in dht.keys if key not in dht.fragile]
+        together([partial(dht.insist_on, key, rng.choice(cluster.running)) for key in keys], 16)
 
 
 def restore_copies(cluster: Cluster, clients: Clients) -> str:
     """Follows the advice of the warnings about too few voters and copies, and returns those that can still end."""
     membership.promote(cluster)
-    if len(cluster.members[0].status["voters"]) < min(3, len(cluster.members)):
+    if len(cluster.members[0].status.get("voters", [])) < min(3, len(cluster.members)):
         return "too few voters"
-    problems = [problem for node in cluster.members for problem in node.status["problems"]]
+    problems = [problem for node in cluster.members for problem in node.status.get("problems", [])]
     text = " ".join(problem["text"] for problem in problems if problem["kind"] == "copies-missing")
     return text if clients.add_copies(text) or "channel" not in text else ""
 
@@ -59,7 +78,7 @@ def summary(node: Node) -> dict[str, object]:
 def repair(cluster: Cluster, rng: random.Random) -> None:
     """Does what the manual advises when a cluster does not heal by itself."""
     for node in cluster.members:
-        if node.status and not node.status["leader"] and not cluster.plan["bft"]:
+        if cluster.observe(node, fully=True) and not node.status["leader"] and not cluster.plan["bft"]:
             for other in cluster.members:
                 if other is not node:
                     node.call("PUT", f"/trust/{other.key}" + ("" if node.status["peers"] else f"@{other.address}"))
@@ -72,7 +91,9 @@ def repair(cluster: Cluster, rng: random.Random) -> None:
         unready(cluster)
         return "" if any(node.status.get("leader") for node in cluster.members) else "no leader"
 
-    if not cluster.plan["bft"] and wait(cluster, leaderless, 15):
+    if not cluster.plan["bft"] and wait(cluster, leaderless, 15 if cluster.plan["is_patient"] else 6):
+        for node in cluster.members:
+            cluster.observe(node, fully=True)
         for survivor in sorted(cluster.members, key=lambda node: -node.status.get("applied", -1)):
             if membership.recover(cluster, survivor, rng):
                 break
@@ -100,7 +121,6 @@ def back_up(cluster: Cluster, node: Node, name: str) -> bool:
 def restore(cluster: Cluster, clients: Clients, source: Node, name: str, rng: random.Random) -> None:
     """Replaces the cluster by a new one on the host of the backup, with either consensus."""
     cluster.stop(cluster.members)
-    cluster.await_calm(3600)
     is_bft = rng.random() < 0.15
     nodes = [cluster.new_node(source.host) for _ in range(4 if is_bft else rng.choice([1, 1, 3]))]
     options = ["--consensus", "bft"] if is_bft else []
@@ -114,6 +134,5 @@ def restore(cluster: Cluster, clients: Clients, source: Node, name: str, rng: ra
     cluster.members = nodes
     insist(cluster, lambda: unsettled(cluster))
     record("audit")
-    for kind in clients.kinds:
-        kind.audit(rng)
+    clients.audit(rng)
     record("audited", obstacle="", nodes={node.name: summary(node) for node in nodes})

@@ -2,12 +2,14 @@
 
 import json
 import random
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 
 from cluster import Cluster, Node
 from values import decode, encode, fetch, new_value, record_write
-from waiting import insist, unsettled
-from wire import record
+from waiting import unsettled
+from wire import Response, record
 
 
 @dataclass
@@ -19,6 +21,7 @@ class Channel:
     members: list[Node] = field(default_factory=list)
     removed: list[Node] = field(default_factory=list)
     has_creator_left: bool = False
+    is_deleted: bool = False
 
     @property
     def path(self) -> str:
@@ -28,32 +31,47 @@ class Channel:
 class Channels:
     def __init__(self, kind: str, cluster: Cluster) -> None:
         self.kind, self.cluster = kind, cluster
-        self.channels = [Channel(f"open{number}") for number in range(3)] if kind == "channel" else []
+        self.channels = [Channel(f"open{number}") for number in range(2)] if kind == "channel" else []
 
-    def write(self, node: Node, rng: random.Random) -> None:
-        if self.kind == "channel":
-            channel = rng.choice(self.channels)
-        elif usable := [channel for channel in self.channels if node in channel.members]:
-            channel = rng.choice(usable)
-        else:
-            return self.create(node, rng)
-        if channel.creator is node and rng.random() < 0.4:
-            self.change_role(channel, rng.choice(self.cluster.members))
-        if node.key == self.cluster.checkpoint_author and rng.random() < 0.3:
-            node.call("POST", f"{channel.path}?checkpoint")
+    def create_request(self, channel: Channel, node: Node) -> Response:
+        return node.call("POST", f"{channel.path}?create")
+
+    def role_request(self, channel: Channel, node: Node, adds: bool) -> Response:
+        query = f"add={node.key}&role=writer" if adds else f"remove={node.key}"
+        return channel.creator.call("POST", f"{channel.path}?{query}")
+
+    def log(self, channel: Channel) -> str:
+        return f"{channel.path}/log"
+
+    def write(self, node: Node, rng: random.Random) -> bool:
+        usable = [channel for channel in self.channels if not channel.creator or node in channel.members]
+        if not usable:
+            return False
+        channel = rng.choice(usable)
         value = new_value(40_000 if "large" in self.cluster.plan["options"] and rng.random() < 0.1 else 0)
         channel.entries.append(value)
-        response = node.call("POST", f"{channel.path}/log", encode(value))
-        record_write(self.kind, f"{channel.name}/{value}", value, node, response, scope=channel.name)
+        response = node.call("POST", self.log(channel), encode(value), 6)
+        is_acknowledged = record_write(self.kind, f"{channel.name}/{value}", value, node, response, scope=channel.name)
+        if node.key == self.cluster.checkpoint_author and rng.random() < 0.4:
+            node.call("POST", f"{channel.path}?checkpoint", timeout=3.5)
+        return is_acknowledged
 
-    def create(self, node: Node, rng: random.Random) -> None:
-        channel = Channel(f"closed{len(self.channels)}", node)
-        if len(self.channels) < 3:
+    def manage(self, node: Node, rng: random.Random) -> None:
+        if self.kind == "channel":
+            return
+        growing = [channel for channel in self.channels if self.can_grow(channel)]
+        if growing and rng.random() < 0.7:
+            self.change_role(rng.choice(growing), rng.choice(self.cluster.members))
+        elif len(self.channels) < 3:
+            channel = Channel(f"{self.kind}{len(self.channels)}", node)
             self.channels.append(channel)
-            if node.call("POST", f"{channel.path}?create").status == 200:
+            if self.create_request(channel, node).status == 200:
                 channel.members.append(node)
                 for other in rng.sample(self.cluster.members, min(3, len(self.cluster.members))):
                     self.change_role(channel, other)
+
+    def is_settled(self) -> bool:
+        return self.cluster.running == self.cluster.members and not unsettled(self.cluster)
 
     def change_role(self, channel: Channel, node: Node) -> None:
         """Removes a member or adds an outsider."""
@@ -61,45 +79,46 @@ class Channels:
         if creator is None or creator not in channel.members or node is creator or node in channel.removed:
             return
         if node not in channel.members:
-            if creator.call("POST", f"{channel.path}?add={node.key}&role=writer").status == 200:
+            if self.role_request(channel, node, adds=True).status == 200:
                 channel.members.append(node)
-        elif len(channel.members) > 2:
-            # A removal withdraws the edits that the creator has not seen, so the manual asks for a sync.
-            insist(self.cluster, lambda: unsettled(self.cluster))
+        # A removal withdraws the edits that the creator has not seen, so the manual asks for a sync.
+        elif len(channel.members) > 2 and self.is_settled():
             channel.members.remove(node)
-            if creator.call("POST", f"{channel.path}?remove={node.key}").status == 200:
+            if self.role_request(channel, node, adds=False).status == 200:
                 channel.removed.append(node)
                 record("revoke", kind=self.kind, scope=channel.name, node=node.name, by=creator.name)
 
     def entries(self, channel: Channel, node: Node) -> tuple[list[str], str]:
-        response = fetch(node, f"{channel.path}/log")
+        response = fetch(node, self.log(channel))
         if response.status != 200:
             return [], f"{response.status} {response.body[:200]!r}"
         return [decode(json.loads(line)["text"].encode()) for line in response.body.splitlines()], ""
 
-    def read(self, node: Node, rng: random.Random) -> None:
-        for channel in self.channels:
-            if node in channel.removed:
-                values = self.entries(channel, node)[0]
-                record("peek", kind=self.kind, scope=channel.name, node=node.name, values=values)
+    def peek(self, channel: Channel, node: Node) -> None:
+        record("peek", kind=self.kind, scope=channel.name, node=node.name, values=self.entries(channel, node)[0])
 
-    def audit(self, rng: random.Random) -> None:
+    def reads(self, nodes: list[Node], rng: random.Random) -> list[Callable[[], None]]:
+        pairs = [(channel, node) for channel in self.channels for node in nodes if node in channel.removed]
+        return [partial(self.peek, *pair) for pair in pairs]
+
+    def audit(self, rng: random.Random) -> list[Callable[[], None]]:
+        return [partial(self.compare, channel) for channel in self.channels] + self.reads(self.cluster.members, rng)
+
+    def compare(self, channel: Channel) -> None:
         """Reads only on the nodes that have a channel, because a read would make another copy."""
-        joined = {node: fetch(node, "/channels").json() or [] for node in self.cluster.members}
-        for channel in self.channels:
-            holders = [node for node, names in joined.items() if channel.name in (n.split("/")[-1] for n in names)]
-            if channel.creator and not self.cluster.is_restored:
-                # A change of roles without an answer may have taken effect.
-                possible = [node for node in holders if node not in channel.removed]
-                holders = [node for node in channel.members if node in joined] or possible
-            copies = {}
-            for node in holders if channel.entries else []:
-                copies[node.name], error = self.entries(channel, node)
-                if error:
-                    record("note", text=f"{node.name} cannot read {channel.name}: {error}")
-            record("channel", kind=self.kind, scope=channel.name, copies=copies)
-        for node in self.cluster.members:
-            self.read(node, rng)
+        holders = [node for node in channel.members if node in self.cluster.members]
+        if channel.is_deleted and channel.creator in self.cluster.members:
+            holders = [channel.creator]
+        # A change of roles without an answer may have taken effect.
+        for node in [] if holders else self.cluster.members:
+            names = [name.split("/")[-1] for name in fetch(node, "/channels").json() or []]
+            holders += [node] if channel.name in names and node not in channel.removed else []
+        copies = {}
+        for node in holders if channel.entries else []:
+            copies[node.name], error = self.entries(channel, node)
+            if error:
+                record("note", text=f"{node.name} cannot read {channel.name}: {error}")
+        record("channel", kind=self.kind, scope=channel.name, copies=copies)
 
     def add_copies(self, complaint: str) -> bool:
         has_added = False
@@ -132,4 +151,5 @@ class Channels:
         return any(
             self.is_last(channel, node) or departs and channel.creator is node and not channel.has_creator_left
             for channel in self.channels
+            if not channel.is_deleted
         )

@@ -1,44 +1,92 @@
-"""The clients of all kinds of data that a plan uses."""
+"""The clients of all kinds of data that a plan uses.
+
+They read and write concurrently. Between such bursts, one at a time manages its data: it creates, shares and revokes.
+"""
 
 import random
+import threading
 import time
+from collections.abc import Callable
+from functools import partial
 
 from channels import Channels
 from cluster import Cluster, Node
+from documents import Documents
 from registers import Registers
 from vault import Vault
 from wire import now
+
+Kind = Registers | Channels | Vault
+TYPES = {"channel": Channels, "closed": Channels, "document": Documents, "vault": Vault}
+
+
+def together(jobs: list[Callable[[], None]], threads: int = 8) -> None:
+    """Runs the jobs on so many threads, and passes on their first exception."""
+    pending, errors = iter(jobs), []
+
+    def work() -> None:
+        try:
+            for job in pending:
+                job()
+        except Exception as error:
+            errors.append(error)
+
+    workers = [threading.Thread(target=work) for _ in jobs[:threads]]
+    for worker in workers:
+        worker.start()
+    for worker in workers:
+        worker.join()
+    if errors:
+        raise errors[0]
 
 
 class Clients:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.kinds = [self.make(kind) for kind in cluster.plan["kinds"]]
+        self.kinds: list[Kind] = [TYPES.get(kind, Registers)(kind, cluster) for kind in cluster.plan["kinds"]]
 
-    def make(self, kind: str) -> Registers | Channels | Vault:
-        if kind == "vault":
-            return Vault(self.cluster)
-        return Channels(kind, self.cluster) if kind in ("channel", "closed") else Registers(kind, self.cluster)
+    def manage(self, rng: random.Random) -> None:
+        start = now()
+        for kind in rng.sample(self.kinds, len(self.kinds)):
+            if self.cluster.running and now() < start + 3:
+                kind.manage(rng.choice(self.cluster.running), rng)
 
-    def write(self, rng: random.Random, rounds: int, nodes: list[Node] | None = None) -> None:
-        """Writes through one node or all that run. A kind whose write takes seconds gets no further one."""
-        nodes = nodes or self.cluster.running
-        kinds = list(self.kinds) if nodes else []
-        nodes = [rng.choice(nodes)] if nodes and rng.random() < 0.3 else nodes
-        for _ in range(rounds):
-            for kind in list(kinds):
-                start = now()
-                kind.write(rng.choice(nodes), rng)
-                if now() > start + 4:
-                    kinds.remove(kind)
+    def write(self, rng: random.Random, rounds: int, nodes: list[Node] | None = None, until: float = 0) -> None:
+        """A burst through these nodes, or one, or all that run. It lasts for so many rounds, and until that time."""
+        nodes = nodes or [node for node in self.cluster.running if not node.is_paused]
+        if not nodes:
+            return
+        nodes = [rng.choice(nodes)] if rng.random() < 0.2 else nodes
+        count = self.cluster.plan["clients"]
 
-    def write_into_fault(self, rng: random.Random) -> None:
-        """Writes as the next fault begins, if that is soon."""
-        for fault in self.cluster.plan["faults"]:
-            if 0.1 < fault["at"] - now() < 6:
-                time.sleep(fault["at"] - now() - 0.1)
-                break
-        self.write(rng, rng.randint(2, 6))
+        def client(kind: Kind, rng: random.Random) -> None:
+            remaining = rounds * self.cluster.plan["load"] / count
+            while remaining > 0 or now() < until:
+                start, remaining = now(), remaining - 1
+                # A client gives up after a timeout, and does not fill time with failures.
+                if not kind.write(rng.choice(nodes), rng) and (now() > start + 1 or remaining <= 0):
+                    return
+
+        jobs = [partial(client, kind, random.Random(rng.random())) for kind in self.kinds * count]
+        together(jobs, len(jobs))
+
+    def write_into_fault(self, rng: random.Random, within: float) -> None:
+        """Writes as the next fault begins, if that is within so many seconds, and otherwise now."""
+        plan = self.cluster.plan
+        start = next((fault["at"] for fault in plan["faults"] if now() < fault["at"] < now() + within), 0)
+        # Long enough for a few acknowledgements.
+        time.sleep(max(0, start - now() - 0.03 - 0.01 * plan["latency"]))
+        self.write(rng, rng.randint(4, 8), until=start)
+
+    def read(self, rng: random.Random, nodes: list[Node] | None = None) -> None:
+        """Reads what was written last, through these nodes or all that run."""
+        nodes = [node for node in nodes or self.cluster.running if not node.is_paused]
+        deadline = now() + 2
+        jobs = [job for kind in self.kinds for job in kind.reads(nodes, rng)] if nodes else []
+        together([partial(lambda job: now() < deadline and job(), job) for job in rng.sample(jobs, len(jobs))])
+
+    def audit(self, rng: random.Random) -> None:
+        together([job for kind in self.kinds for job in kind.audit(rng)], 16)
 
     def add_copies(self, complaint: str) -> bool:
         """Gives each channel that a complaint names another member, and returns whether any got one."""
@@ -51,10 +99,3 @@ class Clients:
 
     def may_depend_on(self, node: Node, departs: bool) -> bool:
         return any(kind.may_depend_on(node, departs) for kind in self.kinds)
-
-    def read(self, rng: random.Random) -> None:
-        nodes = [node for node in self.cluster.running if not node.is_paused]
-        start = now()
-        for kind in self.kinds * 5 if nodes else []:
-            if now() < start + 4:
-                kind.read(rng.choice(nodes), rng)

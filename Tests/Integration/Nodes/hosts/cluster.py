@@ -1,12 +1,17 @@
 """The operator's view of its nodes: which should run, and what they say of themselves."""
 
 import contextlib
+import json
+import math
 import signal
 import time
 from dataclasses import dataclass, field
 from typing import Any
 
-from wire import Response, ask, ask_once, http, now, record
+from wire import Response, ask, ask_once, http, now, power_failures, record
+
+# Seconds without a fault. TCP's backoff after the longest fault takes about 15 s, and the DHT repairs within a minute.
+PATIENCE = 90
 
 
 class Stuck(Exception):
@@ -25,6 +30,7 @@ class Node:
     should_run: bool = False
     is_paused: bool = False
     has_snapshot: bool = False
+    was_rolled_back: bool = False
     # How often it has exited by itself since it last answered.
     exits: int = 0
     is_corrupted: bool = False
@@ -42,6 +48,11 @@ class Node:
     def call(self, method: str, path: str, body: bytes = b"", timeout: float = 12) -> Response:
         return http(self.host, 8000 + self.number, method, path, body, timeout)
 
+    def lend_key(self, reader: "Node") -> str:
+        """Copies the key to another node's host, and returns its folder there."""
+        ask(reader.host, "write", {f"key-of-{self.name}/key": self.key_file})
+        return f"key-of-{self.name}"
+
     def has_problem(self, kind: str) -> bool:
         return any(problem["kind"] == kind for problem in self.status.get("problems", []))
 
@@ -55,11 +66,21 @@ class Cluster:
         self.created = 0
         self.most_voters = 0
         self.is_restored = False
+        self.was_careless = False
         self.checkpoint_author = ""
+        self.last_departure = -math.inf
+        for fault in plan["faults"]:
+            for host in {"power": [fault["host"]], "blackout": range(1, plan["hosts"] + 1)}.get(fault["kind"], []):
+                power_failures.setdefault(host, []).append(fault["at"])
 
     @property
     def running(self) -> list[Node]:
         return [node for node in self.members if node.should_run]
+
+    @property
+    def patience(self) -> float:
+        """After carelessness no wait is certain to end, so a long one would test nothing."""
+        return 15 if self.was_careless and not self.is_restored else PATIENCE
 
     def new_node(self, host: int) -> Node:
         self.created += 1
@@ -71,8 +92,8 @@ class Cluster:
             node.should_run = True
             ask(node.host, "start", node.name, node.executable)
         deadline = now() + 2
+        time.sleep(0.05)
         for node in nodes:
-            time.sleep(0.05)
             while not self.observe(node) and now() < deadline:
                 time.sleep(0.2)
 
@@ -91,16 +112,23 @@ class Cluster:
             if node.is_paused and node.call("POST", "/resume").status == 200:
                 node.is_paused = False
 
-    def observe(self, node: Node) -> bool:
-        """Reads a node's status and records its new problems. Like a supervisor, it restarts a node that has ended."""
+    def observe(self, node: Node, fully: bool = False) -> bool:
+        """Reads a node's health or its whole status, and records its new problems. Restarts a node that has ended.
+
+        Asking for the status makes a node count and repair its copies, which costs time and can hide a fault.
+        """
         known = {(problem["kind"], problem["subject"]) for problem in node.status.get("problems", [])}
-        node.status = node.call("GET", "/status", timeout=3).json() or {}
-        if not node.status:
+        response = node.call("GET", "/status" if fully else "/health", timeout=3)
+        node.status = json.loads(response.body) if response.status in (200, 503) else {}
+        if "problems" not in node.status:
+            node.status = {}
             with contextlib.suppress(ConnectionError):
                 node.exits += ask_once(node.host, "start", node.name, node.executable) is not None
             return False
-        node.id, node.exits, node.is_paused = node.status["id"], 0, node.status["lifecycle"] == "paused"
-        if len(node.status["voters"]) > self.most_voters:
+        node.exits, node.is_paused = 0, node.status["lifecycle"] == "paused" if fully else node.status["paused"]
+        node.id = node.status.get("id", node.id)
+        node.status.setdefault("healthy", node.status.get("ready"))
+        if len(node.status.get("voters", [])) > self.most_voters:
             self.most_voters = len(node.status["voters"])
             record("voters", voters=self.most_voters)
         for problem in node.status["problems"]:

@@ -8,10 +8,9 @@ from cluster import Cluster, Node, Stuck
 from waiting import insist, unhealthy, wait
 from wire import ask, record, shell
 
-# Small segments are cheap to create, and rotate within a run.
-SETTINGS = "http off\nsegment 262144\npatience 5s\n"
+SETTINGS = "http off\npatience 3s\nsegment {segment}\n"
 # They halve the cost of waiting.
-SLOW_TIMERS = "election-timeout 1500ms\nprobe-interval 2s\nchannel-interval 2s\nchannel-presence 6s\n"
+SLOW_TIMERS = "election-timeout 1s\nprobe-interval 2s\nchannel-interval 2s\nchannel-presence 6s\n"
 ADDRESS = r"\d+\.\d+\.\d+\.\d+:\d+"
 
 
@@ -30,11 +29,12 @@ def configure(cluster: Cluster, nodes: list[Node], host: int) -> None:
         addresses[re.findall(r"^listen (\S+)", files[f"{node.name}/settings"], re.M)[0]] = node.address
     for node in nodes:
         text = re.sub(ADDRESS, lambda found: addresses.get(found[0], found[0]), files[f"{node.name}/settings"])
-        text = re.sub(r"^http .*\n", "", text, flags=re.M) + SETTINGS + f"clients 0.0.0.0:{8000 + node.number}\n"
+        text = re.sub(r"^http .*\n", "", text, flags=re.M) + SETTINGS.format(**cluster.plan)
+        text += f"clients 0.0.0.0:{8000 + node.number}\n"
         text += SLOW_TIMERS if cluster.plan["has_slow_timers"] else ""
         if "checkpoints" in cluster.plan["options"]:
             cluster.checkpoint_author = cluster.checkpoint_author or node.key
-            text += f"channel-checkpoints {cluster.checkpoint_author}\nchannel-compaction-delay 5s\n"
+            text += f"channel-checkpoints {cluster.checkpoint_author}\nchannel-compaction-delay 2s\n"
         rest = ask(host, "read", [f"{node.name}/key", f"{node.name}/new"]) if node.host != host else {}
         ask(node.host, "write", {f"{node.name}/settings": text, **rest})
 
@@ -71,6 +71,7 @@ def join(cluster: Cluster, rng: random.Random) -> None:
     cluster.members.append(node)
     # The sponsor must run until it has admitted the node.
     wait(cluster, lambda: "" if cluster.observe(node) and node.status["healthy"] else "joining", 15)
+    cluster.observe(node, fully=True)
 
 
 def settings(node: Node) -> str:
@@ -118,7 +119,7 @@ def remove(cluster: Cluster, node: Node, rng: random.Random, revokes: bool = Fal
             return ""
         return unhealthy(cluster) or f"{node.name} cannot be removed: {output}"
 
-    if reason := wait(cluster, refusal, 30):
+    if reason := wait(cluster, refusal, min(30, cluster.patience)):
         cluster.unremoved.append(node)
         raise Stuck(reason)
 
@@ -127,9 +128,12 @@ def leave(cluster: Cluster, node: Node, is_forced: bool) -> str:
     """Returns why the node has stayed, or nothing if it has left."""
     status, output = cluster.command(node, "leave", node.name, *(["--force"] if is_forced else []))
     if status == 0:
-        time.sleep(0.5)
+        time.sleep(0.1)
         return ""
-    # A fault may have interrupted the command after its effect. Then the node exits whenever it is started.
+    # A fault may have interrupted the command after its effect. Then the node exits whenever it is started,
+    # as it does while its disk fails.
+    cluster.await_calm(1.5)
+    node.exits = 0
     wait(cluster, lambda: "" if cluster.observe(node) and node.status["healthy"] or node.exits > 2 else "unknown", 20)
     return "" if node.exits > 2 else f"{node.name} does not leave: {output}"
 
@@ -137,7 +141,7 @@ def leave(cluster: Cluster, node: Node, is_forced: bool) -> str:
 def promote(cluster: Cluster) -> None:
     """Follows the advice of the problem voters-missing."""
     for node in cluster.running:
-        if node.has_problem("voters-missing") and not cluster.plan["bft"]:
+        if node.has_problem("voters-missing") and not cluster.plan["bft"] and cluster.observe(node, fully=True):
             learners = [other for other in cluster.running if other.id not in node.status["voters"]]
             if learners:
                 cluster.command(node, "voters", node.name, "--promote", learners[0].id)
@@ -163,7 +167,7 @@ def recover(cluster: Cluster, survivor: Node, rng: random.Random) -> bool:
         return False
     for node in cluster.members:
         if node is not survivor:
-            record("discard", node=node.name, careful=False, members=len(cluster.members))
+            record("discard", node=node.name, way="recover", careful=False, members=len(cluster.members))
             shell(node.host, f"rm -rf {node.name}")
     cluster.members, cluster.unremoved = [survivor], []
     cluster.start([survivor])

@@ -10,8 +10,8 @@ import audit
 import membership
 from clients import Clients
 from cluster import Cluster, Node, Stuck
-from waiting import PATIENCE, insist, unhealthy, unready, unsafe, wait
-from wire import ask, record, shell
+from waiting import insist, unhealthy, unlinked, unready, unsafe, unsettled, wait
+from wire import ask, now, record, shell
 
 
 class Operator:
@@ -21,7 +21,6 @@ class Operator:
         self.rng = random.Random(plan["seed"])
         self.is_careful = True
         self.is_rolling = False
-        self.was_careless = False
         self.backup: tuple[Node, str] | None = None
         self.picked: list[Node] = []
 
@@ -30,32 +29,47 @@ class Operator:
             membership.found(self.cluster)
             for index, step in enumerate(self.cluster.plan["steps"]):
                 record("step", index=index, do=step["do"], careful=step["careful"])
-                self.rng, self.is_careful = random.Random(step["seed"]), step["careful"]
-                self.is_rolling = step.get("rolling", False)
+                self.rng = random.Random(step["seed"])
+                self.is_careful, self.is_rolling = step["careful"], step["rolling"]
                 getattr(self, step["do"].replace("-", "_") + "_step")()
         except Stuck as reason:
             record("stuck", text=str(reason))
         try:
             self.rng = random.Random(self.cluster.plan["seed"])
-            self.audit_step()
+            self.outlast_faults()
+            audit.audit(self.cluster, self.clients, self.rng)
             if self.backup:
                 audit.restore(self.cluster, self.clients, *self.backup, self.rng)
         except Stuck as reason:
             record("stuck", text=str(reason))
         record("done")
 
+    def outlast_faults(self) -> None:
+        """Keeps the clients busy until no fault is left."""
+        while any(fault["at"] > now() for fault in self.cluster.plan["faults"]):
+            self.cluster.await_calm(0)
+            self.cluster.revive()
+            unready(self.cluster)
+            self.clients.write_into_fault(self.rng, within=3600)
+        self.cluster.await_calm(0)
+
     def pick(self, nodes: list[Node]) -> Node:
-        """Picks at random, or in rolling maintenance the node whose turn it is."""
+        """Picks the node whose turn it is in rolling maintenance. Otherwise the oldest is the least lucky.
+
+        So accidents meet on one node, and often on the checkpoint author.
+        """
         if not self.is_rolling:
-            return self.rng.choice(nodes)
+            return nodes[0] if self.rng.random() < 0.6 else self.rng.choice(nodes)
         node = min(nodes, key=self.picked.count)
         self.picked.append(node)
         return node
 
     def some(self, nodes: list[Node]) -> list[Node]:
-        """Returns one node, a minority, or any number."""
-        limit = self.rng.choice([1, max(1, (len(self.cluster.members) - 1) // 2), len(nodes)])
-        return self.rng.sample(nodes, min(len(nodes), self.rng.randint((limit + 1) // 2, max(limit, 1))))
+        """Returns one node, a minority, or any number. They have neighbouring ids, so they share many replicas."""
+        minority = max(1, (len(self.cluster.members) - 1) // 2)
+        count = self.rng.choice([1, minority, minority, self.rng.randint(1, max(1, len(nodes)))])
+        centre = self.rng.getrandbits(64)
+        return sorted(nodes, key=lambda node: int(node.id[1:] or 0) ^ centre)[:count]
 
     def may_discard(self, node: Node, departs: bool) -> bool:
         """Waits as this operator does before it gives up a disk; a careful one may decide against it."""
@@ -63,60 +77,86 @@ class Operator:
             if self.is_rolling or self.rng.random() < 0.5:
                 wait(self.cluster, lambda: unready(self.cluster), 8)
             return True
-        insist(self.cluster, lambda: unhealthy(self.cluster))
-        membership.promote(self.cluster)
         if departs:
+            insist(self.cluster, lambda: unhealthy(self.cluster))
             self.clients.bequeath(node)
 
         def obstacle() -> str:
+            membership.promote(self.cluster)
             reason = unsafe(self.cluster, node, departs)
-            if "is not safeTo" in reason and self.clients.add_copies(reason):
-                time.sleep(2)
+            if "is not safeTo" in reason:
+                self.clients.add_copies(reason)
             return reason
 
         is_needed = self.clients.may_depend_on(node, departs)
-        reason = wait(self.cluster, obstacle, 10 if is_needed else PATIENCE)
+        reason = wait(self.cluster, obstacle, 3 if is_needed else 0)
         if reason and not is_needed:
             raise Stuck(reason)
         if reason:
             record("note", text=f"the operator keeps {node.name}: {reason}")
         return not reason
 
-    def discard(self, node: Node) -> None:
-        self.was_careless |= not self.is_careful
-        record("discard", node=node.name, careful=self.is_careful, members=len(self.cluster.members))
+    def discard(self, node: Node, way: str) -> None:
+        self.cluster.was_careless |= not self.is_careful
+        record("discard", node=node.name, way=way, careful=self.is_careful, members=len(self.cluster.members))
 
     def harm_disks(self, action: str, nodes: list[Node]) -> None:
+        cluster = self.cluster
         if not nodes:
             return
-        is_single = self.is_careful or self.is_rolling or self.cluster.plan["bft"]
+        is_single = self.is_careful or self.is_rolling or cluster.plan["bft"] or self.rng.random() < 0.6
         victims = [self.pick(nodes)] if is_single else self.some(nodes)
-        if self.is_careful and action == "roll-back":
-            # "Roll back a disk only while the other nodes are running."
-            self.cluster.await_calm(20)
-        if self.cluster.plan["bft"]:
-            return self.take_out(victims[0], "lose")
+        if cluster.plan["bft"]:
+            # A voter exits without its log. One that is rolled back counts as faulty, so there may be only one.
+            if action != "roll-back" or any(node.was_rolled_back for node in cluster.members):
+                return self.take_out(victims[0], "lose")
+            victims[0].was_rolled_back, self.is_careful = True, False
+        # "Roll back a disk only while the other nodes are running."
+        needs_calm = self.is_careful and action == "roll-back"
+        if needs_calm:
+            self.outlast_faults()
         if not self.may_discard(victims[0], departs=False):
             return
-        if self.is_careful and action == "roll-back" and not self.cluster.is_calm(10):
-            return
-        self.cluster.stop(victims, kills=self.rng.random() < 0.3)
+        has_outage = not self.is_careful and not self.is_rolling and self.rng.random() < 0.7
+        companions, absent = self.begin_outage(victims) if has_outage else ([], [])
+        cluster.stop(victims, kills=self.rng.random() < 0.3)
         for node in victims:
-            self.discard(node)
-            if action == "corrupt":
-                node.is_corrupted = True
-                place = ask(node.host, "corrupt", f"{node.name}/log", self.rng.getrandbits(40))
-                record("note", text=f"corrupted {place}")
-            else:
-                copy = f"; cp -a {node.name}-snapshot {node.name}/log" if action == "roll-back" else ""
-                shell(node.host, f"rm -rf {node.name}/log{copy}")
-        if action != "roll-back" and self.rng.random() < 0.2:
+            self.harm(node, action)
+        # Writes slow the operator down, which gives a slow refill the time that it should have to ask for.
+        has_writes = cluster.plan["load"] == 1 and self.rng.random() < 0.4
+        if has_writes and action != "roll-back":
             self.clients.write(self.rng, 1)
-        self.cluster.start(victims)
-        if self.is_careful and action == "roll-back":
-            insist(self.cluster, lambda: unhealthy(self.cluster))
-        if self.rng.random() < 0.3:
+        cluster.start(victims + companions)
+        if has_outage:
+            # Long enough to stop waiting for the others, and to elect a leader or make a checkpoint without them.
+            end = now() + self.rng.choice([1, 7, 7])
+            self.clients.write(self.rng, 2)
+            time.sleep(max(0, end - now() - 1))
+            self.clients.read(self.rng)
+            cluster.start(absent)
+        elif needs_calm:
+            insist(cluster, lambda: unhealthy(cluster))
+        if has_writes:
             self.clients.write(self.rng, 2, victims)
+
+    def begin_outage(self, victims: list[Node]) -> tuple[list[Node], list[Node]]:
+        """Stops the other nodes, some perhaps before the last writes. Returns those, and the rest."""
+        others = [node for node in self.cluster.running if node not in victims]
+        early = self.rng.sample(others, len(others) // 2) if self.rng.random() < 0.5 else []
+        self.cluster.stop(early)
+        self.clients.write(self.rng, 3)
+        self.cluster.stop(others, kills=self.rng.random() < 0.3)
+        return early, [node for node in others if node not in early]
+
+    def harm(self, node: Node, action: str) -> None:
+        self.discard(node, "fault" if node.was_rolled_back else action)
+        if action == "corrupt":
+            node.is_corrupted = True
+            place = ask(node.host, "corrupt", f"{node.name}/log", self.rng.getrandbits(40))
+            record("note", text=f"corrupted {place}")
+        else:
+            copy = f"; cp -a {node.name}-snapshot {node.name}/log" if action == "roll-back" else ""
+            shell(node.host, f"rm -rf {node.name}/log{copy}")
 
     def take_out(self, node: Node, way: str) -> None:
         cluster = self.cluster
@@ -130,7 +170,7 @@ class Operator:
         keeps_running = way == "remove" and cluster.plan["bft"] or way != "lose" and self.rng.random() < 0.2
         if not keeps_running:
             cluster.stop([node])
-        self.discard(node)
+        self.discard(node, way)
         cluster.members.remove(node)
         try:
             if way != "leave":
@@ -139,12 +179,16 @@ class Operator:
                 self.write_through_former_member(node)
         finally:
             cluster.stop([node], kills=True)
+            cluster.last_departure = now()
 
     def leaves(self, node: Node) -> bool:
         if not self.is_careful:
-            self.was_careless = True
+            self.cluster.was_careless = True
             record("haste", node=node.name)
-            return not membership.leave(self.cluster, node, is_forced=self.rng.random() < 0.5)
+            reason = membership.leave(self.cluster, node, is_forced=self.rng.random() < 0.2)
+            if reason:
+                self.clients.add_copies(reason)
+            return not reason or not membership.leave(self.cluster, node, is_forced=self.rng.random() < 0.3)
 
         def refusal() -> str:
             reason = membership.leave(self.cluster, node, is_forced=False)
@@ -159,26 +203,23 @@ class Operator:
     def write_through_former_member(self, node: Node) -> None:
         """A client that nobody has told goes on, once the node has had time to learn of its removal."""
         if self.cluster.is_calm(12) and not unhealthy(self.cluster):
-            time.sleep(10)
+            wait(self.cluster, lambda: "it runs" if node.call("GET", "/live").status else "", 10)
             for kind in self.clients.kinds:
                 if kind.kind in ("store", "gossip", "channel", "dht"):
                     kind.write(node, self.rng)
 
     def write_step(self) -> None:
-        self.clients.write_into_fault(self.rng)
+        self.clients.manage(self.rng)
+        self.clients.write_into_fault(self.rng, within=2)
+        self.clients.manage(self.rng)
 
-    def read_step(self) -> None:
-        self.clients.read(self.rng)
-
-    def sleep_step(self) -> None:
-        time.sleep(self.rng.choice([1, 5, 12]))
-
-    def audit_step(self) -> None:
-        audit.audit(self.cluster, self.clients, self.rng, self.was_careless)
+    def sync_step(self) -> None:
+        insist(self.cluster, lambda: unsettled(self.cluster))
 
     def stop_step(self) -> None:
-        self.cluster.stop(self.some(self.cluster.running), kills=self.rng.random() < 0.5)
-        self.clients.write(self.rng, 2)
+        nodes = self.cluster.running[-1:] if self.is_rolling else self.some(self.cluster.running)
+        self.cluster.stop(nodes, kills=self.rng.random() < 0.5)
+        self.clients.write(self.rng, 8)
 
     def start_step(self) -> None:
         self.cluster.start(self.some([node for node in self.cluster.members if not node.should_run]))
@@ -188,6 +229,7 @@ class Operator:
         nodes = self.some(self.cluster.members)
         self.cluster.stop(nodes, kills=self.rng.random() < 0.5)
         self.cluster.start(nodes)
+        self.clients.read(self.rng, nodes)
 
     def pause_step(self) -> None:
         nodes = self.some(self.cluster.running)
@@ -196,8 +238,8 @@ class Operator:
         self.clients.write(self.rng, 4)
         for node in nodes:
             node.call("POST", "/resume")
-        wait(self.cluster, lambda: unready(self.cluster), 3)
-        self.clients.read(self.rng)
+        wait(self.cluster, lambda: unready(self.cluster) or unlinked(self.cluster), self.rng.choice([0.1, 3]))
+        self.clients.read(self.rng, nodes)
 
     def upgrade_step(self) -> None:
         for node in [node for node in self.cluster.members if node.executable != "mesh"][:1]:
@@ -223,14 +265,16 @@ class Operator:
                 self.backup = node, name
 
     def snapshot_step(self) -> None:
-        for node in self.rng.choice([self.cluster.members, self.some(self.cluster.members)]):
+        members = self.cluster.members
+        for node in members if self.is_rolling or self.rng.random() < 0.25 else [self.pick(members)]:
             was_running = node.should_run
             self.cluster.stop([node])
             log, copy = f"{node.name}/log", f"{node.name}-snapshot"
             shell(node.host, f"rm -rf {copy}; mkdir -p {log}; cp -a {log} {copy}")
             node.has_snapshot = True
             self.cluster.start([node] if was_running else [])
-        self.clients.write(self.rng, 2)
+        wait(self.cluster, lambda: unready(self.cluster), 3)
+        self.clients.write(self.rng, 4)
 
     def empty_step(self) -> None:
         self.harm_disks("empty", self.cluster.members)
@@ -252,7 +296,7 @@ class Operator:
         self.take_out(self.pick(self.cluster.members), "revoke")
 
     def recover_step(self) -> None:
-        self.was_careless = True
+        self.cluster.was_careless = True
         record("haste", node="")
         membership.recover(self.cluster, self.rng.choice(self.cluster.members), self.rng)
 

@@ -25,19 +25,18 @@ def decode(body: bytes) -> str:
 
 def record_write(kind: str, key: str, value: str | None, node: Node, response: Response, **more: Any) -> bool:
     """Returns whether the write was acknowledged. No refusal is trusted to mean that it had no effect."""
-    if response.status:
-        record("write", kind=kind, key=key, value=value, node=node.name, status=response.status, **more)
     # Clocks order the writes of different nodes, in milliseconds.
     time.sleep(0.005)
+    if response.status:
+        fields = {"value": value, "node": node.name, "status": response.status, "since": response.since}
+        record("write", kind=kind, key=key, **fields, **more)
     return response.status == 200
 
 
 def record_read(kind: str, key: str, node: Node, response: Response) -> None:
-    if response.status in (200, 404):
-        value = decode(response.body) if response.status == 200 else None
-        record("read", kind=kind, key=key, node=node.name, value=value)
-    else:
-        record("read", kind=kind, key=key, node=node.name, value=None, error=f"the status {response.status}")
+    value = decode(response.body) if response.status == 200 else None
+    error = {} if response.status in (200, 404) else {"error": f"the status {response.status}"}
+    record("read", kind=kind, key=key, node=node.name, value=value, since=response.since, began=response.began, **error)
 
 
 def fetch(node: Node, path: str) -> Response:

@@ -2,11 +2,13 @@
 
 import random
 import re
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 
 from cluster import Cluster, Node
 from values import decode, encode, fetch, new_value, record_read, record_write
-from wire import Response, ask, record
+from wire import Response, ask, position, record
 
 # Large enough that a refill over a slow network takes seconds.
 LARGE = 200_000
@@ -26,88 +28,114 @@ class Item:
 
 
 class Vault:
-    kind = "vault"
-
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster, self.options = cluster, cluster.plan["options"]
+    def __init__(self, kind: str, cluster: Cluster) -> None:
+        self.kind, self.cluster, self.options = kind, cluster, cluster.plan["options"]
         self.items: dict[str, Item] = {}
 
     def readers(self, item: Item) -> list[Node]:
         return [node for node in (item.owner, *item.grantees) if node in self.cluster.members]
 
-    def write(self, node: Node, rng: random.Random) -> None:
-        name = f"{node.name}-{rng.randrange(2)}"
-        item = rng.choice([self.items.get(name) or Item(name, node), *self.shared_with(node)])
-        is_new = item.name not in self.items
-        self.items[item.name] = item
-        if not is_new and node is item.owner and rng.random() < 0.5:
-            self.change_grant(item, rng.choice(self.cluster.members))
-        if not is_new and "deletes" in self.options and rng.random() < 0.25:
-            record_write("vault", item.name, None, node, node.call("DELETE", item.path), scope=item.name)
-            # Nothing is assumed about the grants of a deleted object.
-            item.grantees = []
-            return
-        value = new_value(LARGE if "large" in self.options and rng.random() < 0.5 else 0)
-        record_write("vault", item.name, value, node, node.call("PUT", item.path, encode(value)), scope=item.name)
+    def own_item(self, node: Node, rng: random.Random) -> Item:
+        name = f"{node.name}-{rng.randrange(self.cluster.plan['load'] ** 2)}"
+        return self.items.setdefault(name, Item(name, node))
 
-    def shared_with(self, node: Node) -> list[Item]:
-        return [item for item in self.items.values() if node in item.grantees and item.owner in self.cluster.members]
+    def put(self, item: Item, node: Node, rng: random.Random) -> bool:
+        value = new_value(LARGE if "large" in self.options and rng.random() < 0.6 else 0)
+        response = node.call("PUT", item.path, encode(value), 6)
+        return record_write("vault", item.name, value, node, response, scope=item.name)
+
+    def delete(self, item: Item, node: Node) -> None:
+        """The grants end with the object, for certain if its owner deletes it. Released nodes keep them."""
+        grantees, item.grantees = item.grantees, []
+        is_deleted = record_write("vault", item.name, None, node, node.call("DELETE", item.path), scope=item.name)
+        for grantee in grantees if is_deleted and node is item.owner and not self.cluster.plan["old"] else []:
+            self.note_revocation(item, grantee)
+
+    def write(self, node: Node, rng: random.Random) -> bool:
+        shared = [item for item in self.items.values() if node in item.grantees and item.owner in self.cluster.members]
+        item = rng.choice(shared) if shared and rng.random() < 0.5 else self.own_item(node, rng)
+        is_acknowledged = self.put(item, node, rng)
+        if is_acknowledged and rng.random() < 0.15:
+            for reader in self.readers(item):
+                self.read(item, reader)
+        return is_acknowledged
+
+    def manage(self, node: Node, rng: random.Random) -> None:
+        """Shares, revokes and deletes one object a few times, and mostly puts a new value after each."""
+        item = self.own_item(node, rng)
+        for _ in range(rng.randint(1, 3)):
+            if not self.put(item, node, rng):
+                return
+            if "deletes" in self.options and rng.random() < 0.4:
+                self.delete(item, rng.choice([node, *self.readers(item)]))
+            else:
+                self.change_grant(item, rng.choice(self.cluster.members))
+        if rng.random() < 0.7:
+            self.put(item, node, rng)
 
     def change_grant(self, item: Item, node: Node) -> None:
         """Revokes a grantee, or grants an outsider."""
-        if node is item.owner or node in item.revoked:
+        if node is item.owner:
             return
         if node in item.grantees:
             item.grantees.remove(node)
             if item.owner.call("POST", f"/vault/{item.name}?revoke={node.key}").status == 200:
-                item.revoked.append(node)
-                record("revoke", kind="vault", scope=item.name, node=node.name, by=item.owner.name)
-        elif item.owner.call("POST", f"/vault/{item.name}?grant={node.key}&role=writer").status == 200:
+                self.note_revocation(item, node)
+            return
+        item.revoked = [other for other in item.revoked if other is not node]
+        record("grant", scope=item.name, node=node.name)
+        if item.owner.call("POST", f"/vault/{item.name}?grant={node.key}&role=writer").status == 200:
             item.grantees.append(node)
 
-    def read(self, node: Node, rng: random.Random) -> None:
-        if items := [item for item in self.items.values() if node in (*self.readers(item), *item.revoked)]:
-            item = rng.choice(items)
-            if node in item.revoked:
-                return self.peek(item, node)
-            response = node.call("GET", item.path)
-            if b"mesh-confirmed: true" in response.head:
-                record_read("vault", item.name, node, response)
+    def note_revocation(self, item: Item, node: Node) -> None:
+        item.revoked.append(node)
+        record("revoke", kind="vault", scope=item.name, node=node.name, by=item.owner.name)
 
-    def peek(self, item: Item, node: Node) -> None:
-        response = node.call("GET", item.path)
-        values = [decode(response.body)] if response.status == 200 else []
-        record("peek", kind="vault", scope=item.name, node=node.name, values=values)
+    def read(self, item: Item, node: Node) -> None:
+        if not node.should_run or node.is_paused:
+            return
+        response = node.call("GET", item.path, timeout=6)
+        if node in item.revoked:
+            values = [decode(response.body)] if response.status == 200 else []
+            record("peek", kind="vault", scope=item.name, node=node.name, values=values)
+        elif b"mesh-confirmed: true" in response.head:
+            record_read("vault", item.name, node, response)
 
-    def audit_with_old_keys(self, node: Node) -> None:
-        """Reads from a restored cluster, whose nodes have new keys."""
-        for item in self.items.values():
-            folder = f"key-of-{item.owner.name}"
-            ask(node.host, "write", {f"{folder}/key": item.owner.key_file})
-            status, output = ask(node.host, "run", "mesh", ["vault", "get", node.name, item.name, "--key", folder])
-            value = re.sub(r"mesh: warning: .*\n", "", output).encode()
-            record_read("vault", item.name, node, Response({0: 200, 1: 404}.get(status, 500), value))
+    def reads(self, nodes: list[Node], rng: random.Random) -> list[Callable[[], None]]:
+        pairs = [(item, node) for item in self.items.values() for node in self.readers(item) + item.revoked]
+        pairs = [pair for pair in pairs if pair[1] in nodes]
+        return [partial(self.read, *pair) for pair in rng.sample(pairs, min(4, len(pairs)))]
 
-    def audit(self, rng: random.Random) -> None:
+    def audit(self, rng: random.Random) -> list[Callable[[], None]]:
+        items = list(self.items.values())
         if self.cluster.is_restored:
-            return self.audit_with_old_keys(rng.choice(self.cluster.members))
-        for item in self.items.values():
-            # A grant without an answer may have taken effect.
-            others = (node for node in self.cluster.members if node not in item.revoked)
-            readers = self.readers(item) or [node for node in others if node.call("GET", item.path).status == 200]
-            for node in readers[:2]:
-                record_read("vault", item.name, node, fetch(node, item.path))
-            if not readers:
-                record("read", kind="vault", key=item.name, node="", value=None, error="no member may read it")
-            for node in item.revoked:
-                if node in self.cluster.members:
-                    self.peek(item, node)
+            node = rng.choice(self.cluster.members)
+            return [partial(self.read_with_old_key, item, node) for item in rng.sample(items, min(4, len(items)))]
+        return [partial(self.insist_on, item) for item in items]
+
+    def read_with_old_key(self, item: Item, node: Node) -> None:
+        """Reads from a restored cluster, whose nodes have new keys. Only the command can."""
+        words, since = ["vault", "get", node.name, item.name, "--key", item.owner.lend_key(node)], position()
+        status, output = ask(node.host, "run", "mesh", words)
+        value = re.sub(r"mesh: warning: .*\n", "", output).encode()
+        record_read("vault", item.name, node, Response({0: 200, 1: 404}.get(status, 500), value, since=since))
+
+    def insist_on(self, item: Item) -> None:
+        # A grant without an answer may have taken effect.
+        others = (node for node in self.cluster.members if node not in item.revoked)
+        readers = self.readers(item) or [node for node in others if node.call("GET", item.path).status == 200]
+        for node in readers[:2]:
+            record_read("vault", item.name, node, fetch(node, item.path))
+        if not readers:
+            record("read", kind="vault", key=item.name, node="", value=None, error="no member may read it")
+        for node in item.revoked:
+            self.read(item, node)
 
     def bequeath(self, node: Node) -> None:
         """Shares what only a node can decrypt."""
         for item in self.items.values():
             if item.owner is node and self.readers(item) == [node]:
-                for heir in [other for other in self.cluster.members if other not in (node, *item.revoked)][-2:]:
+                for heir in [other for other in self.cluster.members if other is not node][-2:]:
                     self.change_grant(item, heir)
 
     def may_depend_on(self, node: Node, departs: bool) -> bool:

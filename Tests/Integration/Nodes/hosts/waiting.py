@@ -6,20 +6,18 @@ from collections.abc import Callable
 from cluster import Cluster, Node, Stuck
 from wire import now, record, shell
 
-# Seconds without a fault. TCP's backoff after the longest fault takes about 15 s, and the DHT repairs within a minute.
-PATIENCE = 90
 
-
-def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = PATIENCE) -> str:
+def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0) -> str:
     """Polls ever more rarely until there is no obstacle, and returns the last one if it outlasts the patience."""
-    deadline, pause = cluster.calm_from(patience) + patience, 0.2
+    patience = patience or cluster.patience
+    deadline, pause = cluster.calm_from(patience) + patience, 0.15
     while True:
         # An attempt that a power failure has interrupted can outlast the patience, and proves nothing.
         is_last = now() >= deadline
         if not (reason := obstacle()) or is_last:
             return reason
-        time.sleep(pause)
-        pause = min(1.5 * pause, 4)
+        time.sleep(min(pause, max(0, deadline - now())))
+        pause = min(1.4 * pause, 4)
 
 
 def insist(cluster: Cluster, obstacle: Callable[[], str]) -> None:
@@ -43,10 +41,12 @@ def unready(cluster: Cluster) -> str:
 
 
 def unlinked(cluster: Cluster) -> str:
-    for node in cluster.members:
+    if silent := [node.name for node in cluster.running if not cluster.observe(node, fully=True)]:
+        return f"{' '.join(silent)} does not answer"
+    for node in cluster.running:
         alive = {member["id"] for member in node.status["members"] if member["status"] == "alive"}
         reached = alive if cluster.plan["max_peers"] else node.status["peers"]
-        if missing := [other.name for other in cluster.members if other is not node and other.id not in reached]:
+        if missing := [other.name for other in cluster.running if other is not node and other.id not in reached]:
             return f"{node.name} does not reach {' '.join(missing)}"
     return ""
 
@@ -76,9 +76,13 @@ def unsafe(cluster: Cluster, node: Node, departs: bool) -> str:
     """The manual's conditions for discarding a node's disk, or the whole node."""
     if reason := unhealthy(cluster):
         return reason
-    status, output = cluster.command(node, "sync", node.name)
-    if status != 0 or not cluster.observe(node):
-        return f"mesh sync {node.name} fails: {output}"
+    if "commands" in cluster.plan["options"]:
+        status, output = cluster.command(node, "sync", node.name)
+        reason = f"mesh sync {node.name} fails: {output}" if status != 0 else ""
+    else:
+        reason = unsynced(node)
+    if reason or not cluster.observe(node, fully=True):
+        return reason or f"{node.name} does not answer"
     # Earlier releases do not count copies.
     copies, flag = node.status.get("copies"), "safeToRemove" if departs else "safeToWipe"
     return "" if not copies or copies[flag] else f"{node.name} is not {flag}: {copies['reasons']}"

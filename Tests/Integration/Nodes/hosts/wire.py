@@ -3,6 +3,7 @@
 import json
 import marshal
 import socket
+import threading
 import time
 from typing import Any, NamedTuple
 
@@ -10,6 +11,10 @@ from agent import PORT
 
 # The date at which every simulation starts.
 EPOCH = 1_600_000_000
+journal_lock = threading.Lock()
+journal_length = 0
+# When each host loses power. No answer can come after that, and waiting for one would test nothing.
+power_failures: dict[int, list[float]] = {}
 
 
 class Response(NamedTuple):
@@ -17,6 +22,9 @@ class Response(NamedTuple):
     status: int
     body: bytes = b""
     head: bytes = b""
+    # The length of the journal, and the time, when the request began.
+    since: int = 0
+    began: float = 0
 
     def json(self) -> Any:
         return json.loads(self.body) if self.status == 200 else None
@@ -26,8 +34,15 @@ def now() -> float:
     return time.time() - EPOCH
 
 
+def position() -> int:
+    return journal_length
+
+
 def record(event: str, **fields: Any) -> None:
-    print("journal " + json.dumps({"event": event, "time": round(now(), 3), **fields}) + "\n", end="")
+    global journal_length
+    with journal_lock:
+        print("journal " + json.dumps({"event": event, "time": round(now(), 3), **fields}) + "\n", end="")
+        journal_length += 1
 
 
 def exchange(host: int, port: int, request: bytes, timeout: float) -> bytes | None:
@@ -36,7 +51,8 @@ def exchange(host: int, port: int, request: bytes, timeout: float) -> bytes | No
         connection.settimeout(1.5)
         if connection.connect_ex((f"10.0.0.{host}", port)):
             return None
-        connection.settimeout(timeout)
+        remaining = [start - now() for start in power_failures.get(host, [])]
+        connection.settimeout(min([timeout, *(seconds + 0.1 for seconds in remaining if seconds > 0)]))
         try:
             connection.sendall(request)
             if port == PORT:
@@ -48,14 +64,15 @@ def exchange(host: int, port: int, request: bytes, timeout: float) -> bytes | No
 
 def http(host: int, port: int, method: str, path: str, body: bytes = b"", timeout: float = 12) -> Response:
     request = f"{method} {path} HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body
+    start = {"since": position(), "began": round(now(), 3)}
     answer = exchange(host, port, request, timeout)
     if answer is None:
-        return Response(0)
+        return Response(0, **start)
     head, separator, content = answer.partition(b"\r\n\r\n")
     length = head.lower().partition(b"content-length:")[2].split()
     if not separator or length and int(length[0]) != len(content):
-        return Response(504)
-    return Response(int(head.split()[1]), content, head.lower())
+        return Response(504, **start)
+    return Response(int(head.split()[1]), content, head.lower(), **start)
 
 
 def ask_once(host: int, action: str, *arguments: Any) -> Any:
