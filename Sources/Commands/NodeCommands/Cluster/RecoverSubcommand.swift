@@ -50,12 +50,13 @@ enum RecoverSubcommand {
         var rows: [[String]] = []
         var logEnds: [(term: Raft.Term, index: Raft.LogIndex, name: String)] = []
         var members: Set<NodeID> = []
-        var sources: [(source: DiscardedData.Source, path: String)] = []
+        var sources: [StoppedNode] = []
         for folder in folders {
             let recovery = try open(folder, arguments)
             let status = recovery.status
             members.formUnion(status.configuration.members.map(\.id))
-            sources.append((recovery.source, folder.path))
+            sources.append(recovery.source)
+            sources[sources.count - 1].name = folder.path
             rows.append([
                 folder.path, "\(status.id)", "\(status.configuration.voters.count)", "\(status.lastTerm)",
                 "\(status.lastIndex)",
@@ -69,7 +70,7 @@ enum RecoverSubcommand {
             return .success
         }
         let index = folders.firstIndex { $0.path == best.name } ?? 0
-        if DiscardedDataWarning.print(for: sources[index].source, in: folders[index], survivors: sources) {
+        if DiscardedDataWarning.print(for: sources[index], in: folders[index], survivors: sources) {
             Terminal.error(
                 """
                 to keep a survivor's data, run the survivors and "mesh channel join \(best.name) CHANNEL", or \
@@ -77,8 +78,8 @@ enum RecoverSubcommand {
                 channels and gossip sync without a majority; then stop the nodes, and compare again
                 """)
         }
-        DiscardedDataWarning.printServices(
-            for: sources[index].source, in: folders[index], members: members.sorted(), survivors: sources)
+        DiscardedDataWarning.printDependencies(
+            of: sources[index], in: folders[index], members: members.sorted(), survivors: sources)
         Terminal.print(
             """
             \(folders.count > 1 ? "\(best.name) has the most up-to-date log. " : "")Nothing has changed.
@@ -110,7 +111,7 @@ enum RecoverSubcommand {
             Terminal.error("keep the folder of each of those nodes; \(OfflineBackup.advice)")
         }
         let members = status.configuration.members.map(\.id)
-        DiscardedDataWarning.printServices(for: recovery.source, in: folder, members: members)
+        DiscardedDataWarning.printDependencies(of: recovery.source, in: folder, members: members)
         if !others.isEmpty, !settings.isOpen || !settings.admins.isEmpty,
             !settings.admins.contains(where: { $0.id == status.id })
         {

@@ -34,6 +34,7 @@ package struct CopyCount: Sendable {
     package private(set) var heldCount: Int = 0
     /// Held here, and confirmed by no node that stays.
     package private(set) var onlyHere: Items = Items()
+    private(set) var onlyHereIndices: [Int] = []
     /// Held here, and known to have fewer copies than they should.
     package private(set) var short: Items = Items()
     /// Known to exist, but neither here nor on any of their replicas.
@@ -65,7 +66,10 @@ package struct CopyCount: Sendable {
                 continue
             }
             heldCount += 1
-            if lasting[index] == 0 { onlyHere.add(holding) }
+            if lasting[index] == 0 {
+                onlyHere.add(holding)
+                onlyHereIndices.append(index)
+            }
             if possible[index] + 1 < holding.wantedCopies { short.add(holding) }
         }
     }

@@ -18,6 +18,8 @@ package struct Holding: Equatable, Sendable {
     package var wantedCopies: Int
     /// Whether this node has the item on its disk; if not, it only knows that some node had it.
     package var isHeld: Bool
+    /// Whether other members may not learn its id even if it is lost, as with a closed channel.
+    package var isSecret: Bool = false
 
     package init(
         id: Bytes, version: Bytes, label: String = "", replicas: [NodeID], wantedCopies: Int, isHeld: Bool = true
@@ -28,5 +30,31 @@ package struct Holding: Equatable, Sendable {
         self.replicas = replicas
         self.wantedCopies = wantedCopies
         self.isHeld = isHeld
+    }
+
+    /// A hash of the id and the version.
+    var digest: UInt64 {
+        var digest = Digest()
+        digest.mix(id)
+        digest.mix(version)
+        return digest.value
+    }
+
+    /// Encodes the ids and the versions, in parts that each fit in a frame.
+    static func pages(of holdings: [Holding], after head: [UInt8]) -> [Bytes] {
+        QueryMessage.pages(of: holdings, after: head) { holding, writer in
+            writer.bytes(holding.id)
+            writer.bytes(holding.version)
+        }
+    }
+
+    /// Decodes the rest of such a part.
+    static func list(in reader: inout WireReader) throws(WireError) -> [Holding] {
+        var holdings: [Holding] = []
+        while reader.remaining > 0 {
+            let (id, version) = (try reader.bytes(limit: Frame.byteLimit), try reader.bytes(limit: Frame.byteLimit))
+            holdings.append(Holding(id: id, version: version, replicas: [], wantedCopies: 1))
+        }
+        return holdings
     }
 }

@@ -69,13 +69,6 @@ extension BackupItem {
         return (try? KeyValueStore.Request(from: &reader)) != nil && reader.remaining == 0
     }
 
-    /// Emits the entries of the gossip state, including deletions.
-    static func emitGossip(_ gossip: Gossip.Node?, to sink: Sink) async throws {
-        var entries: [Gossip.Entry] = []
-        gossip?.forEachEntry { entries.append($0) }
-        for entry in entries { try await sink(.gossip(entry)) }
-    }
-
     /// The keys of large gossip values of which some chunks are missing.
     static func incompleteKeys(in gossip: Gossip.Node) -> [Bytes] {
         var keys: [Bytes] = []

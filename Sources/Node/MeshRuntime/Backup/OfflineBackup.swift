@@ -1,9 +1,15 @@
 import MeshCore
-import MeshDHT
-import MeshVault
 
 /// Makes a backup from the folder of a stopped node, or from a copy of it, without changing the folder.
 package struct OfflineBackup {
+    /// What the kinds of data are saved from.
+    struct Source {
+        let stopped: StoppedNode
+        let node: MeshNode
+        let bft: BFTBackup?
+        let memberCount: Int
+    }
+
     private let folder: String
     private let configuration: Mesh.Configuration
     private let transport: TCPTransport.Configuration
@@ -21,10 +27,9 @@ package struct OfflineBackup {
         (self.folder, self.configuration, self.transport) = (folder, configuration, transport)
     }
 
-    /// The node's channels, for a comparison with what it knows of those of other nodes.
-    package var source: DiscardedData.Source {
-        DiscardedData.Source(
-            key: transport.identity.publicKey, folder: folder, storage: configuration.storage, gossip: nil)
+    /// The node, for a comparison with what it knows of others.
+    package var source: StoppedNode {
+        StoppedNode(key: transport.identity.publicKey, folder: folder, storage: configuration.storage)
     }
 
     /// Passes on the bytes of the backup file.
@@ -51,76 +56,11 @@ package struct OfflineBackup {
         try await sink(.gap(Self.gap))
         let known = (trust.contacts + transport.peers).map(\.key).filter { !trust.revoked.contains($0) }
         let memberCount = node.raft?.configuration.members.count ?? Set(known + [own]).count
-        for kind in DataKind.allCases {
-            switch kind {
-            case .store:
-                if let raft = node.raft { try await emit(raft, to: sink) }
-                try await bft?.emit(to: sink)
-            case .gossip:
-                try await BackupItem.emitGossip(node.gossip, to: sink)
-                for key in node.gossip.map(BackupItem.incompleteKeys) ?? [] { try await sink(.gap(incomplete: key)) }
-            case .channels: try await emitChannels(to: sink)
-            case .dht: try await emit(DHT.Record.self, memberCount: memberCount, to: sink)
-            case .vault: try await emit(Vault.Object.self, memberCount: memberCount, to: sink)
-            }
-        }
+        let loaded = Source(stopped: source, node: node, bft: bft, memberCount: memberCount)
+        for kind in DataKind.allCases { try await kind.implementation.save(loaded, to: sink) }
         let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
         let storeKeyCount = node.raft.flatMap(Self.storeKeyCount) ?? bft?.keyCount
         try await sink(.end(storeKeyCount: storeKeyCount, gossipKeyCount: gossipKeyCount))
-    }
-
-    private func emit(_ raft: Raft.Node, to sink: BackupItem.Sink) async throws {
-        if raft.isAmnesiac { try await sink(.gap("\(raft.id) had lost a part of its log, and had not caught up")) }
-        // The commit index is not stored, and any entry may have been acknowledged.
-        try await BackupItem.emitLog(raft, upTo: raft.log.lastIndex, nil, to: sink)
-    }
-
-    private func emitChannels(to sink: BackupItem.Sink) async throws {
-        let own = transport.identity.publicKey.id
-        let records = (try? MembershipFile(in: folder).read())?.latest[own]
-        for channel in try ChannelFolder.all(below: folder) {
-            for item in items(of: channel, mark: records?[channel.name]?.progress) { try await sink(item) }
-        }
-        for channel in try FolderInventory(of: folder).channelsWithWithdrawnEdits {
-            try await sink(.omission(withdrawnEditsOf: own, in: channel.qualified))
-        }
-    }
-
-    /// Emits the node's records of the DHT or the vault.
-    private func emit<Record: SavedRecord>(
-        _ type: Record.Type, memberCount: Int, to sink: BackupItem.Sink
-    ) async throws {
-        guard FolderInventory.ServiceLog.all(in: folder).contains(Record.log) else { return }
-        let (title, path) = (Record.log.title, "\(folder)/\(Record.service.name)")
-        let stable: Record.Machine.Stable
-        do { stable = try Self.recover(path, ServiceLoop.logSettings(configuration.storage)) } catch {
-            return try await sink(.gap("\(title) cannot be read, and is missing: \(error)"))
-        }
-        if memberCount > Record.replicaCount {
-            try await sink(.gap("each of \(memberCount) nodes stores only a part of \(title): the rest is missing"))
-        }
-        let now = SystemClock.now.wall
-        var missing = DHT.MissingValues()
-        for copy in Record.copies(in: stable) {
-            if let item = Record.latest(of: [copy], at: now)?.item(at: now, &missing) { try await sink(item) }
-        }
-        for item in missing.items { try await sink(item) }
-    }
-
-    /// - Parameter mark: How much of the channel the node has told its peers that it has.
-    private func items(of channel: ChannelFolder, mark: ProgressMark?) -> [BackupItem] {
-        let name = channel.name
-        do {
-            let (machine, stable) = try channel.load(on: transport.identity.publicKey, configuration.storage)
-            guard !machine.hasRemoved(machine.id) else { return [.omission(removedCopyOf: name, on: machine.id)] }
-            let hasLoss =
-                channel.isRecovering || (channel.expectsRecords && stable.records.isEmpty)
-                || mark?.isReached(by: machine) == false
-            return BackupItem.items(of: name, machine, stable)
-                + (hasLoss ? [.gap("channel \(name) had lost records on this node, which are missing")] : [])
-        } catch {
-            return [.gap("channel \(name) cannot be read, and is missing: \(error)")]
-        }
     }
 
     /// Reads a log that no process has open.

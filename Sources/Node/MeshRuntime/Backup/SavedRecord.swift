@@ -76,12 +76,23 @@ extension DHT.MissingValues {
 }
 
 extension SavedRecord {
-    /// Answers a request for copies: an empty item, and then the copies, or without `ids` a listing of all.
+    /// Answers a question of a backup.
     ///
-    /// The answer is empty if the log cannot be read, or if the asker is no member of this node's cluster.
-    static func answer(
-        _ ids: [Hash256]?, of asker: NodeID, about mesh: Mesh, _ emit: BackupExchange.ItemSink
-    ) async throws {
+    /// A request for copies gets an empty answer if the log cannot be read, or if the asker is no member.
+    static func answer(_ query: PeerQuery, of asker: NodeID, about mesh: Mesh, _ emit: QueryExchange.ItemSink)
+        async throws
+    {
+        let ids: [Hash256]?
+        switch query {
+        case .survey, .services:
+            // A node without a folder keeps its records in memory.
+            let isUsed: Bool? = mesh.configuration.folder.map { FolderInventory.ServiceLog.all(in: $0).contains(log) }
+            guard isUsed ?? (mesh.services.existingService(service) != nil) else { return }
+            return try await emit(SurveyItem.service(log.kind).bytes)
+        case .listing(log.kind): ids = nil
+        case .copies(log.kind, let wanted): ids = wanted
+        case _: return
+        }
         guard let running = mesh.services.existingService(service) else { return try await emit(Bytes()) }
         guard let held = try? await running.inspect({ copies(of: ids, in: $0) }),
             asker == mesh.id || running.members.contains(where: { $0.node == asker })
@@ -93,5 +104,71 @@ extension SavedRecord {
             if ids == nil { copy.listed(at: now).encode(into: &writer) } else { copy.encode(into: &writer) }
             try await emit(Bytes(writer.take()))
         }
+    }
+
+    /// Emits the latest version of every record, and a gap for each node that may have a later one.
+    static func save(_ backup: inout OnlineBackup.Progress, on mesh: Mesh, to sink: BackupItem.Sink) async throws {
+        let (kind, timeout, foreign) = (log.kind, backup.timeout, backup.node.separateLogMembers)
+        let nodes: [NodeID] = backup.survey.nodes.filter { !foreign.contains($0) }
+        let users: [NodeID] = backup.survey.users(of: kind).filter(nodes.contains)
+        guard !users.isEmpty, let identity = mesh.services.identity else { return }
+        var listings = RecordListings(of: nodes, by: mesh.id, silent: backup.silent)
+        while let asked = listings.nextRound() {
+            let answers: [NodeID: [Bytes]] = await mesh.queries.answers(of: asked, .listing(kind), timeout: timeout)
+            for node in asked { listings.add(decode(answers[node]), of: node) }
+        }
+        var (collector, missing) = (CopyCollector<Self>(listings.answers), DHT.MissingValues())
+        let (provider, unlisted) = (OpenSSLCryptography(identity), listings.silent)
+        while let step = collector.next() {
+            try Task.checkCancellation()
+            let now = SystemClock.now.wall
+            switch step {
+            case .fetch(let ids, let node):
+                let copies: [Self]? = decode(
+                    await mesh.queries.items(of: node, .copies(kind, ids), timeout: timeout, limit: ids.count + 1))
+                let isAuthentic = copies?.allSatisfy { $0.isAuthentic(provider.perform) } == true
+                collector.receive(isAuthentic ? copies?.map { ($0.listed(at: now), $0) } : nil)
+            case .save(let copies):
+                if let item = latest(of: copies, at: now)?.item(at: now, &missing) { try await sink(item) }
+            }
+        }
+        for item in missing.items { try await sink(item) }
+        backup.silent += (unlisted + collector.failedNodes).filter { $0 != mesh.id }
+        for node in Set(users).intersection(unlisted).union(collector.lackingNodes).sorted() {
+            try await sink(
+                .gap(
+                    "\(node) did not supply its part of \(log.title) (it is too old, has stopped answering or "
+                        + "cannot read it): the records that only it has are missing"))
+        }
+    }
+
+    /// Decodes the items after the first; `nil` if the node has refused, or has not answered properly.
+    private static func decode<Item: WireCodable>(_ items: [Bytes]?) -> [Item]? {
+        guard let items, !items.isEmpty else { return nil }
+        return try? items.dropFirst().map { bytes in
+            var reader = WireReader(bytes)
+            let item = try Item(from: &reader)
+            try reader.finish()
+            return item
+        }
+    }
+
+    /// Emits the records of a stopped node.
+    static func save(_ source: OfflineBackup.Source, to sink: BackupItem.Sink) async throws {
+        guard FolderInventory.ServiceLog.all(in: source.stopped.folder).contains(log) else { return }
+        let stable: Machine.Stable
+        do { stable = try source.stopped.stable(of: log) } catch {
+            return try await sink(.gap("\(log.title) cannot be read, and is missing: \(error)"))
+        }
+        if source.memberCount > replicaCount {
+            let text: String = "each of \(source.memberCount) nodes stores only a part of \(log.title)"
+            try await sink(.gap("\(text): the rest is missing"))
+        }
+        let now = SystemClock.now.wall
+        var missing = DHT.MissingValues()
+        for copy in copies(in: stable) {
+            if let item = latest(of: [copy], at: now)?.item(at: now, &missing) { try await sink(item) }
+        }
+        for item in missing.items { try await sink(item) }
     }
 }

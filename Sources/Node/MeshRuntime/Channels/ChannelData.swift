@@ -12,11 +12,17 @@ package import MeshCore
 ///
 /// The asker thus never counts a node that has left as a copy, because that node is no replica in its next holding.
 package struct ChannelData: ReplicatedData {
-    private let mesh: Mesh
+    let mesh: Mesh
 
     package init(_ mesh: Mesh) { self.mesh = mesh }
 
-    package func holdings() async throws(MeshError) -> [Holding] { try await ask(unlessUnused: []) { .holdings($0) } }
+    package func holdings() async throws(MeshError) -> [Holding] {
+        var holdings: [Holding] = try await ask(unlessUnused: []) { .holdings($0) }
+        for index in holdings.indices {
+            holdings[index].isSecret = ClosedChannelName(qualified: holdings[index].id) != nil
+        }
+        return holdings
+    }
 
     package func confirm(_ holdings: [Holding], of asker: NodeID) async throws(MeshError) -> [Bool] {
         try await ask(unlessUnused: holdings.map { _ in false }) { .confirm(holdings, of: asker, $0) }
@@ -40,6 +46,11 @@ package struct ChannelData: ReplicatedData {
     }
 
     package func cancelHandOver() { mesh.channels.post(.cancelDeparture) }
+
+    /// Returns the durable state of a channel, or with `nil` of all.
+    func stored(_ name: Bytes?) async throws(MeshError) -> [StoredChannel] {
+        try await Mesh.awaitReply { mesh.channels.post(.stored(name, $0)) }
+    }
 
     private func ask<Answer: Sendable>(
         unlessUnused answer: Answer, _ request: (@escaping Reply<Answer>) -> ChannelHost.Request

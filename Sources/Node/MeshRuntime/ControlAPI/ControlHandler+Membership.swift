@@ -9,7 +9,7 @@ extension ControlHandler {
         Route("GET /members/NODE/losses") { handler, request in
             let node = try request.node(at: 1)
             handler.respond {
-                let losses = try await Losses(without: node, on: handler.mesh)
+                let losses = try await handler.mesh.losses(without: node)
                 return ["warnings": .texts(losses.warnings), "answered": .flag(losses.reported != nil)]
             }
         },
@@ -45,12 +45,11 @@ extension ControlHandler {
     ) {
         respond { [mesh] in
             let (isChanged, losses) = try await mesh.exclude(node, request)
-            let census = losses.census
             return .object([
-                (flag, .flag(isChanged)), ("lostChannels", .list(census.lost.map { .bytes($0) })),
-                ("unknownClosedChannels", .count(census.unknownCount)),
-                ("incompleteChannels", .list(census.incomplete.map { .bytes($0) })),
-                ("answered", .flag(census.hasAnswered)), ("withdrawnEdits", .flag(census.hasWithdrawnEdits)),
+                (flag, .flag(isChanged)), ("lostChannels", .list(losses.lost.map { .bytes($0) })),
+                ("unknownClosedChannels", .count(losses.unknownCount)),
+                ("incompleteChannels", .list(losses.incomplete.map { .bytes($0) })),
+                ("answered", .flag(losses.hasAnswered)), ("withdrawnEdits", .flag(losses.hasWithdrawnEdits)),
                 ("losses", losses.reported.map { .texts($0) } ?? .null),
             ])
         }

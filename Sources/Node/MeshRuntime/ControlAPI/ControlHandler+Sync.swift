@@ -41,7 +41,8 @@ extension ControlHandler {
         }.map(\.text)
         if status.bft != nil {
             let asked = try await mesh.inspect { $0.linked }.filter { peer == nil || peer == $0 }
-            diverged += await BackupQuery.diverged(among: Array(asked), askedBy: mesh).map(BFTDivergence.text(of:))
+            diverged += await mesh.peers(among: asked, answering: .divergence, with: .divergence, wantsAll: true)
+                .map(BFTDivergence.text(of:))
         }
         // Peers with the same entries can all lack part of a value.
         let incomplete = try await incompleteKeys(on: mesh).map { RequestHandler.stalledText($0) }

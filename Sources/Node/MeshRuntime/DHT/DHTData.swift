@@ -5,9 +5,11 @@ import MeshPortable
 
 /// Passes the questions about copies to the DHT's state machine.
 struct DHTData: ReplicatedData {
-    private let host: ServiceHost
+    private let mesh: Mesh
 
-    init(_ mesh: Mesh) { host = mesh.services }
+    init(_ mesh: Mesh) { self.mesh = mesh }
+
+    private var host: ServiceHost { mesh.services }
 
     /// `nil` if the node has never used the table.
     private var service: Service<DHT.Node>? {
@@ -29,10 +31,7 @@ struct DHTData: ReplicatedData {
     }
 
     func confirm(_ holdings: [Holding], of asker: NodeID) async throws(MeshError) -> [Bool] {
-        let service = try service
-        let store = try await service?.inspect { $0.store } ?? DHT.Store()
-        // The service syncs its log between two inspections.
-        _ = try await service?.inspect { _ in true }
+        let store = try await service?.inspectDurably { $0.store } ?? DHT.Store()
         let now = SystemClock.now.wall
         return holdings.map { store.covers($0.id, version: $0.version, at: now) }
     }
@@ -50,11 +49,10 @@ struct DHTData: ReplicatedData {
     func handOver() async throws(MeshError) -> [Obstacle] {
         guard let service = try service else { return [] }
         if let error = service.post(.leave(true)) { throw error }
-        while let progress = try await service.inspect({ $0.handOver }), !Task.isCancelled {
-            guard !progress.isFinished else { return Self.obstacles(after: progress) }
-            try? await Task.sleep(for: .milliseconds(20))
+        return try await SystemClock.poll { () throws(MeshError) in
+            guard let progress = try await service.inspect({ $0.handOver }) else { throw .cancelled }
+            return progress.isFinished ? Self.obstacles(after: progress) : nil
         }
-        throw .cancelled
     }
 
     func cancelHandOver() { host.existingService(DistributedHashTable.definition)?.post(.leave(false)) }
@@ -66,5 +64,41 @@ struct DHTData: ReplicatedData {
             "no remaining node has confirmed that it stores \(progress.unconfirmedCount) of this node's DHT records"
             + (silent.isEmpty ? "" : " (no answer from \(silent))")
         return [Obstacle(cause: cause, remedy: "start the others, or delete values if their quota is used up")]
+    }
+}
+
+// MARK: - Saving
+
+extension DHTData {
+    func answer(_ query: PeerQuery, of asker: NodeID, _ emit: QueryExchange.ItemSink) async throws {
+        try await DHT.Record.answer(query, of: asker, about: mesh, emit)
+    }
+
+    func save(_ backup: inout OnlineBackup.Progress, to sink: BackupItem.Sink) async throws {
+        try await DHT.Record.save(&backup, on: mesh, to: sink)
+    }
+
+    static func save(_ source: OfflineBackup.Source, to sink: BackupItem.Sink) async throws {
+        try await DHT.Record.save(source, to: sink)
+    }
+
+    static func gaps(of target: StoppedNode, among others: [StoppedNode]) throws -> [String] {
+        guard !others.isEmpty else { return [] }
+        let (own, now): (DHT.Store, Instant) = (try target.stable(of: .dht), SystemClock.now.wall)
+        return try others.compactMap { other in
+            let count: Int = DHT.Record.copies(in: try other.stable(of: .dht)).count { record in
+                now < record.retainedUntil
+                    && own[record.key.location].map { record.supersedes($0) } ?? record.isLive(at: now)
+            }
+            return other.gap(of: count, .dht)
+        }
+    }
+
+    static func dependencies(of target: StoppedNode) throws -> [String] {
+        let now: Instant = SystemClock.now.wall
+        let count: Int = DHT.Record.copies(in: try target.stable(of: .dht)).count {
+            $0.isLive(at: now) && $0.value == nil
+        }
+        return count > 0 ? ["has only the header of \(DataKind.dht.describe(count: count))"] : []
     }
 }

@@ -39,7 +39,15 @@ struct GossipData: ReplicatedData {
     func send(_ holdings: [Holding], to replica: NodeID) async { mesh.post(.syncGossip(replica) { _ in }) }
 
     func handOver() async throws(MeshError) -> [Obstacle] {
-        let count: Int = try await GossipHandOver(mesh: mesh).run()
+        // A write that was requested earlier is applied only after the inspections of its iteration.
+        try await mesh.inspect { _ in }
+        var writes: [PeerQuery.Write] = []
+        try await mesh.inspect { $0.node.gossip }?.forEachEntry { entry in
+            if !SharedWarnings.isDispensable(entry) { writes.append((entry.key, entry.version)) }
+        }
+        let deadline: Instant = SystemClock.now.elapsed + mesh.configuration.operationTimeout
+        let handOver = GossipHandOver(writes, needsDisk: mesh.configuration.folder != nil, until: deadline)
+        let count: Int = try await mesh.run(handOver).unconfirmedCount
         guard count > 0 else { return [] }
         return [
             Obstacle(
@@ -47,5 +55,72 @@ struct GossipData: ReplicatedData {
                     + "\(count))",
                 remedy: "resume it if it is paused, start another node, and try again after \"mesh sync\"")
         ]
+    }
+
+    var situation: GossipHandOver.Situation {
+        get async throws(MeshError) {
+            let hasPeers: Bool = mesh.configuration.node.peers.contains { $0 != mesh.id }
+            return try await mesh.inspect { inspection in
+                // A node of another cluster may go away without this one noticing a loss.
+                let (group, gossip) = (inspection.node.groupMembers, inspection.node.gossip)
+                let peers: [NodeID] = inspection.linked.filter { group?.contains($0) ?? true }
+                let isAlone: Bool = peers.isEmpty && inspection.overview.connections.isEmpty && !hasPeers
+                return GossipHandOver.Situation(peers: peers, isAlone: isAlone) { gossip?.version(of: $0) }
+            }
+        }
+    }
+
+    func answer(_ query: PeerQuery, of asker: NodeID, _ emit: QueryExchange.ItemSink) async throws {
+        switch query {
+        case .survey(let hashes) where asker != mesh.id:
+            guard let gossip = try await mesh.inspect({ $0.node.gossip }) else { return }
+            for item in PeerQuery.writes(in: gossip, differingFrom: hashes) { try await emit(item.bytes) }
+        case .writes(let writes, let needsDisk):
+            // A departure that begins after this check includes everything that was read before it.
+            guard let gossip = try await mesh.inspect({ $0.node.gossip }), !mesh.mailbox.isDeparting,
+                !needsDisk || mesh.configuration.folder != nil
+            else { return }
+            let flags: [Bool] = writes.map { write in gossip.version(of: write.key).map { $0 >= write.version } ?? false
+            }
+            try await emit(Bytes(flags.map { $0 ? 1 : 0 }))
+        case _: break
+        }
+    }
+
+    func save(_ backup: inout OnlineBackup.Progress, to sink: BackupItem.Sink) async throws {
+        try await Self.save(backup.node.gossip, backup.survey, to: sink)
+    }
+
+    static func save(_ source: OfflineBackup.Source, to sink: BackupItem.Sink) async throws {
+        try await save(source.node.gossip, BackupSurvey([]), to: sink)
+    }
+
+    /// Emits the entries, including deletions.
+    private static func save(_ gossip: Gossip.Node?, _ survey: BackupSurvey, to sink: BackupItem.Sink) async throws {
+        var entries: [Gossip.Entry] = []
+        gossip?.forEachEntry { entries.append($0) }
+        for gap in gaps(in: gossip, survey) { try await sink(gap) }
+        for entry in entries { try await sink(.gossip(entry)) }
+    }
+
+    /// Returns the gaps for large values that lack chunks, and for the writes of a survey that have not arrived.
+    static func gaps(in gossip: Gossip.Node?, _ survey: BackupSurvey) -> [BackupItem] {
+        guard let gossip else { return [] }
+        return BackupItem.incompleteKeys(in: gossip).map { .gap(incomplete: $0) }
+            + survey.gaps(in: gossip).map { .gap($0) }
+    }
+
+    static func gaps(of target: StoppedNode, among others: [StoppedNode]) -> [String] {
+        others.compactMap { other in
+            var count: Int = 0
+            other.gossip?.forEachEntry { entry in
+                guard !SharedWarnings.isMarker(entry.key) else { return }
+                // The target may have compacted a deletion.
+                if target.gossip?.version(of: entry.key).map({ $0 < entry.version }) ?? !entry.isTombstone {
+                    count += 1
+                }
+            }
+            return other.gap(of: count, .gossip)
+        }
     }
 }

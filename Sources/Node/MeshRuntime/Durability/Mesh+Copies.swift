@@ -6,16 +6,7 @@ extension Mesh {
     /// Together they stay below the second after which `mesh status` calls a node silent.
     private static let reportPatience: Interval = .milliseconds(300)
 
-    /// The one list of the kinds of data, so that no command can forget one.
-    func data(of kind: DataKind) -> any ReplicatedData {
-        switch kind {
-        case .store: StoreData(self)
-        case .gossip: GossipData(self)
-        case .channels: ChannelData(self)
-        case .dht: DHTData(self)
-        case .vault: VaultData(self)
-        }
-    }
+    func data(of kind: DataKind) -> any ReplicatedData { kind.implementation.init(self) }
 
     /// Inspects the node.
     ///
@@ -23,39 +14,32 @@ extension Mesh {
     func inspectWhenRefilled<Value: Sendable>(
         _ body: @escaping @Sendable (NodeInspection) -> Value
     ) async throws(MeshError) -> Value {
-        let deadline: Instant = SystemClock.now.elapsed + Self.reportPatience
-        while true {
-            let isLate: Bool = SystemClock.now.elapsed >= deadline
-            let value: Value? = try await inspect { inspection in
-                let isPending: Bool = !inspection.isRefilled && inspection.isInCluster && !inspection.hasError
-                return isPending && !isLate ? nil : body(inspection)
-            }
-            if let value { return value }
-            try await CopyKeeper.sleep(.milliseconds(5))
+        let value: Value? = try await inspect { inspection in
+            !inspection.isRefilled && inspection.isInCluster && !inspection.hasError ? nil : body(inspection)
         }
+        if let value { return value }
+        copies.noteChange()
+        try await copies.wait(atMost: Self.reportPatience) { $0.isReady }
+        return try await inspect(body)
     }
 
     /// Waits until the node has what its peers held for it, and has counted and begun to repair its own copies.
     ///
     /// - Returns: What the node still lacks after the operation timeout.
     func syncCopies() async throws(MeshError) -> [String] {
-        let deadline: Instant = SystemClock.now.elapsed + configuration.operationTimeout
-        while let kinds = copies.refilling {
-            guard SystemClock.now.elapsed < deadline else {
-                let names: String = kinds.isEmpty ? "" : " (\(kinds.map(\.name).joined(separator: ", ")))"
-                return ["the node is still fetching data\(names) that its peers hold for it"]
-            }
-            try await CopyKeeper.sleep(.milliseconds(20))
+        try await copies.wait(atMost: configuration.operationTimeout) { $0.refilling == nil }
+        if let kinds = copies.refilling {
+            let names: String = kinds.isEmpty ? "" : " (\(kinds.map(\.name).joined(separator: ", ")))"
+            return ["the node is still fetching data\(names) that its peers hold for it"]
         }
-        _ = try await copies.audit(
-            of: self, notBefore: SystemClock.now.elapsed, timeout: configuration.operationTimeout)
+        _ = try await copies.audit(isThorough: true, timeout: configuration.operationTimeout)
         return []
     }
 
     /// Whether the node can be taken out without a loss, as `GET /status` reports it.
     func copiesJSON() async throws(MeshError) -> JSON {
         let refilling: [DataKind]? = copies.refilling
-        let audit: Audit? = try await copies.audit(of: self, timeout: Self.reportPatience)
+        let audit: Audit.Result? = try await copies.audit(isThorough: false, timeout: Self.reportPatience)
         var obstacles: [Obstacle] = audit?.obstacles ?? [Obstacle(cause: "it is counting copies", remedy: "ask again")]
         if audit?.view.isInCluster == false {
             obstacles.append(Obstacle(cause: "it is cut off from its cluster", remedy: "see its problems"))
@@ -70,10 +54,22 @@ extension Mesh {
         ]
     }
 
-    /// Returns what would be lost without another node, according to that node; `nil` if it does not answer.
-    func losses(without node: NodeID) async throws(MeshError) -> [String]? {
-        guard node != id else { return try await Audit(of: self).losses }
-        guard try await inspect({ ClusterView($0) }).running.contains(node) else { return nil }
-        return await CopyQuery(mesh: self).losses(without: node)
+    /// Finds out what would be lost if a node were removed now.
+    func losses(without node: NodeID) async throws(MeshError) -> Losses {
+        let summary: Audit.Summary = try await lastAudit(of: node) ?? Audit.Summary()
+        return try await run(Losses(without: node, in: try await view, summary: summary, at: SystemClock.now.elapsed))
+    }
+}
+
+extension Losses {
+    /// Each loss as a sentence; empty if none is known.
+    var warnings: [String] {
+        var all: [String] = texts.map { "\(node): \($0)" }
+        all += (lost + incomplete).map { "only \(node) is known to have all of \(ChannelData.label(of: $0))" }
+        if unknownCount > 0, reported == nil {
+            all.append("only \(node) is known to have \(unknownCount) of its closed channels")
+        }
+        if hasWithdrawnEdits { all.append("\(node) may have the only copy of its withdrawn edits") }
+        return all
     }
 }

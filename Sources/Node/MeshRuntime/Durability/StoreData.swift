@@ -44,6 +44,33 @@ struct StoreData: ReplicatedData {
 
     func handOver() async throws(MeshError) -> [Obstacle] { [] }
 
+    func answer(_ query: PeerQuery, of asker: NodeID, _ emit: QueryExchange.ItemSink) async throws {
+        switch query {
+        case .survey, .divergence:
+            if mesh.configuration.bftHost?.hasDiverged == true { try await emit(SurveyItem.divergence.bytes) }
+        case _: break
+        }
+    }
+
+    func save(_ backup: inout OnlineBackup.Progress, to sink: BackupItem.Sink) async throws {
+        if let raft = backup.node.raft {
+            try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, backup.node.store, to: sink)
+        }
+        try await backup.bft?.emit(to: sink)
+    }
+
+    static func save(_ source: OfflineBackup.Source, to sink: BackupItem.Sink) async throws {
+        if let raft = source.node.raft {
+            if raft.isAmnesiac { try await sink(.gap("\(raft.id) had lost a part of its log, and had not caught up")) }
+            // The commit index is not stored, and any entry may have been acknowledged.
+            try await BackupItem.emitLog(raft, upTo: raft.log.lastIndex, nil, to: sink)
+        }
+        try await source.bft?.emit(to: sink)
+    }
+
+    /// A recovery continues with the survivor that has the latest log.
+    static func gaps(of target: StoppedNode, among others: [StoppedNode]) -> [String] { [] }
+
     private static func voters(in inspection: NodeInspection) -> [NodeID] {
         inspection.node.raft?.configuration.voters ?? inspection.bft?.voters ?? []
     }

@@ -11,7 +11,7 @@ package struct QuorumLossRecovery: ~Copyable {
     /// The Raft status according to the log.
     package let status: Raft.Status
     /// The rest of the node's data, for a comparison with the other survivors.
-    package let source: DiscardedData.Source
+    package let source: StoppedNode
 
     /// Opens the log of a stopped node.
     ///
@@ -29,14 +29,14 @@ package struct QuorumLossRecovery: ~Copyable {
         var node = MeshNode(configuration.node, random: Random(seed: 0))
         node.restore(log.log.stable)
         guard let status = node.raft?.status else { throw .switchedOff("the replicated log") }
-        let source = DiscardedData.Source(
+        let source = StoppedNode(
             key: identity.publicKey, folder: folder, storage: configuration.storage, gossip: node.gossip)
         self.init(log, identity, status, source)
     }
 
     private init(
         _ log: consuming LogDriver<MeshNode.Stable>, _ identity: Identity, _ status: Raft.Status,
-        _ source: DiscardedData.Source
+        _ source: StoppedNode
     ) {
         self.log = log
         self.identity = identity

@@ -7,29 +7,29 @@ extension Mesh {
     ) async throws(MeshError) -> (isChanged: Bool, losses: Losses) {
         guard configuration.bft == nil else { throw .needsApproval }
         // Every node discards the records of a revoked one.
-        let losses = try await Losses(without: node, on: self)
-        let census = losses.census
+        let losses = try await losses(without: node)
         let isChanged = try await submit(request)
+        guard node != id else { return (isChanged, losses) }
         let cause =
             "may have lost edits, which only the folder of the revoked node \(node) is known to have; "
             + "keep that folder; \(OfflineBackup.advice)"
-        for name in census.lost + census.incomplete {
+        for name in losses.lost + losses.incomplete {
             problems.raiseUntilAcknowledged(.editsLost, subject: "\(name)", "channel \(name) \(cause)")
         }
-        if census.unknownCount > 0 {
+        if losses.unknownCount > 0 {
             problems.raiseUntilAcknowledged(
                 .editsLost, subject: "closed channels of \(node)",
-                "closed channels of which this node is not a member (\(census.unknownCount)) \(cause)")
+                "closed channels of which this node is not a member (\(losses.unknownCount)) \(cause)")
         }
-        if census.hasWithdrawnEdits {
+        if losses.hasWithdrawnEdits {
             problems.raiseUntilAcknowledged(
                 .editsLost, subject: "withdrawn edits of \(node)",
                 "only the folder of the revoked node \(node) may have its withdrawn edits; no backup contains them")
         }
-        if isChanged, node != id, let reported = losses.reported, !reported.isEmpty, !census.hasLoss {
+        if isChanged, !losses.texts.isEmpty, !losses.hasChannelLoss {
             problems.raiseUntilAcknowledged(
                 .dataLeftBehind, subject: "\(node)",
-                "\(node) was removed although \(reported.joined(separator: "; also, ")); keep its folder")
+                "\(node) was removed although \(losses.texts.joined(separator: "; also, ")); keep its folder")
         }
         await shareWarnings()
         return (isChanged, losses)

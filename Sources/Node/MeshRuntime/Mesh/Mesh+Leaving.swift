@@ -42,47 +42,24 @@ extension Mesh {
     /// - Returns: What a forced departure has overridden, of which the remaining nodes are warned.
     private func depart(force: Bool) async throws(MeshError) -> [String] {
         guard configuration.bft == nil else { throw .needsApproval }
-        if !force { try checkForLoss() }
+        if !force, let problem = damage.first { throw Self.refusal(because: problem.text) }
         mailbox.beginDeparture()
         services.beginDeparture()
         do throws(MeshError) {
-            let obstacles = try await handOver(force: force)
-            if force { return try await abandon(obstacles.map(\.cause) + damage.map(\.text)) }
-            try checkForLoss()
-            let reasons = obstacles.map { "\($0.cause), so the node has not left; \($0.remedy)" }
-            guard reasons.isEmpty else {
-                throw .configuration(reasons.joined(separator: "; also, ") + "; to leave anyway, add --force")
-            }
+            switch try await run(Departure(isForced: force)).outcome {
+            case .cleared(let warnings)? where force: return warnings
             // A creator takes no data with it, but no hand-over can pass on its key.
-            return try await data(of: .channels).dependencies().filter(\.needsOnlyKey).map(\.cause)
+            case .cleared?: return try await data(of: .channels).dependencies().filter(\.needsOnlyKey).map(\.cause)
+            case .damaged(let text)?: throw Self.refusal(because: text)
+            case .refused(let obstacles)?:
+                let reasons: [String] = obstacles.map { "\($0.cause), so the node has not left; \($0.remedy)" }
+                throw .configuration(reasons.joined(separator: "; also, ") + "; to leave anyway, add --force")
+            case nil: throw .cancelled
+            }
         } catch {
             cancelDeparture()
             throw error
         }
-    }
-
-    /// Hands over all kinds of data at once, and returns why the remaining nodes may lack some.
-    private func handOver(force: Bool) async throws(MeshError) -> [Obstacle] {
-        let results = await DataKind.allCases.concurrentMap { [self] kind -> Result<[Obstacle], MeshError> in
-            do throws(MeshError) { return .success(try await data(of: kind).handOver()) } catch {
-                guard force, error != .notRunning, error != .cancelled else { return .failure(error) }
-                return .success([Obstacle(cause: "its \(kind.name) could not be handed over: \(error)", remedy: "")])
-            }
-        }
-        var obstacles: [Obstacle] = []
-        for result in results { obstacles += try result.get() }
-        return obstacles
-    }
-
-    /// Returns what a forced departure may lose, after passing a warning on to the remaining nodes.
-    private func abandon(_ losses: [String]) async throws(MeshError) -> [String] {
-        guard !Task.isCancelled else { throw .cancelled }
-        guard !losses.isEmpty else { return [] }
-        problems.raiseUntilAcknowledged(
-            .dataLeftBehind, "this node is forced to leave, although " + losses.joined(separator: "; also, "))
-        await shareWarnings()
-        let isShared = try await data(of: .gossip).handOver().isEmpty
-        return losses + (isShared ? [] : ["no remaining node has confirmed that it will warn of this"])
     }
 
     private func cancelDeparture(mayHaveLeft: Bool = false) {
@@ -93,16 +70,15 @@ extension Mesh {
     }
 
     /// The problems that would end with this node's departure, although their cause remains.
-    private var damage: [Problem] {
+    var damage: [Problem] {
         let kinds: [Problem.Kind] = [
             .channelDamaged, .channelFailed, .logDiverged, .writesMayBeLost, .editsLost, .editsWithdrawn,
         ]
         return problems.current.filter { kinds.contains($0.kind) }
     }
 
-    private func checkForLoss() throws(MeshError) {
-        guard let problem = damage.first else { return }
-        throw .configuration("the node has not left, because \(problem.text); to leave anyway, add --force")
+    private static func refusal(because cause: String) -> MeshError {
+        .configuration("the node has not left, because \(cause); to leave anyway, add --force")
     }
 }
 

@@ -38,11 +38,14 @@ struct SharedWarnings {
     /// The key of a note that nodes keep for each other, which is no data of the application.
     static func key(_ name: String) -> Bytes { ChunkedGossipValue.key(ofNote: name) }
 
+    /// The key of the summary of a node's last audit.
+    static func auditKey(of node: NodeID) -> Bytes { key("audit \(node)") }
+
     static func isMarker(_ key: Bytes) -> Bool { key.hasPrefix(prefix) }
 
-    /// Whether the loss of an entry loses no data: a warning then only returns, and the number of voters is seen again.
+    /// Whether the loss of an entry loses no data: a warning then only returns, and a count is repeated.
     static func isDispensable(_ entry: Gossip.Entry) -> Bool {
-        isMarker(entry.key) && (entry.isTombstone || entry.key.hasPrefix(key("voters ")))
+        isMarker(entry.key) && (entry.isTombstone || ["voters ", "audit "].contains { entry.key.hasPrefix(key($0)) })
     }
 
     /// Notes an entry that a peer has sent.

@@ -112,7 +112,8 @@ struct VaultData: ReplicatedData {
         guard mesh.configuration.folder != nil, mesh.services.identity != nil else { return false }
         if service != nil { return true }
         let (group, reachable) = try await mesh.inspect { ($0.node.groupMembers, $0.peers.reachable) }
-        return await BackupQuery.isUsed(.vault, by: reachable.filter { group?.contains($0) != false }, askedBy: mesh)
+        let peers: [NodeID] = reachable.filter { group?.contains($0) != false }
+        return await !mesh.peers(among: peers, answering: .services, with: .service(.vault), wantsAll: false).isEmpty
     }
 
     /// The other members of the vault, without those that have gone since it was last told.
@@ -121,5 +122,41 @@ struct VaultData: ReplicatedData {
         return try await service.inspect { $0.members }.filter { member in
             member.node != mesh.id && !revoked.contains(member.node) && group?.contains(member.node) != false
         }
+    }
+}
+
+// MARK: - Saving
+
+extension VaultData {
+    func answer(_ query: PeerQuery, of asker: NodeID, _ emit: QueryExchange.ItemSink) async throws {
+        try await Vault.Object.answer(query, of: asker, about: mesh, emit)
+    }
+
+    func save(_ backup: inout OnlineBackup.Progress, to sink: BackupItem.Sink) async throws {
+        try await Vault.Object.save(&backup, on: mesh, to: sink)
+    }
+
+    static func save(_ source: OfflineBackup.Source, to sink: BackupItem.Sink) async throws {
+        try await Vault.Object.save(source, to: sink)
+    }
+
+    static func gaps(of target: StoppedNode, among others: [StoppedNode]) throws -> [String] {
+        guard !others.isEmpty else { return [] }
+        let own: Vault.Stable = try target.stable(of: .vault)
+        return try others.compactMap { other in
+            let count: Int = Vault.Object.copies(in: try other.stable(of: .vault)).map(\.record).count { record in
+                own.objects[record.id].map { !Vault.Version($0.record).includes(Vault.Version(record)) }
+                    ?? !record.value.isDeleted
+            }
+            return other.gap(of: count, .vault)
+        }
+    }
+
+    static func dependencies(of target: StoppedNode) throws -> [String] {
+        let count: Int = Vault.Object.copies(in: try target.stable(of: .vault)).count { object in
+            object.record.isDecryptable(by: object.record.policy.owner, butNoneOf: [PeerKey(target.key)])
+        }
+        let text: String = "cannot decrypt \(DataKind.vault.describe(count: count)); keep the keys of their owners"
+        return count > 0 ? [text] : []
     }
 }

@@ -78,9 +78,11 @@ struct CopiesTests {
         let own = try run("recover b --accept-loss")
         #expect(own.contains("b cannot decrypt 1 vault object") && !own.contains("b lacks"), "\(own)")
         let sources = try ["a", "c"].map { name in
-            DiscardedData.Source(key: try nodes.publicKey(of: name), folder: nodes.path("\(name)/log"))
+            var node = StoppedNode(key: try nodes.publicKey(of: name), folder: nodes.path("\(name)/log"))
+            node.name = name
+            return node
         }
-        let gaps = DiscardedData.serviceGaps(recovering: sources[1], survivors: sources) { _ in "a" }
+        let gaps = sources[1].gaps(among: sources)
         #expect(gaps == ["lacks 1 DHT record (on a)", "lacks 1 vault object (on a)"])
     }
 }

@@ -1,4 +1,4 @@
-import MeshCore
+package import MeshCore
 
 /// The steps of a node's graceful shutdown.
 ///
@@ -6,7 +6,7 @@ import MeshCore
 /// not suspected, and stops.
 ///
 /// Each stage has a timeout, after which the next one begins.
-struct GracefulShutdown: Sendable {
+package struct GracefulShutdown: Sendable {
     private enum Stage: Sendable {
         case running
         case transferringLeadership(until: Instant)
@@ -15,17 +15,19 @@ struct GracefulShutdown: Sendable {
     }
 
     /// The timeout for the leadership transfer, 1 s.
-    private static let transferTimeout = Interval.seconds(1)
+    private static var transferTimeout: Interval { .seconds(1) }
 
-    private var stage = Stage.running
+    private var stage: Stage = .running
     /// Whether the node has left the Raft group permanently.
-    private(set) var hasLeftGroup = false
+    package private(set) var hasLeftGroup: Bool = false
+
+    package init() {}
 
     /// Whether the loop can exit.
-    var isFinished: Bool { if case .finished = stage { true } else { false } }
+    package var isFinished: Bool { if case .finished = stage { true } else { false } }
 
     /// The deadline of the current stage.
-    var nextDeadline: Instant? {
+    package var nextDeadline: Instant? {
         switch stage {
         case .running, .finished: nil
         case .transferringLeadership(until: let deadline): deadline
@@ -38,17 +40,17 @@ struct GracefulShutdown: Sendable {
     /// - Parameters:
     ///   - hasLeftGroup: Whether the node has left the Raft group permanently.
     ///   - hasGroup: Whether the node runs Raft.
-    mutating func begin(hasLeftGroup: Bool = false, hasGroup: Bool) {
+    package mutating func begin(hasLeftGroup: Bool = false, hasGroup: Bool) {
         guard case .running = stage else { return }
         self.hasLeftGroup = hasLeftGroup
         stage = .transferringLeadership(until: hasGroup ? .zero : Self.past)
     }
 
     /// A past deadline, which starts the next stage at once.
-    private static let past = Instant(nanoseconds: 1)
+    private static var past: Instant { Instant(nanoseconds: 1) }
 
     /// Advances to the next stage if it is due, and returns the commands for the node.
-    mutating func advance(at now: Instant) -> [MeshNode.Command] {
+    package mutating func advance(at now: Instant) -> [MeshNode.Command] {
         switch stage {
         case .running, .finished: return []
         case .transferringLeadership(until: .zero):
@@ -65,7 +67,7 @@ struct GracefulShutdown: Sendable {
     }
 
     /// Moves on when the leadership transfer has finished or was abandoned.
-    mutating func handle(_ output: Raft.Output) {
+    package mutating func handle(_ output: Raft.Output) {
         switch (stage, output) {
         case (.transferringLeadership, .transferred), (.transferringLeadership, .transferAbandoned):
             stage = .transferringLeadership(until: Self.past)

@@ -1,0 +1,20 @@
+package import MeshCore
+
+/// The part of a node's state on which the placement and the counting of copies depend.
+package struct ClusterView: Equatable, Sendable {
+    package let own: NodeID
+    /// The other members of the cluster, sorted.
+    package var members: [NodeID]
+    /// Those that may be running, and that this node may talk to.
+    package var running: [NodeID]
+    package var linked: [NodeID] = []
+    /// Whether the node takes part in its cluster, so that its list of members is not that of a lost disk.
+    package var isInCluster: Bool = true
+    package var isDeparting: Bool = false
+    /// How often the node has found that its log was emptied or rolled back.
+    package var lostLogCount: UInt64 = 0
+
+    package init(of own: NodeID, members: [NodeID], running: [NodeID]) {
+        (self.own, self.members, self.running) = (own, members, running)
+    }
+}

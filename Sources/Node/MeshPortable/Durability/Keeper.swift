@@ -1,0 +1,188 @@
+package import MeshCore
+
+/// Refills a node after each start, and then counts and repairs its copies, for as long as the node runs.
+package struct Keeper: Procedure {
+    /// A caller's wish for an audit of the cluster as it is now.
+    package struct Request: Sendable {
+        let time: Instant
+        /// Whether the audit must begin later and rely on no earlier one; otherwise a recent one will do.
+        let isThorough: Bool
+        package let deadline: Instant
+    }
+
+    /// What is wrong with the node's copies.
+    package struct Findings: Sendable {
+        /// The refill, if it has lacked something for long.
+        package fileprivate(set) var lacking: Refill?
+        /// The kinds of which the refill has given something up since the last findings.
+        package fileprivate(set) var abandoned: [DataKind] = []
+        /// The counts of the kinds that stay short of copies, and of those of which something has none.
+        package fileprivate(set) var short: [CopyCount] = []
+        package fileprivate(set) var lost: [CopyCount] = []
+    }
+
+    /// The time between two audits while nothing changes and nothing is missing.
+    private static var quietInterval: Interval { .seconds(30) }
+    /// How much each holding prolongs that, so that listing them takes a thousandth of a processor at most.
+    private static var quietCost: Interval { .milliseconds(10) }
+    /// The shortest time between two audits, and how much each holding prolongs it; ten times what one costs.
+    private static var busyInterval: Interval { .seconds(1) }
+    private static var busyCost: Interval { .microseconds(100) }
+    /// How long a node may lack something before that is a problem; catching up after a restart takes less.
+    private static var refillPatience: Interval { .seconds(1) }
+
+    /// `nil` if the node has no copies to lose, and audits only on request.
+    private var refill: Refill?
+    private var round: Refill.Round?
+    private var backoff: Backoff = Backoff()
+    private var lackingSince: Instant?
+
+    /// The latest view, with the time at which it was requested.
+    private var view: (value: ClusterView, time: Instant)?
+    /// When the view that is on its way was requested.
+    private var inspectionTime: Instant?
+    private var nextInspection: Instant = .zero
+    private var hasChanged: Bool = false
+
+    private var requests: [Request] = []
+    private var isAuditing: Bool = false
+    private var last: Audit.Result?
+    /// Each by the raw value of its kind.
+    ///
+    /// A repair takes an audit or two, and moving a copy to a new replica several.
+    private var short: [LastingFault] = DataKind.allCases.map { _ in LastingFault(patience: .seconds(2)) }
+    private var lost: [LastingFault] = DataKind.allCases.map { _ in LastingFault(patience: .seconds(15)) }
+    private var findings: Findings = Findings()
+    private var hasNewFindings: Bool = false
+
+    package init(hasCopies: Bool, at now: Instant) { refill = hasCopies ? Refill(at: now) : nil }
+
+    package var isFinished: Bool { false }
+
+    package var deadline: Instant? {
+        guard refill != nil, round == nil, inspectionTime == nil else { return nil }
+        return hasChanged ? .zero : nextInspection
+    }
+
+    /// Whether the node has what its peers hold for it, or has stopped waiting for that.
+    package var isReady: Bool { refill?.isReady ?? true }
+
+    /// The kinds of which the node still lacks something; `nil` once the refill has finished.
+    package var refilling: [DataKind]? { refill.flatMap { $0.isFinished ? nil : $0.kinds } }
+
+    /// Returns the findings if they may have changed since the last call.
+    package mutating func takeFindings() -> Findings? {
+        guard exchange(&hasNewFindings, with: false) else { return nil }
+        defer { findings.abandoned = [] }
+        return findings
+    }
+
+    /// Notes a new link or leader, for which a refill may be waiting.
+    package mutating func noteChange() { hasChanged = true }
+
+    package mutating func requestAudit(isThorough: Bool, within timeout: Interval, at now: Instant) -> Request {
+        requests.append(Request(time: now, isThorough: isThorough, deadline: now + timeout))
+        return requests[requests.count - 1]
+    }
+
+    /// Returns the audit for a request, once there is one.
+    package func audit(for request: Request) -> Audit.Result? {
+        hasView(for: request) && hasAudit(for: request) ? last : nil
+    }
+
+    private func hasView(for request: Request) -> Bool {
+        view.map { $0.time >= max(request.time, last?.endTime ?? .zero) } ?? false
+    }
+
+    private func hasAudit(for request: Request) -> Bool {
+        guard let last, last.view == view?.value else { return false }
+        guard request.isThorough else { return request.time - last.endTime < Self.pause(after: last) }
+        return last.isThorough && last.startTime >= request.time
+    }
+
+    private static func pause(after audit: Audit.Result) -> Interval {
+        busyInterval + busyCost * Int64(audit.itemCount)
+    }
+
+    // MARK: - Steps
+
+    package mutating func advance(at now: Instant) -> [DataAction] {
+        requests = requests.filter { now < $0.deadline && audit(for: $0) == nil }
+        guard inspectionTime == nil, deadline.map({ $0 <= now }) == true || !requests.allSatisfy(hasView) else {
+            return []
+        }
+        (inspectionTime, hasChanged) = (now, false)
+        return [.inspect]
+    }
+
+    package mutating func handle(_ result: DataResult, of action: DataAction, at now: Instant) -> [DataAction] {
+        switch (action, result) {
+        case (.inspect, .view(let new)):
+            // A rollback may be noticed long after the start.
+            if refill?.isFinished == true, new.lostLogCount != view?.value.lostLogCount { refill = Refill(at: now) }
+            view = (new, inspectionTime.take() ?? now)
+            nextInspection = now + Self.busyInterval
+            guard round == nil, refill?.isFinished == false else { return beginAudit(at: now) }
+            round = Refill.Round(in: new)
+            return continueRound(at: now) { $0.begin(&$1, at: now) }
+        case (.audit, _):
+            isAuditing = false
+            guard case .count(let audit) = result else { return [] }
+            return review(audit)
+        case (.ask, _), (.check, _), (.fetch, _):
+            return continueRound(at: now) { $0.handle(result, of: action, &$1, at: now) }
+        case _: return []
+        }
+    }
+
+    private mutating func continueRound(at now: Instant, _ step: (inout Refill.Round, inout Refill) -> [DataAction])
+        -> [DataAction]
+    {
+        guard var round = round.take(), var refill = refill.take() else { return [] }
+        let actions: [DataAction] = step(&round, &refill)
+        if round.isFinished {
+            let view: ClusterView = round.view
+            findings.abandoned += refill.advance(
+                members: view.members, running: view.isInCluster ? view.running : nil, at: now)
+            lackingSince = refill.kinds.isEmpty ? nil : lackingSince ?? now
+            findings.lacking = now - (lackingSince ?? now) >= Self.refillPatience ? refill : nil
+            hasNewFindings = true
+            // What has just been requested arrives within a round trip.
+            if round.hasRequested { backoff = Backoff() }
+            nextInspection = refill.isReady ? now + Self.busyInterval : backoff.next(after: now)
+        }
+        (self.round, self.refill) = (round.isFinished ? nil : round, refill)
+        return actions + beginAudit(at: now)
+    }
+
+    private mutating func beginAudit(at now: Instant) -> [DataAction] {
+        let waiting: [Request] = requests.filter { hasView(for: $0) && !hasAudit(for: $0) }
+        guard let view = view?.value, !isAuditing, !waiting.isEmpty || isAuditDue(in: view, at: now) else { return [] }
+        isAuditing = true
+        return [.audit(Audit(of: view.own, in: view, after: waiting.contains { $0.isThorough } ? nil : last, at: now))]
+    }
+
+    private func isAuditDue(in view: ClusterView, at now: Instant) -> Bool {
+        guard view.isInCluster, refill?.isReady == true else { return false }
+        guard let last else { return true }
+        let isBusy: Bool = last.view != view || (short + lost).contains { $0.isSuspected }
+        let quiet: Interval = Self.quietInterval + Self.quietCost * Int64(last.itemCount)
+        return now - last.endTime >= (isBusy ? Self.pause(after: last) : quiet)
+    }
+
+    private mutating func review(_ audit: Audit.Result) -> [DataAction] {
+        last = audit
+        // A node that is cut off, refilling or leaving has no sound idea of what should be where.
+        guard audit.view.isInCluster, refill?.isReady == true, view?.value.isDeparting == false else { return [] }
+        for count in audit.counts {
+            let index: Int = Int(count.kind.rawValue)
+            short[index].note(count.short.keys, at: audit.startTime)
+            lost[index].note(count.lost.keys, at: audit.startTime)
+            findings.short =
+                findings.short.filter { $0.kind != count.kind } + (short[index].isEstablished ? [count] : [])
+            findings.lost = findings.lost.filter { $0.kind != count.kind } + (lost[index].isEstablished ? [count] : [])
+        }
+        hasNewFindings = true
+        return audit.isComplete && !audit.view.members.isEmpty ? [.publish(audit.summary)] : []
+    }
+}

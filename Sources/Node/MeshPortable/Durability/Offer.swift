@@ -1,0 +1,42 @@
+package import MeshCore
+
+/// A peer's holdings that name the asking node as a replica.
+package struct Offer: Sendable {
+    /// See ``Confirmation/run``.
+    let run: UInt64
+    /// By the raw value of their kind.
+    private var lists: [[Holding]] = DataKind.allCases.map { _ in [] }
+
+    package init(run: UInt64) { self.run = run }
+
+    subscript(kind: DataKind) -> [Holding] { lists[Int(kind.rawValue)] }
+
+    /// Adds those of a node's holdings that the asker should have.
+    package mutating func add(_ holdings: [Holding], of kind: DataKind, for asker: NodeID) {
+        lists[Int(kind.rawValue)] += holdings.filter { $0.isHeld && $0.replicas.contains(asker) }
+    }
+
+    package var items: [Bytes] {
+        var writer = WireWriter()
+        writer.number(run)
+        var items: [Bytes] = [Bytes(writer.take())]
+        for kind in DataKind.allCases where !self[kind].isEmpty {
+            items += Holding.pages(of: self[kind], after: [kind.rawValue])
+        }
+        return items
+    }
+
+    init?(items: [Bytes]?) {
+        guard let items, var reader = items.first.map({ WireReader($0) }), let run = try? reader.number() else {
+            return nil
+        }
+        self.run = run
+        for item in items.dropFirst() {
+            reader = WireReader(item)
+            // A later release may have more kinds.
+            guard let kind = (try? reader.byte()).flatMap({ DataKind(rawValue: $0) }) else { continue }
+            guard let holdings = try? Holding.list(in: &reader) else { return nil }
+            lists[Int(kind.rawValue)] += holdings
+        }
+    }
+}

@@ -1,0 +1,78 @@
+import MeshCore
+
+extension Mesh {
+    var view: ClusterView {
+        get async throws(MeshError) {
+            var view: ClusterView = try await inspect { ClusterView($0) }
+            view.isDeparting = mailbox.isDeparting
+            return view
+        }
+    }
+
+    /// Runs a procedure, and returns it in its final state.
+    func run<Machine: Procedure>(_ machine: Machine) async throws(MeshError) -> Machine {
+        let runner = ProcedureRunner(machine)
+        try await runner.run(on: self)
+        return runner.read { $0 }
+    }
+
+    /// Performs an action; an error ends its procedure.
+    func perform(_ action: DataAction) async throws(MeshError) -> DataResult {
+        switch action {
+        case .inspect: return .view(try await view)
+        case .inspectGossip: return .gossip(try await GossipData(self).situation)
+        case .list(let kind, of: let node):
+            do throws(MeshError) {
+                let data: any ReplicatedData = data(of: kind)
+                guard node == id else { return .inventory(try await data.inventory(announcedBy: node)) }
+                return .inventory(Inventory(try await data.holdings(), dependencies: try await data.dependencies()))
+            } catch {
+                return .failure("\(error)")
+            }
+        case .check(let kind, let holdings, offeredBy: let peer):
+            return (try? await data(of: kind).confirm(holdings, of: peer)).map { .flags($0) } ?? .failure("")
+        case .ask(let node, let query): return await queries.items(of: node, query).map { .items($0) } ?? .failure("")
+        case .send(let kind, let holdings, to: let peer): await data(of: kind).send(holdings, to: peer)
+        case .fetch(let kind, let holdings, from: let peer): await data(of: kind).fetch(holdings, from: peer)
+        case .syncGossip(let peer): return (try? await syncGossip(with: peer)) == [peer] ? .done : .failure("")
+        case .audit(let audit): return .count(try await run(audit).result)
+        case .publish(let summary):
+            guard let old = try await lastAudit(of: id), old != summary else { break }
+            post(.command(.gossip(.set(key: SharedWarnings.auditKey(of: id), value: summary.encoded))))
+        case .handOver(let kind, let isForced):
+            do { return .obstacles(try await data(of: kind).handOver()) } catch {
+                guard isForced, error != .notRunning, error != .cancelled else { throw error }
+                return .failure("\(error)")
+            }
+        case .listDamage: return .obstacles(damage.map { Obstacle(cause: $0.text, remedy: "") })
+        case .warn(let causes):
+            problems.raiseUntilAcknowledged(
+                .dataLeftBehind, "this node is forced to leave, although " + causes.joined(separator: "; also, "))
+            await shareWarnings()
+        }
+        return .done
+    }
+
+    /// Returns what the gossip state has of a node's last audit; `nil` if there is no such state.
+    func lastAudit(of node: NodeID) async throws(MeshError) -> Audit.Summary? {
+        try await inspect { inspection in
+            inspection.node.gossip.map { Audit.Summary(decoding: $0.value(of: SharedWarnings.auditKey(of: node))) }
+        }
+    }
+}
+
+extension ClusterView {
+    init(_ inspection: NodeInspection) {
+        let (node, peers) = (inspection.node, inspection.peers)
+        let members: [NodeID] = node.clusterMembers(among: Array(inspection.overview.connections.keys))
+            .filter { $0 != node.id && !node.hasDeparted($0, revoked: inspection.revoked) }.sorted()
+        let reachable: Set<NodeID> = Set(peers.reachable)
+        let running: [NodeID] = members.filter {
+            !peers.suspension.contains($0) && (reachable.contains($0) || node.swim?.status(of: $0)?.isLive == true)
+        }
+        self.init(of: node.id, members: members, running: running)
+        linked = inspection.linked.sorted()
+        isInCluster = inspection.isInCluster && node.raft?.isAmnesiac != true
+        lostLogCount = inspection.problemCounts[.logLost] ?? 0
+    }
+}

@@ -1,0 +1,54 @@
+import MeshCore
+
+extension Mesh.Problem.Kind {
+    /// The node lacks data that its peers hold for it, and is fetching it.
+    static let refilling: Self = Self("refilling")
+    /// Some data has fewer copies than it should.
+    static let copiesMissing: Self = Self("copies-missing")
+    /// Some data is known to exist, but none of its replicas has it.
+    static let dataLost: Self = Self("data-lost")
+}
+
+extension ProblemRegistry {
+    /// Raises and clears the problems that follow from a refill and from audits.
+    func update(_ findings: Keeper.Findings) {
+        for kind in findings.abandoned {
+            raiseUntilAcknowledged(
+                .writesMayBeLost, subject: kind.name,
+                "another node lost its disk or was removed before this one had copied its data (\(kind.name))")
+        }
+        if let refill = findings.lacking { raise(refill) } else { clear(.refilling) }
+        for kind in DataKind.allCases {
+            if let count = findings.short.first(where: { $0.kind == kind }) {
+                let remedy: String =
+                    count.lacking.isEmpty
+                    ? "nodes that had them are gone, so copy them to others"
+                    : "check the problems, disks and quotas of \(CopyCount.list(count.lacking))"
+                let hint: String = kind == .channels && count.lacking.isEmpty ? " with \"mesh channel join\"" : ""
+                raise(
+                    .copiesMissing, subject: kind.name, severity: .warning,
+                    "too few copies of \(count.short.describe(as: kind)); \(remedy)\(hint)")
+            } else {
+                clear(.copiesMissing, subject: kind.name)
+            }
+            if let count = findings.lost.first(where: { $0.kind == kind }) {
+                raise(
+                    .dataLost, subject: kind.name, severity: .warning,
+                    "no replica has \(count.lost.describe(as: kind)); write them again, or restore a backup")
+            } else {
+                clear(.dataLost, subject: kind.name)
+            }
+        }
+    }
+
+    private func raise(_ refill: Refill) {
+        let what: String = "data (\(refill.kinds.map(\.name).joined(separator: ", ")))"
+        guard refill.isReady else {
+            return raise(.refilling, "this node is fetching \(what) that its peers hold for it; wait for it")
+        }
+        raise(
+            .refilling, severity: .warning,
+            "\(what) that \(CopyCount.list(refill.sources)) offered does not arrive; check that those nodes run, and "
+                + "this node's disk, quotas and paused channels")
+    }
+}
