@@ -104,7 +104,7 @@ struct RealSettingsTests {
                 ($0.channel, $0.isOpen, $0.hasKeys) = (node.channels, true, true)
             },
             compare(SimulatedOverlayNode.self, SimulatedOverlayNode.generateScenario) {
-                ($0.overlay, $0.hasMembership) = (Overlay.Settings(), node.node.swim != nil)
+                ($0.overlay, $0.hasMembership, $0.hasSessions) = (Overlay.Settings(), node.node.swim != nil, true)
             },
             compare(SimulatedDHT.self, SimulatedDHT.generateScenario) {
                 ($0.node, $0.timeout) = (DHT.Settings(), DistributedHashTable.defaultTimeout)

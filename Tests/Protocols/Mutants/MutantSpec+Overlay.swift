@@ -16,6 +16,8 @@ extension MutantSpec {
         MutantSpec(.lowerMaximumIgnored, "", .overlay, ["overlay-degree"]),
         MutantSpec(.failedMemberNeverRetried, "PeerPigeon", .overlay, brokenRing),
         MutantSpec(.silentNeighbourKept, "", .overlay, brokenRing),
+        MutantSpec(.relayedReplayAccepted, "", .overlay, ["overlay-session"]),
+        MutantSpec(.secondGapForgotten, "", .overlay, ["overlay-session"]),
         MutantSpec(.failedSealSendsPlaintext, "PeerPigeon", .overlay, ["overlay-secrecy"]),
         MutantSpec(.messageSignatureUnchecked, "", .overlay, ["overlay-authentic"]),
         MutantSpec(.messageReplayAccepted, "", .overlay, ["overlay-authentic"]),

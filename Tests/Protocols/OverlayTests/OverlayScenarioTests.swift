@@ -1,3 +1,4 @@
+import Foundation
 import MeshCore
 import MeshOverlay
 import OverlaySimulation
@@ -24,9 +25,24 @@ struct OverlayScenarioTests {
         #expect(run.report.verdict == .held)
     }
 
+    @Test("Generated scenarios with relay sessions test them, and hold")
+    func sessions() throws {
+        let count = ProcessInfo.processInfo.environment["MESH_SESSION_RUNS"].flatMap { Int($0) } ?? 2
+        let scenarios = try (1...UInt64(count * 12)).map { try SimulatedOverlayNode.generateScenario(seed: $0) }
+        let chosen = scenarios.filter { $0.description.contains("sessions on") }.prefix(count)
+        #expect(chosen.count == count)
+        for scenario in chosen {
+            let text = scenario.description + "  always overlay-session\n"
+            let expecting = try Scenario.parse(Array(text.utf8), knowing: SimulatedOverlayNode.vocabulary)
+            var run = BasicRun<SimulatedOverlayNode>(expecting, seed: 1)
+            while !run.advance() {}
+            #expect(run.report.verdict == .held, "\(String(describing: run.report.violation)) in \(text)")
+        }
+    }
+
     @Test(
         "No property passes in a run that could not have broken it",
-        arguments: ["degree", "eviction", "delivery", "secrecy", "authentic"])
+        arguments: ["degree", "eviction", "delivery", "secrecy", "authentic", "session"])
     func evidence(property: String) throws {
         #expect(try report(nodes: 3, "expect\n  always overlay-\(property)").outcomes[0].untested != nil)
     }

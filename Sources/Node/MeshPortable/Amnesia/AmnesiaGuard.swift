@@ -35,6 +35,9 @@ package struct AmnesiaGuard: Sendable {
         #endif
 
         package init() {}
+
+        /// The time in which a running peer has linked: the later dialer's delay, and 1.5 s for retries and handshakes.
+        package static func waitTime(_ limits: some LinkLimits) -> Interval { limits.dialDelay + .milliseconds(1_500) }
     }
 
     /// The minimum time between two saves of the marks, 1 s.

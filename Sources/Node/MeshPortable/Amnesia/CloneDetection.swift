@@ -32,7 +32,7 @@ package enum CloneDetection {
     }
 
     /// Whether a peer's process that does not have its log checked is a valid successor of the last one seen.
-    package static func isSuccessor(
+    private static func isSuccessor(
         _ starts: IncarnationHistory.Starts, of peer: NodeID, checksLog: Bool, _ exchange: LogExchange
     ) -> Bool {
         guard !(checksLog && exchange.checksLog), let last = exchange.history.last[peer] else { return true }
@@ -41,15 +41,18 @@ package enum CloneDetection {
         return starts.includes(last)
     }
 
-    /// Judges a process.
+    /// Judges the process that has sent a hello.
     ///
     /// - Parameters:
-    ///   - hasRival: Whether another process with its key has a link. The kernel closes the links of a process that
+    ///   - linked: The number of the process that has the peer's link. The kernel closes the links of a process that
     ///     exits, so that one is running or its machine is unreachable.
     ///   - mayWait: Whether the process has dialed, and no other one waits for the end of a challenge.
-    package static func verdict(isSuccessor: Bool, hasRival: Bool, mayWait: Bool) -> Verdict {
-        guard isSuccessor else { return .refuseAsCopy }
-        guard hasRival else { return .link }
+    package static func verdict(
+        on hello: LinkFrame.Hello, of peer: NodeID, linked: UInt64?, mayWait: Bool, _ exchange: LogExchange
+    ) -> Verdict {
+        guard let starts = hello.starts else { return .link }
+        guard isSuccessor(starts, of: peer, checksLog: hello.checksLog, exchange) else { return .refuseAsCopy }
+        guard let linked, linked != hello.instance else { return .link }
         return mayWait ? .challenge : .refuseAsDuplicate
     }
 }

@@ -59,17 +59,20 @@ package struct LogExchange: Sendable {
 
     init(_ history: IncarnationHistory) { self.history = history }
 
+    /// Adds the node's incarnations to its hello, and what it remembers of the peer.
+    package func complete(_ hello: inout LinkFrame.Hello, for peer: NodeID) {
+        (hello.starts, hello.checksLog, hello.summary) = (history.starts, checksLog, summary)
+        if checksLog { hello.record = history.last[peer] }
+    }
+
     /// Records the hello of a peer whose link has opened.
     ///
     /// - Returns: Whether to save the history at once.
-    package mutating func noteHello(
-        from id: NodeID, starts: IncarnationHistory.Starts?, checksLog isChecking: Bool, record: PeerRecord?,
-        summary: LogSummary?
-    ) -> Bool {
+    package mutating func note(_ hello: LinkFrame.Hello, from id: NodeID) -> Bool {
         history.recoveredPeers.remove(id)
-        let reporting = checksLog && isChecking ? starts : nil
+        let reporting = checksLog && hello.checksLog ? hello.starts : nil
         if checksLog {
-            peers[id] = Peer(isOpen: true, starts: reporting, record: record, summary: summary)
+            peers[id] = Peer(isOpen: true, starts: reporting, record: hello.record, summary: hello.summary)
             newSummaries.insert(id)
             hasNewHello = true
         }
@@ -79,7 +82,7 @@ package struct LogExchange: Sendable {
             return false
         }
         unreported.remove(id)
-        guard let starts else { return false }
+        guard let starts = hello.starts else { return false }
         return history.note(starts, nil, of: id)
     }
 
@@ -98,8 +101,8 @@ package struct LogExchange: Sendable {
     }
 
     /// Records that a node was refused although it remembers this one.
-    package mutating func noteRefused(_ key: PublicKey, remembering record: PeerRecord, as refusal: Refusal) {
-        guard checksLog, refusal != .revoked else { return }
+    package mutating func noteRefused(_ key: PublicKey, _ hello: LinkFrame.Hello, as refusal: Refusal) {
+        guard checksLog, let record = hello.record, refusal != .revoked else { return }
         formerPeer = key.id
         let hasToken = refusal == .expiredToken || refusal == .usedToken
         // Anybody can claim to remember this node, so that alone must not keep it from serving.

@@ -128,6 +128,23 @@ public struct Trust: Hashable, Sendable {
     }
 }
 
+extension Trust {
+    /// Only the revoked keys, with their certificates.
+    package var revocations: Trust {
+        var result = Trust(own: own)
+        result.addRevocations(of: self)
+        return result
+    }
+
+    /// Adds the revocations of another copy, with their certificates.
+    package mutating func addRevocations(of other: Trust) {
+        for key in other.revoked {
+            revoke(key)
+            if certificate(of: key) == nil, let certificate = other.certificate(of: key) { store(certificate) }
+        }
+    }
+}
+
 // MARK: - Admins
 
 extension Trust {

@@ -23,6 +23,7 @@ package final class AmnesiaHost: @unchecked Sendable {
     var links: [NodeID: Link] = [:]
     /// The links with reports that the transport has not flushed.
     var unflushed: [Link] = []
+    private var entropy: UInt64 = .random(in: 0 ... .max)
 
     /// Reads the history in a log folder, which this process must have locked, and adds a new start to it.
     ///
@@ -60,7 +61,7 @@ package final class AmnesiaHost: @unchecked Sendable {
         settings.isFounded = transport.isFounded
         settings.marksNewNodes = transport.firstStartMarker != nil
         settings.presumesFirstStart = transport.presumesFirstStart
-        settings.waitTime = transport.peerWaitTime ?? transport.limits.dialDelay + .milliseconds(1_500)
+        settings.waitTime = transport.peerWaitTime ?? AmnesiaGuard.Settings.waitTime(transport.limits)
         let isWaiting = !transport.presumesFirstStart && transport.peerWaitTime == nil && transport.listen != nil
         settings.redialTime = isWaiting ? transport.limits.lastRetry : nil
         settings.trusted = SortedSet(trusted.map(\.key.id))
@@ -77,7 +78,11 @@ package final class AmnesiaHost: @unchecked Sendable {
     var writeRefusal: String? { state.recoveredMember.map { Self.refusal(afterRecoveryOf: $0) } }
 
     /// The time by which to delay the election timer; `nil` if the node may campaign.
-    var electionDelay: Interval? { state.electionDelay.map { .nanoseconds(Int64.random(in: $0)) } }
+    var electionDelay: Interval? {
+        guard let range = state.electionDelay else { return nil }
+        entropy = Random.further(entropy, 1)
+        return Random.interval(.nanoseconds(range.lowerBound), .nanoseconds(range.upperBound), from: entropy)
+    }
 
     func save() throws(FileError) { try state.exchange.history.save(in: folder) }
 

@@ -1,5 +1,6 @@
 import MeshCore
 import MeshOverlay
+import MeshRoom
 
 /// The event loop of a node, which feeds inputs to the state machine, persists its records, and releases its effects.
 ///
@@ -539,7 +540,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         room.add(guest)
         channels.update(guests: room.guests.values.map(\.key))
         startMessages(with: guest, at: now)
-        handler.notifier.publish(Mesh.Notice(.guestJoined, peer: id, text: guest.role.rawValue))
+        handler.notifier.publish(Mesh.Notice(.guestJoined, peer: id, text: guest.roleName))
     }
 
     private mutating func startMessages(with guest: Guest, at now: ClockReading) {

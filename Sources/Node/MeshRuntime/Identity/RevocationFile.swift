@@ -36,19 +36,3 @@ struct RevocationFile: Sendable {
         saved = revocations
     }
 }
-
-extension Trust {
-    /// Only the revoked keys, with their certificates.
-    fileprivate var revocations: Trust {
-        var result = Trust(own: own)
-        result.addRevocations(of: self)
-        return result
-    }
-
-    fileprivate mutating func addRevocations(of other: Trust) {
-        for key in other.revoked {
-            revoke(key)
-            if certificate(of: key) == nil, let certificate = other.certificate(of: key) { store(certificate) }
-        }
-    }
-}

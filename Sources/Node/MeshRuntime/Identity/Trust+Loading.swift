@@ -12,7 +12,7 @@ extension Trust {
                 else { continue }
                 guard let certificate = TrustCertificate(bytes: bytes) else { throw .notAContact(text: String(line)) }
                 // Peers close the link on a forged certificate.
-                if certificate.isGenuine { store(certificate) }
+                if certificate.check?.passes == true { store(certificate) }
             } else if words.count == 2, words[0] == "revoked", let key = try? PublicKey(words[1]) {
                 revoke(key)
             } else if words.count == 4, words[0] == "spent", let serial = UInt64(words[1]),
@@ -25,12 +25,5 @@ extension Trust {
                 throw .notAContact(text: String(line))
             }
         }
-    }
-}
-
-extension Trust {
-    /// Applies the settings that limit whom the node trusts, and who may change that.
-    mutating func restrict(by configuration: TCPTransport.Configuration) {
-        restrict(admins: Array(configuration.admins), to: configuration.isOpen ? nil : configuration.peers.map(\.key))
     }
 }

@@ -1,5 +1,6 @@
 import Dispatch
 public import MeshCore
+import MeshRoom
 import Synchronization
 
 /// A mesh node in this process, which runs the protocols of MeshCore with a real clock, network and disk.

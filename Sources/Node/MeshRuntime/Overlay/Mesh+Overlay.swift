@@ -94,12 +94,12 @@ extension Mesh.Notice.Kind {
 extension TCPTransport {
     var overlayStatus: Mesh.OverlayStatus? {
         guard let overlay else { return nil }
-        let (machine, own) = (overlay.machine, Hash256(hashing: identity.publicKey.bytes))
-        let links = overlay.linked.sorted().map { peer in
+        let (machine, own) = (overlay.connector.node, Hash256(hashing: identity.publicKey.bytes))
+        let links = overlay.connector.linked.map { peer in
             let isRing = machine.neighbours.contains { $0.id == peer && machine.rank(of: $0) != .spare }
             let role = machine.pinned.contains(peer) ? "voter" : isRing ? "ring" : "shortcut"
             return Mesh.OverlayStatus.Link(
-                peer: peer, role: overlay.plain.contains(peer) ? "plain" : role,
+                peer: peer, role: overlay.connector.plain.contains(peer) ? "plain" : role,
                 distance: own.distance(to: Hash256(hashing: peers[peer]?.contact.key.bytes ?? [])).hexadecimalText)
         }
         return Mesh.OverlayStatus(

@@ -1,9 +1,9 @@
 import MeshCore
 import MeshOverlay
 
-/// The overlay's state machine on a real node, with the state that ties it to the transport's connections.
+/// Holds the overlay's values on a real node.
 ///
-/// The transport performs its effects, and the node's loop configures it. Only the node's thread uses it.
+/// The transport performs their effects, and the node's loop configures them. Only the node's thread uses it.
 final class OverlayHost: @unchecked Sendable {
     /// What a transport needs to run an overlay.
     struct Configuration: Sendable {
@@ -12,76 +12,32 @@ final class OverlayHost: @unchecked Sendable {
         let plainTimeToLive: Int
     }
 
-    /// How long a connection that is no link stays open after its last use, 2 s.
-    static let lingerTime: Interval = .seconds(2)
-
     let plainTimeToLive: Int
-    private(set) var machine: Overlay.Node
-    private(set) var nextRound: Instant = .zero
-    private var outbox: Overlay.Node.Effects = Outbox()
-    /// The sends and outputs that the transport has not performed.
-    var effects: Ring<Effect<Overlay.Node>> = Ring()
-    /// The peers whose connection or trust has changed since the transport last looked.
-    var changed: [NodeID] = []
-    /// The peers that run no overlay; each has a link outside the maximum.
-    var plain: Set<NodeID> = []
-    /// The peers that were reported as connected.
-    var linked: Set<NodeID> = []
-    /// The messages that wait for a connection, and since when.
-    var waiting: [NodeID: (messages: [Overlay.Message], since: Instant)] = [:]
-    var sessions: [NodeID: RelaySession] = [:]
-    /// The peers whose sessions have frames that wait for a handshake.
-    var handshaking: Set<NodeID> = []
+    var connector: Overlay.Connector
+    var relay: Overlay.Relay<OpenSSLRelayCryptography> = Overlay.Relay()
     var counts: Mesh.OverlayStatus.Counts = Mesh.OverlayStatus.Counts()
     /// Publishes a notice.
     var report: (Mesh.Notice) -> Void = { _ in }
 
-    init(_ configuration: Configuration, id: NodeID, members: [NodeID]) {
+    init(_ configuration: Configuration, id: NodeID, members: [NodeID], dialTimeout: Interval) {
         plainTimeToLive = configuration.plainTimeToLive
-        machine = Overlay.Node(
+        let node = Overlay.Node(
             id: id, members: members, region: Bytes(configuration.settings.region),
             settings: configuration.settings.machineSettings, random: Random(seed: .random(in: 0 ... .max)))
-        step(.restarted)
+        connector = Overlay.Connector(node, dialTimeout: dialTimeout, at: SystemClock.now.elapsed)
     }
 
-    /// The time at which the transport must next serve the overlay.
-    var deadline: Instant { effects.isEmpty && changed.isEmpty ? nextRound : .zero }
+    func pinVoters(of group: Raft.Configuration?) { connector.pinVoters(of: group, at: SystemClock.now.elapsed) }
 
-    func step(_ input: consuming Input<Overlay.Node>) {
-        machine.step(input, at: SystemClock.now.elapsed, into: &outbox)
-        while !outbox.isEmpty {
-            let effect = outbox.take()
-            if case .setTimer(_, at: let instant) = effect { nextRound = instant } else { effects.append(effect) }
-        }
-    }
-
-    /// Whether the transport should connect to a peer.
-    func wantsConnection(to peer: NodeID) -> Bool { waiting[peer] != nil || plain.contains(peer) }
-
-    /// Whether frames for a peer take its own connection, and never a route.
-    func isDirect(_ peer: NodeID) -> Bool { linked.contains(peer) || plain.contains(peer) }
-
-    /// Keeps direct links with the other voters, if this node is one.
-    func pinVoters(of group: Raft.Configuration?) {
-        let voters = group?.members.map(\.id).filter { group?.isVoter($0) == true } ?? []
-        let others = voters.contains(machine.id) ? voters.filter { $0 != machine.id } : []
-        if others != machine.pinned { step(.command(.pin(others))) }
-    }
-
-    /// Changes the limits; one that is `nil` keeps its value, except that the minimum follows a maximum below it.
-    func setLimits(min minimum: Int?, max maximum: Int?) -> Result<Void, MeshError> {
-        var settings = machine.settings
-        settings.maxPeers = maximum ?? settings.maxPeers
-        settings.minPeers = minimum ?? min(machine.settings.minimum, max(settings.maxPeers, 0))
-        if let error = settings.validationError { return .failure(.configuration(error)) }
-        step(.command(.limit(min: settings.minimum, max: settings.maxPeers)))
-        return .success(())
+    func setLimits(min: Int?, max: Int?) -> Result<Void, MeshError> {
+        let error = connector.setLimits(min: min, max: max, at: SystemClock.now.elapsed)
+        return error.map { .failure(.configuration($0)) } ?? .success(())
     }
 
     /// Why there is a link with a peer.
     func reason(forLinkWith peer: NodeID) -> String? {
-        guard !plain.contains(peer) else { return "the peer runs no overlay" }
-        return machine.neighbours.first { $0.id == peer }.map { "as \($0.reason.purpose)" }
+        guard !connector.plain.contains(peer) else { return "the peer runs no overlay" }
+        return connector.node.neighbours.first { $0.id == peer }.map { "as \($0.reason.purpose)" }
     }
 }
 

@@ -3,23 +3,12 @@ import MeshOverlay
 
 // The frames for peers without a link, which other nodes forward.
 extension TCPTransport {
-    /// Whether frames for a peer must take a route through the overlay.
-    ///
-    /// A voter uses any connection to another, which may learn only through it that it has become a voter.
     func needsRoute(to peer: NodeID) -> Bool {
-        guard let overlay, !overlay.isDirect(peer) else { return false }
-        return peers[peer]?.link == nil || !overlay.machine.pinned.contains(peer)
-    }
-
-    /// Whether a message is Raft's, between two voters.
-    ///
-    /// It is never relayed, because voters detect each other's lost logs in the handshake of their connection.
-    private func needsOwnConnection(_ message: MeshNode.Message, _ peer: NodeID) -> Bool {
-        if case .raft = message { overlay?.machine.pinned.contains(peer) == true } else { false }
+        overlay?.connector.needsRoute(to: peer, isConnected: peers[peer]?.link != nil) ?? false
     }
 
     mutating func relay(_ message: MeshNode.Message, to peer: NodeID) {
-        guard !needsOwnConnection(message, peer) else { return counters.lostWithoutLink += 1 }
+        guard overlay?.connector.mayRelay(message, with: peer) == true else { return counters.lostWithoutLink += 1 }
         var writer = WireWriter()
         // Two nodes must compare their logs' histories before they exchange Raft's messages, and have no hello for it.
         if case .raft = message, let summary = history?.state.exchange.summary {
@@ -41,31 +30,26 @@ extension TCPTransport {
 
     private mutating func relay(frame: [UInt8], to peer: NodeID) {
         guard admits(byteCount: frame.count - 1, to: peer, limit: Frame.byteLimit) else { return }
-        guard let overlay, let session = session(with: peer, in: overlay),
-            session.send(frame, at: SystemClock.now.elapsed)
-        else { return counters.lostWithoutLink += 1 }
+        guard let overlay, openSession(with: peer, in: overlay), overlay.relay.send(frame, to: peer) else {
+            return counters.lostWithoutLink += 1
+        }
         counters.sent += 1
-        drain(session, with: peer, in: overlay)
+        performRelayEffects(of: overlay, at: SystemClock.now.elapsed)
     }
 
-    /// The session with a trusted peer.
-    private func session(with peer: NodeID, in overlay: OverlayHost) -> RelaySession? {
-        guard let key = trust[peer]?.key, !suspension.contains(peer) else { return nil }
-        if overlay.sessions[peer] == nil { overlay.sessions[peer] = RelaySession(identity, with: key) }
-        return overlay.sessions[peer]
+    /// Makes sure that there is a session with a peer; returns `false` if it is not trusted, or is suspended.
+    private func openSession(with peer: NodeID, in overlay: OverlayHost) -> Bool {
+        guard let key = trust[peer]?.key, !suspension.contains(peer) else { return false }
+        overlay.relay.open(with: peer, OpenSSLRelayCryptography(identity, with: key))
+        return true
     }
 
-    private mutating func drain(_ session: RelaySession, with peer: NodeID, in overlay: OverlayHost) {
-        for packet in exchange(&session.outgoing, with: []) { overlay.step(.command(.send(Bytes(packet), to: peer))) }
-        if session.isWaiting { overlay.handshaking.insert(peer) }
-        if exchange(&session.isInterrupted, with: false) { relinked.insert(peer) }
-    }
-
-    mutating func retryHandshakes(_ overlay: OverlayHost, at now: Instant) {
-        for peer in exchange(&overlay.handshaking, with: []) {
-            guard let session = overlay.sessions[peer] else { continue }
-            counters.lostWithoutLink += UInt64(session.retry(at: now))
-            drain(session, with: peer, in: overlay)
+    mutating func performRelayEffects(of overlay: OverlayHost, at now: Instant) {
+        for effect in exchange(&overlay.relay.effects, with: []) {
+            switch effect {
+            case .route(let packet, to: let peer): overlay.connector.route(Bytes(packet), to: peer, at: now)
+            case .interrupted(let peer): relinked.insert(peer)
+            }
         }
     }
 
@@ -74,9 +58,9 @@ extension TCPTransport {
         _ packet: Overlay.Packet, in overlay: OverlayHost, at now: Instant, into events: inout [TransportEvent]
     ) {
         let peer = packet.origin
-        guard let session = session(with: peer, in: overlay) else { return }
-        let outcome = session.receive(packet.payload, at: now)
-        drain(session, with: peer, in: overlay)
+        guard openSession(with: peer, in: overlay) else { return }
+        let outcome = overlay.relay.receive(packet.payload, from: peer)
+        performRelayEffects(of: overlay, at: now)
         if outcome == .forged { reject(from: peer, "it is forged or was altered on its way", in: overlay) }
         guard case .frame(let frame) = outcome else { return }
         counters.received += 1
@@ -88,7 +72,7 @@ extension TCPTransport {
             return reject(from: peer, "it is malformed, or from a newer mesh", in: overlay)
         }
         if case .raft = message, peers[peer]?.link == nil {
-            guard !needsOwnConnection(message, peer) else { return }
+            guard overlay.connector.mayRelay(message, with: peer) else { return }
             history?.state.exchange.noteRelayedMessage(from: peer, summary)
         }
         events.append(.received(message, from: peer))
@@ -113,18 +97,7 @@ extension TCPTransport {
 
     /// A message as a peer without an overlay accepts it; `nil` if it has made too many hops for that peer.
     func adapted(_ message: MeshNode.Message, for link: Link) -> MeshNode.Message? {
-        guard let limit = overlay?.plainTimeToLive, !link.runsOverlay else { return message }
-        func limited(_ envelope: Broadcast.Envelope) -> Broadcast.Envelope? {
-            let rest = min(Int(envelope.timeToLive), limit - envelope.hops + 1)
-            guard rest >= 1 else { return nil }
-            return Broadcast.Envelope(
-                id: envelope.id, timeToLive: UInt8(rest), path: envelope.path, payload: envelope.payload)
-        }
-        switch message {
-        case .broadcast(.broadcast(let envelope)): return limited(envelope).map { .broadcast(.broadcast($0)) }
-        case .broadcast(.direct(let envelope, let receiver, let attempt)):
-            return limited(envelope).map { .broadcast(.direct($0, to: receiver, attempt: attempt)) }
-        case _: return message
-        }
+        guard let limit = overlay?.plainTimeToLive, !link.flags.contains(.runsOverlay) else { return message }
+        return Overlay.limiting(message, toHops: limit)
     }
 }

@@ -4,20 +4,27 @@ import MeshRoom
 import MeshVault
 import Synchronization
 
-/// A peer of the room that is no native node.
-struct Guest: Sendable {
-    let key: PublicKey
-    let role: WebRTCRoom.Role
-    /// Whether it takes part in gossip and broadcasts, besides channels.
-    let hasMessages: Bool
+typealias Guest = Room.Guest
+typealias GuestTable = Room.Guests<RoomHost>
 
+extension Room.Guest {
     init?(_ peer: Room.Peer) {
         guard peer.role < .member, let key = PublicKey(peer.key) else { return nil }
-        (self.key, role, hasMessages) = (key, WebRTCRoom.Role(peer.role), peer.features.contains(.messages))
+        self.init(key: key, role: peer.role, hasMessages: peer.features.contains(.messages))
     }
+
+    /// The role as the public API spells it.
+    var roleName: String { WebRTCRoom.Role(role).rawValue }
 }
 
-/// Decides which frames of guests reach the node.
+extension RoomHost: GuestOutlet {
+    static var serviceMarker: UInt8 { ServiceHost.frameMarker }
+    var key: PublicKey { identity.publicKey }
+
+    func announce(leader: NodeID?) { post(.network(.leader(leader))) }
+}
+
+/// Passes the frames of guests to the node, as far as the room and each service allow them.
 ///
 /// Only what is listed here passes. In particular, nothing leads to the trusted keys, to Raft, to the failure detector,
 /// to backups or to the records of channel members.
@@ -41,7 +48,8 @@ final class GuestGate: Sendable {
         case .message:
             let message = (try? LinkFrame.message(frame.body.storage)).flatMap { network.screened($0, from: peer) }
             event = message.map { .message($0, from: peer) }
-        case .custom: event = screened(frame.body.storage, from: peer, network).map { .envelope($0, from: peer) }
+        case .custom:
+            event = network.screened(envelope: frame.body.storage, from: peer).map { .envelope($0, from: peer) }
         case .service: event = serviceEvent(frame.body, from: peer, mayWrite: role == .writer)
         case .storeRequest:
             if let request = Room.StoreRequest(frame) { serve(request, of: peer, mayWrite: role == .writer) }
@@ -51,31 +59,15 @@ final class GuestGate: Sendable {
         if let event { host.report(event, byteCount: frame.body.count) }
     }
 
-    private func screened(_ content: [UInt8], from peer: NodeID, _ network: Room.Network) -> [UInt8]? {
-        // A node asks only members, so it needs no other probe from a guest.
-        if let probe = ChannelProbe.decoded(content) { return probe.kind == .question ? content : nil }
-        guard let (name, message) = ChannelEnvelope(content, peer).decoded() else { return nil }
-        if network.mayWrite(peer) { return content }
-        return network.screened(message, from: peer).map { ChannelEnvelope($0, of: name, to: peer).content }
-    }
-
     private func serviceEvent(_ body: Bytes, from peer: NodeID, mayWrite: Bool) -> RoomHost.Event? {
         var reader = WireReader(body)
         guard let member = try? reader.fixed64(), member != 0, let tag = try? reader.byte() else { return nil }
         let message = reader.rest()
         var isAllowed = false
         if tag == DistributedHashTable.definition.tag {
-            switch Room.decode(DHT.Message.self, from: message) {
-            case .find(let find): isAllowed = mayWrite || find.reserves == 0
-            case .store: isAllowed = mayWrite
-            case _: break
-            }
+            isAllowed = Room.decode(DHT.Message.self, from: message)?.isAllowedFromGuest(mayWrite: mayWrite) == true
         } else if tag == VaultStore.service.tag {
-            switch Room.decode(Vault.Message.self, from: message) {
-            case .query, .fetch: isAllowed = true
-            case .store, .chunk: isAllowed = mayWrite
-            case _: break
-            }
+            isAllowed = Room.decode(Vault.Message.self, from: message)?.isAllowedFromGuest(mayWrite: mayWrite) == true
         }
         return isAllowed ? .service([tag] + message.slice, to: NodeID(member), from: peer) : nil
     }

@@ -1,4 +1,5 @@
 import MeshCore
+import MeshOverlay
 
 // The links with members that TCP does not reach, which run through a room's tunnels.
 extension TCPTransport {
@@ -16,19 +17,17 @@ extension TCPTransport {
         var next = Instant.distantFuture
         for (id, peer) in peers {
             guard let path = paths[id], peer.link == nil, !suspension.contains(id),
-                overlay?.wantsConnection(to: id) ?? true
+                overlay?.connector.wantsConnection(to: id) ?? true
             else {
-                peer.nextTunnel = nil
+                peer.dialer.cancelTunnel()
                 continue
             }
-            // TCP goes first, then the larger id, and a link of the room's own before a chain of them.
-            let turn = (identity.publicKey.id > id ? 0 : 1) + (path == .forwarded ? 2 : 0)
-            var due = peer.nextTunnel ?? now + limits.firstRetry * 2 + limits.dialDelay * Int64(turn)
-            if due <= now {
-                if let socket = room.openTunnel(to: id) { addTunnel(socket, target: peer.contact.key, at: now) }
-                due = now + limits.handshakeTime
+            if peer.dialer.startsTunnel(isForwarded: path == .forwarded, limits, at: now),
+                let socket = room.openTunnel(to: id)
+            {
+                addTunnel(socket, target: peer.contact.key, at: now)
             }
-            (peer.nextTunnel, next) = (due, min(next, due))
+            next = min(next, peer.dialer.nextTunnel ?? next)
         }
         return next
     }

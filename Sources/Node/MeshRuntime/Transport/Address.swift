@@ -32,7 +32,7 @@ extension Address {
 }
 
 /// A resolved IP address with a port.
-struct SocketAddress: Hashable, Sendable {
+struct SocketAddress: Hashable, IPEndpoint {
     /// The 16 bytes of an IPv6 address; IPv4 is stored as `::ffff:a.b.c.d`.
     var bytes: [UInt8]
     var port: UInt16

@@ -1,5 +1,6 @@
 import COpenSSL
 import MeshCore
+import MeshCryptography
 
 /// Encrypts datagrams between two linked nodes, and accepts each at most once.
 ///
@@ -67,15 +68,20 @@ import MeshCore
 
     package func seal(_ content: [UInt8]) -> [UInt8] {
         sentCount += 1
+        return seal(content, number: sentCount)
+    }
+
+    /// Encrypts a datagram with a sequence number that the caller must never repeat.
+    func seal(_ content: [UInt8], number: UInt64) -> [UInt8] {
         var datagram = ownSessionID
         datagram.reserveCapacity(content.count + Self.overhead)
         for shift in stride(from: 56, through: 0, by: -8) {
-            datagram.append(UInt8(truncatingIfNeeded: sentCount >> UInt64(shift)))
+            datagram.append(UInt8(truncatingIfNeeded: number >> UInt64(shift)))
         }
         let header = datagram
         // Unoptimised builds append any other sequence byte by byte, which takes too long for a relayed frame.
         datagram += [UInt8](repeating: 0, count: content.count + 16)
-        let nonce = Self.nonce(sealingNonce, sentCount)
+        let nonce = Self.nonce(sealingNonce, number)
         let isSealed = unsafe datagram.withUnsafeMutableBytes { bytes in
             let body = unsafe bytes.baseAddress?.advanced(by: 16).assumingMemoryBound(to: UInt8.self)
             let tag = unsafe bytes.baseAddress?.advanced(by: 16 + content.count)
@@ -94,8 +100,16 @@ import MeshCore
     package func open(_ datagram: [UInt8], _ count: Int) throws(Failure) -> [UInt8] {
         let number = Self.number(in: datagram, at: 8)
         guard window.isFresh(number) else { throw .replayed }
+        guard let content = decrypt(datagram, count) else { throw .forged }
+        // Only authentic datagrams may move the window.
+        window.accept(number)
+        return content
+    }
+
+    /// Decrypts a datagram without checking that it is new; `nil` if it is not authentic.
+    func decrypt(_ datagram: [UInt8], _ count: Int) -> [UInt8]? {
         var content = [UInt8](repeating: 0, count: count - Self.overhead)
-        let nonce = Self.nonce(openingNonce, number)
+        let nonce = Self.nonce(openingNonce, Self.number(in: datagram, at: 8))
         let isAuthentic = unsafe datagram.withUnsafeBytes { bytes in
             let header = unsafe bytes.baseAddress?.assumingMemoryBound(to: UInt8.self)
             let body = unsafe header?.advanced(by: 16)
@@ -107,10 +121,7 @@ import MeshCore
                 && EVP_CIPHER_CTX_ctrl(opening, EVP_CTRL_AEAD_SET_TAG, 16, tag) == 1
                 && EVP_DecryptFinal_ex(opening, nil, &written) == 1
         }
-        guard isAuthentic else { throw .forged }
-        // Only authentic datagrams may move the window.
-        window.accept(number)
-        return content
+        return isAuthentic ? content : nil
     }
 
     private static func nonce(_ base: [UInt8], _ number: UInt64) -> [UInt8] {

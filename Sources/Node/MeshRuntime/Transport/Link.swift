@@ -31,25 +31,9 @@ final class Link {
     var instance: UInt64 = 0
     /// The highest version of frames and messages that both sides support.
     var wireVersion: UInt64 = 1
-    /// The trust flags in the peer's hello.
-    var trustFlags: UInt64 = 0
-    /// The times at which bytes were last received, and at which a write last made progress.
-    var lastReceived: Instant
-    var lastWriteProgress: Instant
-    /// Whether the peer was pinged since it last sent anything.
-    var isPinged = false
-    /// The numbers of pings sent and pongs received on this link.
-    var pingCount: Int = 0
-    var pongCount: Int = 0 {
-        didSet {
-            guard let probe = latencyProbe, pongCount >= probe.ping else { return }
-            (latency, latencyProbe) = (SystemClock.now.elapsed - probe.time, nil)
-        }
-    }
-    /// The last round-trip time, the ping that measures the next one, and the time of the following ping.
-    var latency: Interval?
-    var latencyProbe: (ping: Int, time: Instant)?
-    var nextLatencyProbe: Instant = .zero
+    /// The flags in the peer's hello.
+    var flags: LinkFrame.Hello.Flags = []
+    var health: LinkHealth
     /// Whether the connection tries an address that another member has named.
     var followsHint: Bool = false
     /// Whether the peer keeps an ``IncarnationHistory``, and so understands ``LinkFrame/Kind/copied``.
@@ -62,8 +46,6 @@ final class Link {
     var messageCount = 0
     /// The transport's message count when the link was last used, for LRU eviction.
     var lastUse: UInt64 = 0
-    /// The time of the overlay's last message, other than a packet.
-    var lastOverlayUse: Instant = .zero
     /// A partly received frame: the start of its header, or its kind, its length and the start of its body.
     var header: [UInt8] = []
     var partial: (kind: LinkFrame.Kind, length: Int)?
@@ -75,10 +57,7 @@ final class Link {
     /// The session that encrypts datagrams, and their destination; `nil` if either side does not use datagrams.
     var datagrams: DatagramSession?
     var datagramEndpoint: SocketAddress?
-    /// The time of the last received datagram, whether the peer receives ours, and the time of the next probe.
-    var lastDatagramReceived: Instant?
-    var datagramsArrive = false
-    var nextProbe = Instant.zero
+    var datagramPath: DatagramPath = DatagramPath()
 
     /// A link's index in the transport's table, with a generation that distinguishes it from earlier links at that
     /// index.
@@ -101,8 +80,7 @@ final class Link {
         self.target = target
         self.session = session
         self.startTime = now
-        self.lastReceived = now
-        self.lastWriteProgress = now
+        self.health = LinkHealth(at: now)
         self.phase = isInitiator ? .connecting : .tlsHandshake
     }
 
@@ -110,6 +88,8 @@ final class Link {
 
     /// Whether this node connected to an unknown peer.
     var isSearch: Bool { isInitiator && target == nil }
+
+    var rivalry: LinkRivalry { LinkRivalry(instance: instance, isInitiator: isInitiator, isTunnel: isTunnel) }
 
     /// The number of bytes that wait for encryption.
     var waitingBytes: Int { outgoing.count - head }

@@ -14,19 +14,18 @@ extension TCPTransport {
     mutating func admits(
         _ link: Link, _ hello: LinkFrame.Hello, as peer: Peer, at now: Instant, into events: inout [TransportEvent]
     ) -> Bool {
-        guard let history, let starts = hello.starts else { return true }
-        let isSuccessor = CloneDetection.isSuccessor(
-            starts, of: peer.contact.key.id, checksLog: hello.checksLog, history.state.exchange)
-        let rival = peer.link?.instance == hello.instance ? nil : peer.link
-        let mayWait = !link.isInitiator && peer.successor == nil
-        switch CloneDetection.verdict(isSuccessor: isSuccessor, hasRival: rival != nil, mayWait: mayWait) {
+        guard let exchange = history?.state.exchange else { return true }
+        let verdict = CloneDetection.verdict(
+            on: hello, of: peer.contact.key.id, linked: peer.link?.instance,
+            mayWait: !link.isInitiator && peer.successor == nil, exchange)
+        switch verdict {
         case .link: return true
         case .refuseAsCopy: refuseCopy(link, of: peer, at: now, into: &events)
         case .refuseAsDuplicate: disconnect(link, .duplicate, at: now, into: &events)
         case .challenge:
-            guard let rival else { break }
+            guard let rival = peer.link else { break }
             ping(rival)
-            let challenge = CloneDetection.Challenge(pingCount: rival.pingCount, at: now)
+            let challenge = CloneDetection.Challenge(pingCount: rival.health.pingCount, at: now)
             peer.successor = Successor(link: link, hello: hello, challenge: challenge)
             nextCheck = min(nextCheck, challenge.deadline)
         }
@@ -57,9 +56,9 @@ extension TCPTransport {
 
     /// Handles a pong, which proves that a waiting successor is a copy.
     mutating func notePong(of link: Link, at now: Instant, into events: inout [TransportEvent]) {
-        link.pongCount += 1
+        link.health.notePong(at: now)
         guard let key = link.key, let peer = peers[key.id], peer.link === link, let successor = peer.successor,
-            successor.challenge.provesCopy(pongCount: link.pongCount)
+            successor.challenge.provesCopy(pongCount: link.health.pongCount)
         else { return }
         peer.successor = nil
         refuseCopy(successor.link, of: peer, at: now, into: &events)
@@ -95,35 +94,19 @@ extension TCPTransport {
 
     /// Records that a peer has refused this node after a recovery, unless that peer can make this node stop.
     mutating func noteRecovery(of link: Link) {
-        guard let key = link.key, trust[key.id]?.key == key, !mayRevoke(key) else { return }
+        guard let key = link.key, trust[key.id]?.key == key, !trustExchange.mayRevoke(key) else { return }
         updateHistory { $0.noteRecovery(of: key.id) }
-    }
-
-    /// Adds the node's incarnations to its hello, and what it remembers of the peer.
-    func addHistory(to hello: inout LinkFrame.Hello, for link: Link) {
-        guard let exchange = history?.state.exchange else { return }
-        (hello.starts, hello.checksLog, hello.summary) = (exchange.history.starts, exchange.checksLog, exchange.summary)
-        if hello.checksLog, let key = link.key { hello.record = exchange.history.last[key.id] }
     }
 
     /// Records the incarnation of a newly linked peer, or waits for its report to do so.
     mutating func noteStart(_ hello: LinkFrame.Hello, of peer: NodeID) {
         history?.links[peer] = peers[peer]?.link
-        updateHistory {
-            $0.noteHello(
-                from: peer, starts: hello.starts, checksLog: hello.checksLog, record: hello.record,
-                summary: hello.summary)
-        }
+        updateHistory { $0.note(hello, from: peer) }
     }
 
     func noteClosedLink(with peer: NodeID) {
         history?.links[peer] = nil
         history?.state.exchange.noteClosedLink(with: peer)
-    }
-
-    /// Records that a node was refused although it remembers this one.
-    func noteFormerPeer(_ key: PublicKey, _ hello: LinkFrame.Hello, refusedAs refusal: Refusal) {
-        if let record = hello.record { history?.state.exchange.noteRefused(key, remembering: record, as: refusal) }
     }
 
     /// Handles a peer's ``LogReport``.
@@ -151,7 +134,7 @@ extension TCPTransport {
 
     /// Sends a ping.
     mutating func ping(_ link: Link) {
-        link.pingCount += 1
+        link.health.notePing()
         LinkFrame.append(.ping, to: &link.outgoing)
         markDirty(link)
     }

@@ -1,5 +1,6 @@
 import Glibc
 import MeshCore
+import MeshOverlay
 
 // Closing links, and the transport's timers.
 extension TCPTransport {
@@ -70,19 +71,21 @@ extension TCPTransport {
         link.incoming = []
         link.head = 0
         if !wasOpen { handshakes.removeAll { $0 === link } }
-        if !wasOpen, link.isSearch { searchCandidates.end(at: link.remote, pause: nil, now) }
+        if !wasOpen, link.isSearch { hostSearch.end(at: link.remote, isLinked: false, now) }
         // The failure counts for the expected peer, not for the one that answered: an address may have a new owner.
         guard let id = (link.target ?? link.key)?.id, let peer = peers[id] else { return }
-        overlay?.changed.append(id)
+        overlay?.connector.noteChange(of: id)
         // An overlay closes the connections that it has only tried out.
         let isFailure = overlay == nil || closeReason.refusal != .unneeded
         // A refusal through a tunnel says more than the TCP attempts that fail beside it.
-        let isTelling = link.isTunnel || peer.nextTunnel == nil || peer.refusal == nil
+        let isTelling = link.isTunnel || peer.dialer.nextTunnel == nil || peer.refusal == nil
         if isFailure, isTelling, peer.link === link || peer.link == nil && !link.followsHint {
             peer.lastFailure = closeReason.text
         }
         // Only a peer that may revoke this node can make it stop.
-        if case .refused(.revoked) = closeReason, link.key == peer.contact.key, mayRevoke(peer.contact.key) {
+        if case .refused(.revoked) = closeReason, link.key == peer.contact.key,
+            trustExchange.mayRevoke(peer.contact.key)
+        {
             events.append(.shutOut(by: id))
         }
         if case .refused(.idTaken) = closeReason { noteRefusal(by: id, into: &events) }
@@ -102,11 +105,11 @@ extension TCPTransport {
         }
         guard peer.link === link else { return }
         peer.link = nil
+        trustExchange.closeLink(with: id)
         noteClosedLink(with: id)
         linkCount -= 1
-        guard isFailure || overlay?.plain.contains(id) == true else { return }
-        retryLater(peer, at: now)
-        if identity.publicKey.id < id { peer.nextDial = peer.nextDial + limits.dialDelay }
+        guard isFailure || overlay?.connector.plain.contains(id) == true else { return }
+        retryLater(peer, wasLinked: true, at: now)
         if overlay == nil { events.append(.disconnected(id, reason: closeReason.text)) }
     }
 
@@ -141,48 +144,24 @@ extension TCPTransport {
                 continue
             }
             let wakeTime = unthrottle(link, at: now)
-            next = min(next, wakeTime, checkIdle(link, at: now, into: &events), checkDatagrams(link, at: now))
+            next = min(next, wakeTime, checkHealth(link, at: now, into: &events), checkDatagrams(link, at: now))
         }
         next = min(next, resolveSuccessors(at: now, into: &events))
-        var dialCount = handshakes.count { $0.isInitiator }
-        for peer in peers.values where peer.lacksTCPLink && peer.dial == nil && peer.contact.address != nil {
-            if suspension.contains(peer.contact.key.id) { continue }
-            if let overlay {
-                guard overlay.wantsConnection(to: peer.contact.key.id) else { continue }
-            } else if isSparse {
-                counters.lostWithoutLink += peer.pendingMessages.expire(at: now, after: limits.handshakeTime)
-                guard !peer.pendingMessages.isEmpty else { continue }
-            }
-            if peer.nextDial <= now {
-                // Too many attempts at once would all time out; the rest wait for the next check.
-                guard dialCount < limits.handshakes, linkCount < limits.links || isSparse else {
-                    next = min(next, now + (linkCount < limits.links ? limits.firstRetry : limits.heartbeat))
-                    continue
-                }
-                dialCount += 1
-                dial(peer, at: now)
-            }
-            if peer.dial == nil { next = min(next, peer.nextDial) }
-        }
-        next = min(next, tryHints(at: now), dialTunnels(at: now))
-        if !suspension.isTotal { next = min(next, searchMembers(at: now, dialCount: dialCount)) }
+        next = min(next, dialPeers(at: now), tryHints(at: now), dialTunnels(at: now))
+        if !suspension.isTotal { next = min(next, searchMembers(at: now)) }
         // These attempts may have set an earlier time.
         nextCheck = min(nextCheck, next)
     }
 
-    /// Pings an idle peer, or closes the link after the idle timeout.
-    private mutating func checkIdle(_ link: Link, at now: Instant, into events: inout [TransportEvent]) -> Instant {
-        let isStuck = link.waitsForWritable && now - link.lastWriteProgress >= limits.idleTimeout
-        let idleTime = now - link.lastReceived
-        guard !isStuck, idleTime < limits.idleTimeout else {
-            disconnect(link, isStuck ? .stalled : .silence, at: now, into: &events)
+    /// Pings or closes a link if that is due, and returns the time of the next check.
+    private mutating func checkHealth(_ link: Link, at now: Instant, into events: inout [TransportEvent]) -> Instant {
+        switch link.health.check(isBlocked: link.waitsForWritable, limits, at: now) {
+        case .keep(let next, let needsPing):
+            if needsPing { ping(link) }
+            return next
+        case .close(let reason):
+            disconnect(link, reason, at: now, into: &events)
             return .distantFuture
         }
-        guard idleTime >= limits.heartbeat else { return link.lastReceived + limits.heartbeat }
-        if !link.isPinged {
-            link.isPinged = true
-            ping(link)
-        }
-        return link.lastReceived + limits.idleTimeout
     }
 }

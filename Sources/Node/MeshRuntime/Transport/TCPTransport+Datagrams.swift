@@ -4,15 +4,12 @@ import MeshCore
 // Probes and small gossip messages use UDP, so that large messages do not delay them. They fall back to TCP, which all
 // other messages use, where datagrams do not get through.
 extension TCPTransport {
-    /// A datagram's content is one byte of flags, optionally followed by a message.
-    private static var hasReceivedFlag: UInt8 { 1 }
-
     /// Sends a message as a datagram if its kind allows that, it is small enough, and datagrams get through.
     mutating func sendDatagram(_ message: MeshNode.Message, over link: Link) -> Bool {
-        guard message.usesDatagrams, link.datagramsArrive, let session = link.datagrams,
+        guard message.usesDatagrams, link.datagramPath.isUsable, let session = link.datagrams,
             let endpoint = link.datagramEndpoint
         else { return false }
-        var content: [UInt8] = [Self.hasReceivedFlag]
+        var content: [UInt8] = [link.datagramPath.flags]
         LinkFrame.appendContent(message, to: &content)
         guard content.count + DatagramSession.overhead <= limits.datagramBytes else { return false }
         transmit(session.seal(content), to: endpoint)
@@ -44,7 +41,7 @@ extension TCPTransport {
     /// Sends an empty datagram, which reports whether the peer's datagrams arrive.
     mutating func probe(_ link: Link) {
         guard let session = link.datagrams, let endpoint = link.datagramEndpoint else { return }
-        transmit(session.seal([link.lastDatagramReceived == nil ? 0 : Self.hasReceivedFlag]), to: endpoint)
+        transmit(session.seal([link.datagramPath.flags]), to: endpoint)
     }
 
     /// Receives up to 256 datagrams, so that a flood does not delay links.
@@ -74,15 +71,11 @@ extension TCPTransport {
         guard let flags = content.first, link.phase == .open, let key = link.key else { return }
         // The peer may have moved, or a NAT may have changed its port.
         link.datagramEndpoint = sender
-        let isFirst = link.lastDatagramReceived == nil
-        link.lastDatagramReceived = now
-        let arrive = flags & Self.hasReceivedFlag != 0
-        // After three datagrams both sides know that they get through.
-        if isFirst || arrive && !link.datagramsArrive && content.count == 1 { probe(link) }
-        link.datagramsArrive = arrive
+        if link.datagramPath.receive(flags: flags, isProbe: content.count == 1, at: now) { probe(link) }
         guard content.count > 1 else { return }
-        peers[key.id]?.rate.add(bytes: content.count, messages: 1, limits, at: now)
-        guard peers[key.id]?.rate.pause(at: now) == nil else { return counters[.hastyDatagram] += 1 }
+        guard peers[key.id]?.rate.charge(bytes: content.count, messages: 1, at: now) == nil else {
+            return counters[.hastyDatagram] += 1
+        }
         do throws(WireError) {
             events.append(.received(try LinkFrame.message(Array(content[1...])), from: key.id))
         } catch {
@@ -96,14 +89,7 @@ extension TCPTransport {
     /// Probes the UDP path periodically, and stops using it when replies cease; returns the time of the next check.
     mutating func checkDatagrams(_ link: Link, at now: Instant) -> Instant {
         guard link.datagrams != nil else { return .distantFuture }
-        if let lastReceived = link.lastDatagramReceived, now - lastReceived >= limits.idleTimeout {
-            link.lastDatagramReceived = nil
-            link.datagramsArrive = false
-        }
-        if link.nextProbe <= now {
-            if link.nextProbe > .zero { probe(link) }
-            link.nextProbe = now + limits.heartbeat
-        }
-        return link.nextProbe
+        if link.datagramPath.check(limits, at: now) { probe(link) }
+        return link.datagramPath.nextProbe
     }
 }

@@ -21,8 +21,7 @@ extension TCPTransport {
         _ count: Int, from link: Link, at now: Instant, into events: inout [TransportEvent]
     ) -> Bool {
         counters.bytesReceived += UInt64(count)
-        link.lastReceived = now
-        link.isPinged = false
+        link.health.noteReceived(at: now)
         let before = link.messageCount
         if !link.session.isEstablished { continueTLSHandshake(link, at: now, into: &events) }
         if link.session.isEstablished { readFrames(link, at: now, into: &events) }
@@ -33,8 +32,8 @@ extension TCPTransport {
     /// Charges a peer's traffic against its rate limit, and pauses reading if it is exceeded.
     private mutating func throttle(_ link: Link, bytes: Int, messages: Int, at now: Instant) -> Bool {
         guard link.phase == .open, let key = link.key, let peer = peers[key.id] else { return false }
-        peer.rate.add(bytes: bytes, messages: messages, limits, at: now)
-        guard link.throttledUntil == nil, let pause = peer.rate.pause(at: now) else { return false }
+        let pause = peer.rate.charge(bytes: bytes, messages: messages, at: now)
+        guard link.throttledUntil == nil, let pause else { return false }
         counters.throttles += 1
         link.throttledUntil = now + pause
         poller.change(link.descriptor, tag: link.slot.tag, forReading: false, forWriting: link.waitsForWritable)
@@ -47,7 +46,7 @@ extension TCPTransport {
         guard let end = link.throttledUntil else { return .distantFuture }
         guard end <= now else { return end }
         link.throttledUntil = nil
-        link.lastReceived = now
+        link.health.noteReceived(at: now)
         poller.change(link.descriptor, tag: link.slot.tag, forWriting: link.waitsForWritable)
         return .distantFuture
     }
@@ -108,7 +107,7 @@ extension TCPTransport {
             guard let (kind, length) = header else { return disconnect(link, .malformedFrame, at: now, into: &events) }
             var limit = kind == .message || kind == .custom ? limits.frameBytes : LinkFrame.controlLimit
             // A packet adds its route and its encryption to a frame.
-            if kind == .overlay, link.runsOverlay { limit = Frame.byteLimit + 1_024 }
+            if kind == .overlay, link.flags.contains(.runsOverlay) { limit = Frame.byteLimit + 1_024 }
             guard length <= limit else {
                 if link.phase == .open, let peer = link.key?.id {
                     problems.report(
@@ -165,13 +164,8 @@ extension TCPTransport {
             markDirty(link)
         case (.pong, .open): notePong(of: link, at: now, into: &events)
         case (.copied, .open): events.append(.refused(identity.publicKey.id, .idTaken))
-        case (.trustUpdates, .open):
-            guard let updates = try? LinkFrame.trustUpdates(body) else {
-                return disconnect(link, .malformedFrame, at: now, into: &events)
-            }
-            receiveTrustUpdates(updates, from: link)
-        case (.certificates, .open):
-            if !receiveCertificates(body, from: link) { disconnect(link, .malformedFrame, at: now, into: &events) }
+        case (.trustUpdates, .open), (.certificates, .open):
+            if !receiveTrust(kind, body, from: link) { disconnect(link, .malformedFrame, at: now, into: &events) }
         case (.logReport, .open):
             var reader = WireReader(body)
             guard let report = try? LogReport(from: &reader) else {

@@ -1,7 +1,10 @@
 public import MeshCore
+import MeshOverlay
 
-// The trusted peers, and the exchange of trust updates between members.
+// The effects of the ``TrustExchange``, and its words.
 extension TCPTransport {
+    var trust: Trust { trustExchange.trust }
+
     public var contacts: [Contact] { trust.contacts }
 
     /// Trusts a peer's key, and connects to it if it has an address.
@@ -9,181 +12,139 @@ extension TCPTransport {
     /// - Returns: Whether the key is trusted; `false` if it is this node's own or revoked, or if another key has its
     ///   id.
     @discardableResult
-    public mutating func learn(_ contact: Contact) -> Bool {
-        let isNew = trust[contact.key.id] == nil
-        guard trust.learn(contact) else { return false }
-        syncPeer(contact.key.id)
-        if isNew { propagate([.trusted(contact)], from: nil) }
-        hasNewTrust = true
-        return true
-    }
+    public mutating func learn(_ contact: Contact) -> Bool { apply(.trust(contact)) }
 
     /// Revokes a key permanently on this node and every reachable member.
     ///
     /// - Returns: Whether the key was newly revoked.
     @discardableResult
-    public mutating func revoke(_ key: PublicKey) -> Bool { applyRevocation(key, from: nil) }
+    public mutating func revoke(_ key: PublicKey) -> Bool { apply(.revoke(key)) }
 
     /// Changes the trusted keys; returns whether that was possible.
-    public mutating func apply(_ change: TrustChange) -> Bool {
-        switch change {
-        case .trust(let contact): learn(contact)
-        case .revoke(let key): revoke(key)
-        case .shutOut(let id): exclude(id)
+    public mutating func apply(_ change: TrustChange) -> Bool { updateTrust { $0.apply(change) } }
+
+    /// Why `node`, which is this node or a peer, may not make this change; `nil` if it may.
+    ///
+    /// A node may always leave. This node also refuses its own changes if most of its peers would ignore them.
+    public func objection(to change: TrustChange, by node: NodeID) -> String? {
+        let isAdmission = if case .trust = change { true } else { false }
+        let refusal = "\(node) may not \(isAdmission ? "admit members" : "revoke or remove members"): "
+        switch trustExchange.objection(to: change, by: node) {
+        case nil: return nil
+        case .otherKey(let id): return "\(id) has another key"
+        case .untrusted: return "\(node) is not trusted"
+        case .introductionsOff where isAdmission:
+            return refusal + "introductions are off; add the key to \"peers\" in the settings of every node"
+        case .introductionsOff:
+            return refusal
+                + "introductions are off; to allow it, name a key as \"admins\" in the settings of every node"
+        case .reserved(to: []): return refusal + Self.noAdminLeft
+        case .reserved(let admins):
+            return refusal + "it is not one of the admins; use \(admins.map(\.description).joined(separator: " or "))"
+        case .ignored(let peers):
+            let names = peers.map(\.description).joined(separator: ", ")
+            return refusal + "the settings \"admins\" or \"introductions\" of \(names) forbid it"
         }
+    }
+
+    private static var noAdminLeft: String {
+        "every key of \"admins\" is revoked; name another in every node's settings"
     }
 
     /// Removes and returns the nodes whose keys were revoked since the last call; the first call returns all of them.
     public mutating func takeRevoked() -> [NodeID] {
         guard !newlyRevoked.isEmpty else { return [] }
         defer { newlyRevoked = [] }
-        checkAdmins()
+        if trustExchange.hasLostAllAdmins {
+            problems.raise(
+                .noAdminLeft, severity: .warning, "no node can be admitted or removed, because \(Self.noAdminLeft)")
+        }
         return newlyRevoked
     }
 
-    private mutating func exclude(_ id: NodeID) -> Bool {
-        guard id == identity.publicKey.id else { return trust[id].map { revoke($0.key) } ?? false }
-        propagate([.revoked(identity.publicKey)], from: nil)
-        return exchangesTrust
+    /// Handles a frame of trust updates or of certificates; returns `false` if it is malformed or forged.
+    mutating func receiveTrust(_ kind: LinkFrame.Kind, _ body: [UInt8], from link: Link) -> Bool {
+        guard let sender = link.key?.id else { return false }
+        guard kind == .trustUpdates else { return updateTrust { $0.receive(certificates: body, from: sender) } }
+        let hasRoom = link.waitingBytes < limits.queueBytes
+        return updateTrust { $0.receive(updates: body, from: sender, mayAnswer: hasRoom) }
     }
 
-    /// Whether any member may change whom this node trusts.
-    private var exchangesTrust: Bool { isOpen || !trust.admins.isEmpty }
+    /// Gives the exchange an input, and performs its effects.
+    mutating func updateTrust<Result>(_ input: (inout TrustExchange) -> Result) -> Result {
+        defer { performTrustEffects() }
+        return input(&trustExchange)
+    }
 
-    @discardableResult
-    mutating func applyRevocation(_ key: PublicKey, from source: Link?, certificate: TrustCertificate? = nil) -> Bool {
-        guard trust.revoke(key) else { return false }
-        if let certificate { trust.store(certificate) }
-        propagate([.revoked(key)], from: source)
-        hasNewTrust = true
-        revoked.append(key.id)
-        newlyRevoked.append(key.id)
-        overlay?.changed.append(key.id)
-        nextCheck = .zero
-        return true
+    mutating func performTrustEffects() {
+        for effect in exchange(&trustExchange.effects, with: []) {
+            switch effect {
+            case .send(let frames, to: let id):
+                guard let link = peers[id]?.link else { break }
+                link.outgoing += frames
+                markDirty(link)
+            case .trusted(let contact): updatePeer(contact)
+            case .revoked(let id):
+                revoked.append(id)
+                newlyRevoked.append(id)
+                overlay?.relay.close(with: id)
+                overlay?.connector.noteChange(of: id)
+                nextCheck = .zero
+            case .hint(let address, for: let id, from: let sender):
+                guard let peer = peers[id], peer.lacksTCPLink else { break }
+                peer.dialer.hints.add(address, from: sender)
+                nextCheck = .zero
+            case .ignored(.trusted(let contact), let peer): reportIgnored("admission of \(contact.key.id)", from: peer)
+            case .ignored(.revoked(let key), let peer): reportIgnored("revocation of \(key.id)", from: peer)
+            }
+        }
     }
 
     /// Adds a trusted node as a peer, or updates its address.
-    mutating func syncPeer(_ id: NodeID) {
-        guard let contact = trust[id] else { return }
+    private mutating func updatePeer(_ contact: Contact) {
         nextCheck = .zero
-        guard let peer = peers[id] else {
-            let now = SystemClock.now.elapsed
-            peers[id] = Peer(contact, nextDial: identity.publicKey.id > id ? now : now + limits.dialDelay)
-            overlay?.changed.append(id)
-            if contact.address == nil { connectToNeighbour(id) }
-            return
-        }
-        guard peer.contact != contact else { return }
-        peer.contact = contact
-        peer.clearEndpoints()
-        peer.nextDial = .zero
-    }
-
-    /// Sends the trusted keys to a new link, unless the fingerprints are equal.
-    mutating func sendTrust(to link: Link, _ hello: LinkFrame.Hello) {
-        link.trustFlags = hello.trustFlags
-        guard exchangesTrust, hello.fingerprint != trust.fingerprint else { return }
-        // A peer ignores an admin's certificates once it knows that the admin is revoked, or has left.
-        func rank(_ key: PublicKey) -> Int {
-            trust.certificate(of: key)?.issuer == key ? 2 : (trust.admins.contains(key) ? 1 : 0)
-        }
-        let revocations = trust.revoked.sorted { rank($0) < rank($1) }.map { LinkFrame.TrustUpdate.revoked($0) }
-        send(trust.contacts.map { .trusted($0) } + revocations, to: link)
-    }
-
-    mutating func send(_ updates: [LinkFrame.TrustUpdate], to link: Link) {
-        let updates = updates.filter { if case .trusted = $0 { isOpen } else { true } }.map { $0.sanitized(for: link) }
-        for start in stride(from: 0, to: updates.count, by: LinkFrame.TrustUpdate.countLimit) {
-            let part = updates[start..<min(start + LinkFrame.TrustUpdate.countLimit, updates.count)]
-            sendCertificates(for: part, to: link)
-            LinkFrame.append(.trustUpdates, to: &link.outgoing) { writer in
-                writer.number(part.count)
-                for item in part { item.encode(into: &writer) }
-            }
-        }
-        markDirty(link)
-    }
-
-    mutating func propagate(_ updates: [LinkFrame.TrustUpdate], from source: Link?) {
-        guard exchangesTrust, !updates.isEmpty else { return }
-        for peer in peers.values {
-            guard let link = peer.link, link !== source, link.phase == .open else { continue }
-            send(updates, to: link)
+        if let peer = peers[contact.key.id] {
+            if exchange(&peer.contact, with: contact) != contact { peer.dialer.noteNewAddress() }
+        } else {
+            peers[contact.key.id] = Peer(contact, of: identity.publicKey.id, limits)
+            overlay?.connector.noteChange(of: contact.key.id)
         }
     }
 
-    /// Applies the trust updates from a trusted peer, and propagates those that are new.
-    ///
-    /// An update does not say who decided it, so with admins only certificates admit or revoke another node.
-    mutating func receiveTrustUpdates(_ updates: [LinkFrame.TrustUpdate], from link: Link) {
-        guard let sender = link.key, trust[sender.id] != nil || trust.admins.isEmpty else { return }
-        let isUnrestricted = isOpen && trust.admins.isEmpty
-        var fresh: [LinkFrame.TrustUpdate] = []
-        var answers: [LinkFrame.TrustUpdate] = []
-        for item in updates.map({ $0.sanitized(for: link) }) {
-            switch item {
-            case .revoked(let key) where isUnrestricted || exchangesTrust && key == sender:
-                applyRevocation(key, from: link)
-            case .revoked(let key):
-                if trust[key.id] != nil { reportIgnored("the revocation of \(key.id)", from: sender.id) }
-            case .trusted(let contact):
-                if let known = trust[contact.key.id] {
-                    guard isOpen, known.key == contact.key, let peer = peers[contact.key.id] else { continue }
-                    guard let address = contact.address else {
-                        if let update = answer(about: peer, on: link) { answers.append(update) }
-                        continue
-                    }
-                    guard !configured.contains(contact.key.id) else { continue }
-                    // A second-hand address never replaces a known one.
-                    guard known.address == nil, peer.link == nil else {
-                        noteHint(address, for: peer, from: sender.id)
-                        continue
-                    }
-                } else if !isUnrestricted {
-                    if contact.key != identity.publicKey, !trust.isRevoked(contact.key) {
-                        reportIgnored("the admission of \(contact.key.id)", from: sender.id)
-                    }
-                    continue
-                }
-                // In an overlay, a new member's address has to travel further than one link.
-                let isNew = trust[contact.key.id].map { overlay != nil && $0.address == nil } ?? true
-                guard trust.learn(contact) else { continue }
-                // A key that is refused, such as a revoked one, would be new each time, and circulate forever.
-                if isNew { fresh.append(item) }
-                syncPeer(contact.key.id)
-                hasNewTrust = true
-            }
-        }
-        propagate(fresh, from: link)
-        if !answers.isEmpty { send(answers, to: link) }
-    }
-
-    /// Informs all peers about an admitted node.
-    mutating func announce(_ id: NodeID, except source: Link? = nil) {
-        guard let contact = trust[id] else { return }
-        syncPeer(id)
-        propagate([.trusted(contact)], from: source)
-        hasNewTrust = true
+    private func reportIgnored(_ change: String, from peer: NodeID) {
+        let reason = trust.admins.isEmpty ? "introductions are off" : "no admin has signed it"
+        problems.report(
+            .unauthorizedChange, subject: "\(peer)", "ignored the \(change) that \(peer) announced: \(reason)")
     }
 
     /// Saves the trusted keys if they have changed; after a disk error it retries later.
     mutating func saveTrust(at now: Instant) {
-        guard hasNewTrust else { return }
+        guard trustExchange.needsSave else { return }
         // Either file is enough to keep a revocation, so the failure of one must not prevent the other.
         var failure: TransportError?
         do { try file?.save(trust) } catch { failure = error }
-        do { try revocationFile?.save(trust) } catch { failure = failure ?? error }
-        (hasNewTrust, trustFileError) = (failure != nil, failure)
-        if hasNewTrust { nextCheck = min(nextCheck, now + .seconds(1)) }
+        do { try revocationFile?.save(trustExchange.trust) } catch { failure = failure ?? error }
+        (trustExchange.needsSave, trustFileError) = (failure != nil, failure)
+        if failure != nil { nextCheck = min(nextCheck, now + .seconds(1)) }
     }
 }
 
-extension LinkFrame.TrustUpdate {
-    /// The update without its address if that is a loopback address and the link leads to another machine.
-    fileprivate func sanitized(for link: Link) -> LinkFrame.TrustUpdate {
-        guard case .trusted(let contact) = self, contact.address?.isLoopback == true, !link.remote.isLoopback
-        else { return self }
-        return .trusted(Contact(key: contact.key, address: nil))
+extension TrustExchange {
+    init(_ stored: Trust, _ configuration: TCPTransport.Configuration, listeningOn listener: Address?) {
+        var settings = Settings()
+        (settings.isOpen, settings.admins) = (configuration.isOpen, Array(configuration.admins))
+        (settings.peers, settings.token) = (configuration.peers, configuration.token)
+        settings.advertised = configuration.advertised ?? listener
+        settings.runsOverlay = configuration.overlay != nil
+        let identity = configuration.identity
+        let platform = Platform(sign: { identity.sign($0) }, passes: { $0.passes }, isLoopback: { $0.isLoopback })
+        self.init(stored, settings, on: platform)
     }
+}
+
+extension Mesh.Problem.Kind {
+    /// A peer announced an admission or a revocation that this node's settings do not allow.
+    static let unauthorizedChange: Self = Self("unauthorized-change")
+    /// Every key of the setting `admins` is revoked.
+    static let noAdminLeft: Self = Self("no-admin-left")
 }

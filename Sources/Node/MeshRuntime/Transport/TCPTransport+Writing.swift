@@ -38,7 +38,7 @@ extension TCPTransport {
             guard let written else { return waitForWritable(link, false, at: now) }
             if written > 0 {
                 counters.bytesSent += UInt64(written)
-                link.lastWriteProgress = now
+                link.health.lastWriteProgress = now
             } else if errno == EAGAIN {
                 return waitForWritable(link, true, at: now)
             } else if errno != EINTR {
@@ -50,7 +50,7 @@ extension TCPTransport {
     private mutating func waitForWritable(_ link: Link, _ isFull: Bool, at now: Instant) {
         guard link.waitsForWritable != isFull else { return }
         link.waitsForWritable = isFull
-        link.lastWriteProgress = now
+        link.health.lastWriteProgress = now
         poller.change(link.descriptor, tag: link.slot.tag, forReading: link.throttledUntil == nil, forWriting: isFull)
     }
 }

@@ -108,3 +108,5 @@ extension TCPTransport {
         }
     }
 }
+
+extension TCPTransport.Limits: LinkLimits {}

@@ -1,5 +1,6 @@
 import Glibc
 public import MeshCore
+import MeshOverlay
 
 /// Transports messages over TCP and TLS 1.3 with mutual authentication: one link for each pair of nodes.
 ///
@@ -31,28 +32,18 @@ public struct TCPTransport: ~Copyable, Transport {
     var datagram = [UInt8](repeating: 0, count: 2_048)
     let listener: Int32
     let resolver: Resolver
-    let token: JoinToken?
-    /// The address that the node advertises.
-    let advertised: Address?
-    /// Whether members may introduce others.
-    let isOpen: Bool
     let file: TrustFile?
     var revocationFile: RevocationFile?
     /// Where to search for members, and the results.
     let search: Search
-    var searchCandidates = SearchCandidates()
+    var hostSearch: HostSearch<SocketAddress>
     let localDiscovery: LocalDiscovery?
-    /// The nodes on the local network, trusted or not.
-    var neighbours: [NodeID: Contact] = [:]
-    /// Peers with a configured address, which other nodes cannot change.
-    let configured: Set<NodeID>
     let instance: UInt64
     var history: AmnesiaHost?
     var hasNewHistory = false
     /// The highest version of frames and messages that the node supports; tests override it.
     package var wireVersion = WireVersion.newest
-    var trust: Trust
-    var hasNewTrust = false
+    var trustExchange: TrustExchange
     /// The error of the last attempt to write the trust file; `nil` if it succeeded.
     public internal(set) var trustFileError: TransportError? {
         didSet {
@@ -100,43 +91,24 @@ public struct TCPTransport: ~Copyable, Transport {
         var link: Link?
         /// The connection attempt in progress.
         var dial: Link?
-        var failures = 0
-        var nextDial: Instant
-        /// When to start a tunnel; `nil` unless the peer is in the room and has no link.
-        var nextTunnel: Instant?
-        /// The resolved addresses; empty before the first resolution.
-        var endpoints: [SocketAddress] = []
-        var isLookedUp = false
-        /// The time of the last resolution.
-        var resolvedAt = Instant.zero
+        var dialer: Dialer<SocketAddress>
         /// The last reported reason for a missing link.
         var refusal: Refusal?
         /// Why the last link or connection attempt ended.
         var lastFailure: String?
-        var hints: AddressHints = AddressHints()
-        /// The hint whose host name is being resolved.
-        var resolvingHint: Address?
-        /// The address in the peer's last hello, and its last process whose address was passed on.
-        var announced: Address?
-        var spreadInstance: UInt64?
         var successor: Successor?
-        var rate = PeerRateLimiter()
+        var rate: PeerRateLimiter
         /// The messages that wait for an on-demand link.
         var pendingMessages = PendingMessages()
 
-        init(_ contact: Contact, nextDial: Instant) {
+        init(_ contact: Contact, of own: NodeID, _ limits: Limits) {
             self.contact = contact
-            self.nextDial = nextDial
+            dialer = Dialer(from: own, to: contact.key.id, limits, at: SystemClock.now.elapsed)
+            rate = PeerRateLimiter(bytesPerSecond: limits.bytesPerSecond, messagesPerSecond: limits.messagesPerSecond)
         }
 
         /// Whether to dial, which continues while the link runs through a tunnel, because TCP is cheaper.
         var lacksTCPLink: Bool { link?.isTunnel != false }
-
-        /// Forces another resolution, because the name may have a new address.
-        func clearEndpoints() {
-            endpoints = []
-            isLookedUp = false
-        }
     }
 
     /// The poller tags of the descriptors that are not links.
@@ -182,7 +154,8 @@ public struct TCPTransport: ~Copyable, Transport {
         search = configuration.search
         self.file = file
         revocationFile = revocations
-        self.trust = trust
+        trustExchange = TrustExchange(trust, configuration, listeningOn: bound)
+        hostSearch = HostSearch(hosts: configuration.search.hosts, interval: configuration.search.interval)
         identity = configuration.identity
         history = configuration.history
         instance = configuration.history?.state.exchange.history.starts.numbers.first ?? .random(in: 1 ... .max)
@@ -190,23 +163,17 @@ public struct TCPTransport: ~Copyable, Transport {
         self.context = context
         resolver = Resolver(alarm, names: configuration.names)
         room = configuration.room
-        token = configuration.token
-        isOpen = configuration.isOpen
-        configured = Set(configuration.peers.filter { $0.address != nil }.map(\.key.id))
         connectionLimiter = ConnectionRateLimiter(perSecond: limits.connectionsPerSecond, burst: limits.connectionBurst)
-        advertised = configuration.advertised ?? bound
         poller.add(alarm.descriptor, tag: Self.wakeupTag)
         if listener >= 0 { poller.add(listener, tag: Self.listenerTag) }
         if datagramSocket >= 0 { poller.add(datagramSocket, tag: Self.datagramTag) }
-        hasNewTrust = areFilesUnequal
-        self.trust.restrict(by: configuration)
-        for contact in self.trust.contacts { syncPeer(contact.key.id) }
-        newlyRevoked = self.trust.revoked.map(\.id)
-        // The member that signed the token is trusted, wherever it is found.
-        if let issuer = configuration.token?.issuer { learn(Contact(key: issuer, address: nil)) }
-        for contact in configuration.peers { learn(contact) }
+        if areFilesUnequal { trustExchange.needsSave = true }
+        newlyRevoked = trust.revoked.map(\.id)
+        performTrustEffects()
         let members = Array(peers.keys)
-        overlay = configuration.overlay.map { OverlayHost($0, id: own.id, members: members) }
+        overlay = configuration.overlay.map {
+            OverlayHost($0, id: own.id, members: members, dialTimeout: configuration.limits.handshakeTime)
+        }
     }
 
     deinit {
@@ -237,7 +204,7 @@ public struct TCPTransport: ~Copyable, Transport {
         guard let link = peers[peer]?.link else { return queueForLink(for: peer, message) }
         guard message.wire <= link.wireVersion, let message = adapted(message, for: link) else { return }
         markUsed(link)
-        if link.datagramsArrive, sendDatagram(message, over: link) {
+        if link.datagramPath.isUsable, sendDatagram(message, over: link) {
             counters.sent += 1
             return
         }
@@ -309,10 +276,9 @@ public struct TCPTransport: ~Copyable, Transport {
             var now = SystemClock.now.elapsed
             if now >= nextCheck {
                 runTimers(at: now, into: &events)
-                measureLatencies(at: now)
                 flushAll(into: &events)
             }
-            let end = min(deadline ?? .distantFuture, nextCheck, overlay?.deadline ?? .distantFuture)
+            let end = min(deadline ?? .distantFuture, nextCheck, overlay?.connector.deadline ?? .distantFuture)
             let hasEvents = events.count > before || customMessages?.isEmpty == false
             isFinished = handleReady(within: hasEvents ? .zero : end - now, into: &events)
             serveOverlay(into: &events)
@@ -320,8 +286,9 @@ public struct TCPTransport: ~Copyable, Transport {
             isFinished = isFinished || deadline.map { now >= $0 } ?? false
             isFinished = isFinished || events.count > before || customMessages?.isEmpty == false
         } while !isFinished
-        // Measure a new link's latency soon.
-        if linkCount > linksBefore { nextCheck = min(nextCheck, SystemClock.now.elapsed + .milliseconds(100)) }
+        if linkCount > linksBefore {
+            nextCheck = min(nextCheck, SystemClock.now.elapsed + LinkHealth.firstMeasurementDelay)
+        }
         // Send the replies now, because no later wait would send them.
         flushAll(into: &events)
     }

@@ -93,16 +93,6 @@ extension Transport where Self: ~Copyable {
     public mutating func takeRelinked() -> [NodeID] { [] }
 }
 
-/// A change of a node's trusted keys.
-public enum TrustChange: Hashable, Sendable {
-    /// Trusts a key, with the address of its node.
-    case trust(Contact)
-    /// Revokes a key permanently.
-    case revoke(PublicKey)
-    /// Excludes a node permanently; a node that leaves permanently revokes its own key.
-    case shutOut(NodeID)
-}
-
 /// An event that a transport reports to its node's loop.
 public enum TransportEvent: Sendable {
     case received(MeshNode.Message, from: NodeID)

@@ -7,7 +7,7 @@ extension Mutant {
     package static var overlayMutants: [Mutant] {
         [
             .evictsByDistanceAlone, .routesWithoutProgress, .ringNeighbourEvictsNobody, .lowerMaximumIgnored,
-            .failedMemberNeverRetried, .silentNeighbourKept,
+            .failedMemberNeverRetried, .silentNeighbourKept, .relayedReplayAccepted, .secondGapForgotten,
         ] + secureMessagingMutants
     }
 
@@ -24,5 +24,9 @@ extension Mutant {
     package static var failedMemberNeverRetried: Mutant { Mutant(175) }
     /// A link to a crashed peer is never given up.
     package static var silentNeighbourKept: Mutant { Mutant(176) }
+    /// A relay session takes a frame a second time.
+    package static var relayedReplayAccepted: Mutant { Mutant(184) }
+    /// A relay session never reports a gap that closely follows another (544575bd, if no further frame arrives).
+    package static var secondGapForgotten: Mutant { Mutant(185) }
 }
 #endif

@@ -23,7 +23,7 @@ extension Overlay {
         package internal(set) var pinned: [NodeID] = []
         let region: Bytes
         var random: Random
-        var round: Int64 = 0
+        package private(set) var round: Int64 = 0
         var attempts: SortedMap<NodeID, Attempt> = SortedMap()
         var search: Search = Search()
 

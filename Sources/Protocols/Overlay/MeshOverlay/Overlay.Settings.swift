@@ -48,5 +48,9 @@ extension Overlay {
         static var search: Int64 { 5 }
         /// The longest pause between two searches for a shortcut.
         static var longestSearchPause: Int64 { 240 }
+        /// The time between two transmissions of a session's offer.
+        static var offer: Int64 { 2 }
+        /// How long frames wait for a session's handshake, which is as long as a link's may take.
+        static var handshakeTimeout: Int64 { 20 }
     }
 }

@@ -33,9 +33,12 @@ package struct OverlayChecker: Checker {
     package static var authenticity: Property {
         Property("overlay-authentic", "a signed or sealed message is delivered only unaltered, to its recipients, once")
     }
+    package static var session: Property {
+        Property("overlay-session", "a relay session delivers its frames once and in order, or reports the gap")
+    }
 
     package static var conditionalProperties: [Property] { properties }
-    package static var properties: [Property] { [degree, eviction, secrecy, authenticity] }
+    package static var properties: [Property] { [degree, eviction, secrecy, authenticity, session] }
     package static var eventualProperties: [Property] { [connected, minimum, delivery] }
     package static var settlingTime: Interval { .seconds(15) }
 
@@ -48,6 +51,8 @@ package struct OverlayChecker: Checker {
         /// The number of nodes that the message has yet to reach.
         var missing: Int
         let evidence: Evidence
+        /// The receiver of a single packet in a relay session.
+        var sessionPeer: NodeID?
     }
 
     package private(set) var violations: [Violation] = []
@@ -65,6 +70,7 @@ package struct OverlayChecker: Checker {
     var mutatedSeals: [(number: UInt64, reader: NodeID)] = []
     private var hasMutatedPacket: Bool = false
     private var undecodablePacket: Evidence?
+    private var sessions: SessionChecker = SessionChecker()
     var hasSealedPacket: Bool = false
     var hasVerifiedMessage: Bool = false
 
@@ -96,7 +102,27 @@ package struct OverlayChecker: Checker {
             case .undecodable:
                 guard !hasMutatedPacket, undecodablePacket == nil else { break }
                 undecodablePacket = simulation.eventContext(at: node).evidence("drops a packet")
+            case .relaying(let frame, let peer):
+                sessions.noteSent(frame, from: node, to: peer)
+                let number = Machine.number(in: frame.part(8..<frame.count))
+                if let number { pending[number]?.sessionPeer = peer }
+            case .relayed(let frame, let peer):
+                // A twin has sessions of its own under the same key.
+                guard !twinned.contains(peer), !twinned.contains(node) else { break }
+                let (round, context) = (simulation[node].overlay.round, simulation.eventContext(at: node))
+                if let violation = sessions.checkDelivery(of: frame, from: peer, round: round, context) {
+                    report(violation)
+                }
+            case .interrupted(let peer):
+                sessions.noteInterruption(at: node, with: peer)
+                // The packets under keys that a restarted receiver lacks are lost, and this is the sender's notice.
+                for (number, message) in pending where message.evidence.node == node && message.sessionPeer == peer {
+                    pending[number] = nil
+                }
             }
+        }
+        if sessions.hasGap(at: node), let late = sessions.overdueGap(at: node, round: simulation[node].overlay.round) {
+            report(late)
         }
         guard !submissions.isEmpty else { return }
         let context = simulation.eventContext(at: node)
@@ -112,7 +138,10 @@ package struct OverlayChecker: Checker {
 
     package mutating func didChange(_ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Machine>)
     {
-        if case .started = change { startCounts[node, default: 0] += 1 }
+        if case .started = change {
+            startCounts[node, default: 0] += 1
+            sessions.noteStart(of: node)
+        }
         disturb(at: simulation.now)
     }
 
@@ -270,6 +299,11 @@ package struct OverlayChecker: Checker {
         if property == Self.authenticity, !hasVerifiedMessage {
             return UntestedReason(
                 reason: "no signed or sealed message was delivered", advice: "add \"sign\" to the workload's mix")
+        }
+        if property == Self.session, !sessions.hasDelivery {
+            return UntestedReason(
+                reason: "no frame arrived in a relay session",
+                advice: "write \"overlay sessions on\", and use more nodes than each can link with")
         }
         guard property == Self.delivery, deliveredCount == 0, pending.isEmpty else { return nil }
         return UntestedReason(

@@ -26,6 +26,7 @@ extension ScenarioGenerator {
         if hasRealSettings || nodes <= 10 && chooser.chance(20, "has membership") {
             cluster.append("overlay membership on")
         }
+        if hasRealSettings || chooser.chance(40, "has sessions") { cluster.append("overlay sessions on") }
         faultStart = chooser.one(of: [0, 2_000, 2_000], "dawn")
         faultEnd = faultStart + chooser.number(3, 15, "storm") * 1_000
         // Links time out within 6 s, and a calm period begins 10 s later.

@@ -93,6 +93,13 @@ extension SimulatedOverlayNode {
     /// Under the fault `tampers`, sends a copy of a passing envelope: unchanged, altered, or from or to another node.
     mutating func tamper(with packet: Overlay.Packet, into outbox: inout Effects) {
         guard outbox.fault("tampers"), Self.injectedEnvelope(in: packet) == nil else { return }
+        if settings.hasSessions, Self.sessionPacket(in: packet) != nil {
+            let forged = forgery(ofSessionPacket: packet)
+            // A copy would be copied again at each hop.
+            guard packet.hops == 1, Random.further(entropy, 2) % 4 == 0 else { return }
+            for neighbour in overlay.neighbours.prefix(1) { outbox.send(.packet(forged), to: neighbour.id) }
+            return
+        }
         var reader = WireReader(packet.payload)
         let carrier: Broadcast.Envelope
         var target = packet.target

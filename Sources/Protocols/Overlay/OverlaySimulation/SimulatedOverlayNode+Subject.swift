@@ -16,6 +16,8 @@ extension SimulatedOverlayNode: Subject {
         package var voterCount: Int = 0
         /// Whether SWIM and gossip run over the overlay; off.
         package var hasMembership: Bool = false
+        /// Whether the frames for a peer without a link travel in a relay session, as on real nodes; off.
+        package var hasSessions: Bool = false
 
         package init() {}
 
@@ -26,6 +28,7 @@ extension SimulatedOverlayNode: Subject {
             list.add("id-seed", &idSeed)
             list.add("voters", &voterCount)
             list.add("membership", &hasMembership)
+            list.add("sessions", &hasSessions)
             if let error = overlay.validationError { list.reject(error) }
             if voterCount < 0 { list.reject("\(voterCount) voters are not possible; choose 0 or more") }
         }

@@ -5,8 +5,8 @@ package import MeshOverlay
 /// A mesh node on top of an overlay node, which a scenario selects with `run overlay`.
 ///
 /// As on a real node, the overlay carries every message of the protocols above it, and its links are those over which
-/// broadcasts flood. Unlike there, packets have no relay session, so a relay sees and can imitate all that it
-/// forwards. Only timeouts reveal that a peer has crashed.
+/// broadcasts flood. Packets have relay sessions only with `overlay sessions on`; without them, a relay sees and can
+/// imitate all that it forwards. Only timeouts reveal that a peer has crashed.
 package struct SimulatedOverlayNode: StateMachine {
     package typealias Message = Overlay.Message
     package typealias Stable = MeshNode.Stable
@@ -70,9 +70,17 @@ package struct SimulatedOverlayNode: StateMachine {
         case stale
         /// A packet was dropped because it is no message of a mesh node.
         case undecodable
+        /// A frame has entered the relay session with a peer, or has left it.
+        case relaying(Bytes, to: NodeID)
+        case relayed(Bytes, from: NodeID)
+        /// The session with a peer may have lost frames.
+        case interrupted(NodeID)
 
         package static var kinds: [StaticString] {
-            ["overlay", "sent", "arrived", "submitted", "verified", "confirmed", "stale", "undecodable"]
+            [
+                "overlay", "sent", "arrived", "submitted", "verified", "confirmed", "stale", "undecodable", "relaying",
+                "relayed", "interrupted",
+            ]
         }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
@@ -85,6 +93,9 @@ package struct SimulatedOverlayNode: StateMachine {
             case .confirmed(let number, let recipients): sink.tag(5, number, recipients)
             case .stale: sink.tag(6)
             case .undecodable: sink.tag(7)
+            case .relaying(let frame, let peer): sink.tag(8, frame, peer)
+            case .relayed(let frame, let peer): sink.tag(9, frame, peer)
+            case .interrupted(let peer): sink.tag(10, peer)
             }
         }
     }
@@ -102,6 +113,7 @@ package struct SimulatedOverlayNode: StateMachine {
 
     package internal(set) var overlay: Overlay.Node
     var node: MeshNode
+    var relay: Overlay.Relay<SimulatedRelayCryptography> = Overlay.Relay()
     /// Signs, seals and checks messages; as on a real node, it starts with its first use.
     var messaging: SecureMessaging.Node?
     /// The source of nonces, which differs for each incarnation.
@@ -141,7 +153,10 @@ package struct SimulatedOverlayNode: StateMachine {
             if case .packet(let packet) = message { tamper(with: packet, into: &outbox) }
             stepOverlay(.receive(message, from: peer), at: now, into: &outbox)
         case .timer(.receipts(let stamp)): stepMessaging(.timer(stamp), at: now, into: &outbox)
-        case .timer(.round): stepOverlay(.timer(.round), at: now, into: &outbox)
+        case .timer(.round):
+            stepOverlay(.timer(.round), at: now, into: &outbox)
+            _ = relay.handleRound()
+            performRelayEffects(at: now, into: &outbox)
         case .timer(.node(let timer)): stepNode(.timer(timer), at: now, into: &outbox)
         case .persisted(let ticket): stepNode(.persisted(ticket), at: now, into: &outbox)
         case .command(let command): perform(command, at: now, into: &outbox)
@@ -163,7 +178,7 @@ package struct SimulatedOverlayNode: StateMachine {
         case .sign, .seal: submit(command, to: receiver, at: now, into: &outbox)
         case .route:
             outbox.output(.sent(command.number, to: receiver))
-            stepOverlay(.command(.send(payload, to: receiver)), at: now, into: &outbox)
+            transmit(payload, to: receiver, at: now, into: &outbox)
         case .broadcast:
             outbox.output(.sent(command.number, to: nil))
             send(payload, to: nil, at: now, into: &outbox)
@@ -191,7 +206,7 @@ extension SimulatedOverlayNode {
     /// The first byte of a client's payload, with which no message of a mesh node starts.
     private static var clientTag: UInt8 { 255 }
 
-    private static func number(in payload: Bytes) -> UInt64? {
+    static func number(in payload: Bytes) -> UInt64? {
         var reader = WireReader(payload)
         return (try? reader.byte()) == clientTag ? try? reader.number() : nil
     }
@@ -218,14 +233,19 @@ extension SimulatedOverlayNode {
         outbox.takeBack(inner)
         if hasNewLinks { updateBroadcastLinks(at: now, into: &outbox) }
         guard let packet = delivered else { return }
-        if let number = Self.number(in: packet.payload) {
+        var payload = packet.payload
+        if settings.hasSessions, let sealed = Self.sessionPacket(in: packet) {
+            guard let opened = open(sealed, from: packet.origin, at: now, into: &outbox) else { return }
+            payload = opened
+        }
+        if let number = Self.number(in: payload) {
             (counts.packets, counts.hops) = (counts.packets + 1, counts.hops + packet.hops)
             return outbox.output(.arrived(number))
         }
         if let envelope = Self.injectedEnvelope(in: packet) {
             return check(envelope, from: packet.origin, at: now, into: &outbox)
         }
-        var reader = WireReader(packet.payload)
+        var reader = WireReader(payload)
         guard let message = try? MeshNode.Message(from: &reader) else { return outbox.output(.undecodable) }
         stepNode(.receive(message, from: packet.origin), at: now, into: &outbox)
     }
@@ -239,7 +259,7 @@ extension SimulatedOverlayNode {
             case .send(let message, to: let peer):
                 var writer = WireWriter()
                 message.encode(into: &writer)
-                stepOverlay(.command(.send(Bytes(writer.bytes), to: peer)), at: now, into: &outbox)
+                transmit(Bytes(writer.bytes), to: peer, at: now, into: &outbox)
             case .setTimer(let timer, at: let instant): outbox.setTimer(.node(timer), at: instant)
             case .cancelTimer(let timer): outbox.cancelTimer(.node(timer))
             case .persist(let record, let ticket): outbox.persist(record, ticket)

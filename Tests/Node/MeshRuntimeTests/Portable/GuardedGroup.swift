@@ -88,10 +88,10 @@ struct GuardedGroup {
     private mutating func link(_ first: Int, _ second: Int) {
         guard let one = processes[first]?.amnesiaGuard.exchange, let other = processes[second]?.amnesiaGuard.exchange
         else { return }
-        for (hello, sender, node) in [(one, first, second), (other, second, first)] {
-            _ = processes[node]?.amnesiaGuard.exchange.noteHello(
-                from: Self.id(sender), starts: hello.history.starts, checksLog: true,
-                record: hello.history.last[Self.id(node)], summary: hello.summary)
+        for (exchange, sender, node) in [(one, first, second), (other, second, first)] {
+            var hello = LinkFrame.Hello(instance: 1)
+            exchange.complete(&hello, for: Self.id(node))
+            _ = processes[node]?.amnesiaGuard.exchange.note(hello, from: Self.id(sender))
             examine(node)
         }
     }

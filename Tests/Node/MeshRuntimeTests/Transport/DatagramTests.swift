@@ -1,4 +1,5 @@
 import MeshCore
+import MeshCryptography
 import MeshRuntime
 import Testing
 

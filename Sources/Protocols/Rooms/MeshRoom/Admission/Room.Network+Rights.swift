@@ -1,4 +1,5 @@
 package import MeshCore
+import MeshPortable
 
 /// Removes from a peer's messages what its pass does not allow.
 extension Room.Network {
@@ -66,4 +67,15 @@ extension Room.Network {
     }
 
     package func mayWrite(_ peer: NodeID) -> Bool { role(of: peer) ?? .reader >= .writer }
+}
+
+extension Room.Network {
+    /// The part of a guest's channel envelope that a native node takes; `nil` if there is none.
+    package func screened(envelope content: [UInt8], from peer: NodeID) -> [UInt8]? {
+        // A node asks only members, so it needs no other probe from a guest.
+        if let probe = ChannelProbe.decoded(content) { return probe.kind == .question ? content : nil }
+        guard let (name, message) = ChannelEnvelope(content, peer).decoded() else { return nil }
+        if mayWrite(peer) { return content }
+        return screened(message, from: peer).map { ChannelEnvelope($0, of: name, to: peer).content }
+    }
 }

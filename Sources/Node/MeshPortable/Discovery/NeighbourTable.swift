@@ -7,10 +7,11 @@ package struct NeighbourTable: Sendable {
     private let mesh: String
     private let ownKey: PublicKey
     private let timeout: Interval
-    private var entries: [PublicKey: Entry] = [:]
+    private var entries: SortedMap<NodeID, Entry> = SortedMap()
 
     private struct Entry {
-        var address: Address
+        let key: PublicKey
+        let address: Address
         /// The times of the node's latest beacon from this address, and from any address.
         var lastConfirmed: Instant
         var lastHeard: Instant
@@ -30,29 +31,29 @@ package struct NeighbourTable: Sendable {
     ///
     /// - Returns: The change; `nil` for a known node, a node of another mesh, or this node.
     package mutating func receive(_ beacon: Beacon, from host: String, at now: Instant) -> DiscoveryEvent? {
-        guard beacon.mesh == mesh, beacon.key != ownKey else { return nil }
-        let known = entries[beacon.key]
+        guard beacon.mesh == mesh, beacon.key.id != ownKey.id else { return nil }
+        let known = entries[beacon.key.id]
         if beacon.isLeaving {
-            entries[beacon.key] = nil
-            return known.map { .lost(Contact(key: beacon.key, address: $0.address)) }
+            entries[beacon.key.id] = nil
+            return known.map { .lost(Contact(key: $0.key, address: $0.address)) }
         }
         guard known != nil || entries.count < Self.limit else { return nil }
         let address = Address(host: host, port: beacon.port)
         // A node found over both IPv4 and IPv6 keeps its first address while beacons still come from it.
         if let known, known.address == address || known.address.host != host && now - known.lastConfirmed < timeout {
-            entries[beacon.key]?.lastHeard = now
-            if known.address == address { entries[beacon.key]?.lastConfirmed = now }
+            entries[beacon.key.id]?.lastHeard = now
+            if known.address == address { entries[beacon.key.id]?.lastConfirmed = now }
             return nil
         }
-        entries[beacon.key] = Entry(address: address, lastConfirmed: now, lastHeard: now)
+        entries[beacon.key.id] = Entry(key: beacon.key, address: address, lastConfirmed: now, lastHeard: now)
         return .found(Contact(key: beacon.key, address: address))
     }
 
     /// Removes the nodes that have timed out, and returns their events sorted by id.
     package mutating func expire(at now: Instant) -> [DiscoveryEvent] {
-        let gone = entries.filter { now - $0.value.lastHeard >= timeout }.sorted { $0.key.id < $1.key.id }
-        for (key, _) in gone { entries[key] = nil }
-        return gone.map { .lost(Contact(key: $0.key, address: $0.value.address)) }
+        let gone = entries.values.filter { now - $0.lastHeard >= timeout }
+        for entry in gone { entries[entry.key.id] = nil }
+        return gone.map { .lost(Contact(key: $0.key, address: $0.address)) }
     }
 }
 
@@ -67,8 +68,9 @@ public enum DiscoveryEvent: Hashable, Sendable {
 extension DiscoveryEvent: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .found(let contact): "found \(contact.key.id) at \(contact.address.map { "\($0)" } ?? "nowhere")"
-        case .lost(let contact): "lost sight of \(contact.key.id)"
+        case .found(let contact):
+            "found \(contact.key.id.description) at \(contact.address?.description ?? "nowhere")"
+        case .lost(let contact): "lost sight of \(contact.key.id.description)"
         }
     }
 }

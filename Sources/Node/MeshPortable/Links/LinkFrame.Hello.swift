@@ -23,6 +23,7 @@ extension LinkFrame {
         package var starts: IncarnationHistory.Starts?
         /// Whether the node reads trust certificates, and which trust changes it ignores from the peer; 0 if absent.
         package var trustFlags: UInt64 = 0
+        package var flags: Flags { Flags(rawValue: trustFlags) }
         /// Whether the node has an ``AmnesiaGuard``, and so answers with a ``LogReport``.
         var checksLog: Bool = false
         /// What the node remembers of the receiver.
@@ -33,6 +34,26 @@ extension LinkFrame {
         var certificate: TrustCertificate?
 
         package init(instance: UInt64) { self.instance = instance }
+    }
+}
+
+extension LinkFrame.Hello {
+    /// What a node tells its peer about the exchange of trust, and about the roles that it enforces.
+    package struct Flags: OptionSet, Sendable {
+        package let rawValue: UInt64
+
+        package init(rawValue: UInt64) { self.rawValue = rawValue }
+
+        /// The node has admins, and so needs a ``TrustCertificate`` for each change.
+        static var readsCertificates: Flags { Flags(rawValue: 1) }
+        /// The node does not let the peer admit others.
+        static var ignoresAdmissions: Flags { Flags(rawValue: 2) }
+        /// The node does not let the peer revoke others.
+        static var ignoresRevocations: Flags { Flags(rawValue: 4) }
+        /// The node can be a member of closed channels, which earlier releases cannot.
+        package static var supportsClosedChannels: Flags { Flags(rawValue: 8) }
+        /// The node keeps few links, and forwards frames for others.
+        package static var runsOverlay: Flags { Flags(rawValue: 16) }
     }
 }
 

@@ -4,7 +4,7 @@
 package struct ReplayWindow: Sendable {
     package static let size: UInt64 = 1_024
     /// The highest accepted number; the first datagram has number 1.
-    private(set) var highest: UInt64 = 0
+    package private(set) var highest: UInt64 = 0
     /// A ring of one bit for each number, with one spare word.
     private var words = [UInt64](repeating: 0, count: Self.wordCount)
 

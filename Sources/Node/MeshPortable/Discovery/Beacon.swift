@@ -14,7 +14,7 @@ package struct Beacon: Hashable, Sendable {
     package var isLeaving = false
 
     /// The maximum length of a mesh name, in bytes.
-    static let nameLimit = 64
+    package static let nameLimit = 64
     private static let magic: [UInt8] = Array("mesh".utf8) + [1]
 
     package init(mesh: String, key: PublicKey, port: UInt16) {
