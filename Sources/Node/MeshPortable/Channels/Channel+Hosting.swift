@@ -33,6 +33,12 @@ extension Channel.Node {
     /// The number of the checkpoint; 0 without one.
     package var checkpointNumber: UInt64 { checkpoint?.number ?? 0 }
 
+    /// The names of the streams, without the unnamed one that batches without edits leave behind.
+    package var editedStreams: [Bytes] { streams.filter { !$0.isEmpty || !storedContent(of: $0).isEmpty } }
+
+    /// The total number of log entries in all streams.
+    package var entryCount: Int { streams.reduce(0) { $0 + (content(of: $1)?.log.entries.count ?? 0) } }
+
     /// The message that makes a member send its roster, or the notice of this node's removal, if the rosters differ.
     package var rosterRequest: Channel.Message? { roster.map { .roster($0.hash, []) } }
 }

@@ -23,3 +23,17 @@ package struct ClosedChannelName: Hashable, Sendable {
         (1...Channel.Address.nameLimit).contains(name.count) || ClosedChannelName(qualified: name) != nil
     }
 }
+
+extension ClosedChannelName: CustomStringConvertible {
+    package var description: String { "closed channel \"\(shortName)\" of \(creator.id)" }
+
+    /// The option of `mesh channel` that selects this channel on the node with a key.
+    package func option(on own: PublicKey?) -> String { "--creator \(creator == own ? "self" : "\(creator.id)")" }
+
+    /// Whether the name of an open channel is the short name, or looks like an attempt to qualify it.
+    func resembles(_ name: Bytes) -> Bool {
+        guard name.slice.suffix(shortName.count).elementsEqual(shortName.slice) else { return false }
+        let prefix = name.slice.dropLast(shortName.count)
+        return ["", "self/", "\(creator.id)/", "\(creator)/"].contains { prefix.elementsEqual($0.utf8) }
+    }
+}

@@ -2,8 +2,8 @@ package import MeshCore
 
 /// The part of the channel host that passes the packets of peers to channels, and opens channels for them.
 ///
-/// The requirements adapt it to a platform's table of channels. ``ChannelHosting`` is the part that runs one channel.
-package protocol ChannelRouting: ~Copyable {
+/// The requirements adapt it to a table of channels, with or without the layer of ``DurableChannelHost``.
+package protocol ChannelRouting {
     var id: NodeID { get }
     /// Whether the node has paused all channels.
     var isPaused: Bool { get }
@@ -26,7 +26,7 @@ package protocol ChannelRouting: ~Copyable {
     mutating func send(_ answer: ChannelProbe, for question: ChannelProbe, to peer: NodeID)
 }
 
-extension ChannelRouting where Self: ~Copyable {
+extension ChannelRouting {
     /// Handles a peer's packet; those for channels that the node does not join are answered or ignored.
     package mutating func route(_ packet: ChannelPacket, from peer: NodeID, at now: ClockReading) {
         switch packet {

@@ -69,6 +69,14 @@ enum ChannelDirectory {
         return false
     }
 
+    /// Replaces a file durably, and leaves no part of the new one on a full disk.
+    static func replace(_ path: String, with content: [UInt8]) throws(FileError) {
+        do { try WholeFile.replace(path, with: content) } catch {
+            try? remove(path + ".new")
+            throw error
+        }
+    }
+
     /// Renames a directory durably.
     static func move(_ path: String, to target: String) throws(FileError) {
         guard unsafe rename(path, target) == 0 else { throw FileError(errno, at: path) }

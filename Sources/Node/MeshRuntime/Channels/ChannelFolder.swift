@@ -20,7 +20,9 @@ package struct ChannelFolder {
             let statePath = ChannelDirectory.path(of: shortName, in: "\(parent)/channel-states") + ".state"
             var phase: ChannelMembership.Phase?
             if let content = try WholeFile.read(statePath) {
-                phase = try ChannelMembership.decoded(content, of: statePath)?.phase
+                do { phase = try ChannelMembership.decoded(content).phase } catch {
+                    if error == .newer { throw .newer(statePath) }
+                }
             }
             guard phase != .left else { continue }
             let path = ChannelDirectory.path(of: shortName, in: "\(parent)/channels")

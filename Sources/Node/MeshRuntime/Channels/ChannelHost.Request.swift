@@ -1,99 +1,119 @@
 import MeshCore
 
+typealias HostedChannel = DurableChannel<NativeChannelPlatform>
+
 extension ChannelHost {
-    /// A request to the channel thread.
-    enum Request: Sendable {
-        case append(Bytes, AppendRequest)
-        /// Reads a channel between two steps of its state machine.
-        case inspect(Bytes, @Sendable (Result<Channel.Node, MeshError>) -> Void)
-        case command(Bytes, Channel.Command)
-        /// Replies whether the node was a member of the channel before the action.
-        case perform(Bytes, Action, Reply<Bool>)
-        case health(Bytes, Reply<SharedChannel.Health>)
-        /// Syncs a channel with one peer or with all, and replies with the peers that match.
-        case sync(Bytes, with: NodeID?, Reply<[NodeID]>)
-        case list(Reply<[Bytes]>)
-        case healthOfAll(Reply<[SharedChannel.Health]>)
-        case syncAll(with: NodeID?, Reply<Mesh.ChannelSyncReport>)
-        /// Asks why a read of a channel may lack edits that other nodes have.
-        case readWarning(Bytes, Reply<String?>)
-        /// Replies with the durable state of a channel, or with `nil` of all, without joining any.
-        case stored(Bytes?, Reply<[StoredChannel]>)
-        /// Refuses further edits, and replies with the channels that no other member has confirmed to have in full.
-        case depart(keepers: Set<NodeID>?, Reply<[UnconfirmedChannel]>)
-        case cancelDeparture
-        /// A question or an order of ``ChannelData``.
-        case holdings(Reply<[Holding]>)
-        case confirm([Holding], of: NodeID, Reply<[Bool]>)
-        case dependencies(Reply<[Obstacle]>)
-        case reconcile([Bytes], with: NodeID)
-
-        var isAppend: Bool { if case .append = self { true } else { false } }
-
-        func fail(_ error: MeshError) {
-            switch self {
-            case .append(_, let appendRequest): appendRequest.finish(.failure(error))
-            case .inspect(_, let body): body(.failure(error))
-            case .command, .cancelDeparture, .reconcile: break
-            case .holdings(let reply): reply(.failure(error))
-            case .confirm(_, of: _, let reply): reply(.failure(error))
-            case .dependencies(let reply): reply(.failure(error))
-            case .perform(_, _, let reply): reply(.failure(error))
-            case .health(_, let reply): reply(.failure(error))
-            case .sync(_, with: _, let reply): reply(.failure(error))
-            case .list(let reply): reply(.failure(error))
-            case .depart(_, let reply): reply(.failure(error))
-            case .healthOfAll(let reply): reply(.failure(error))
-            case .syncAll(with: _, let reply): reply(.failure(error))
-            case .readWarning(_, let reply): reply(.failure(error))
-            case .stored(_, let reply): reply(.failure(error))
-            }
-        }
-    }
-
-    /// An application's request to append edits to a channel.
-    struct AppendRequest: Sendable {
-        enum Edits: Sendable {
-            /// Edits that are known in advance, which may share a batch with those of other requests.
-            case fixed([Channel.EditRequest])
-            /// Computes the edits from the channel's state at the time they are applied.
-            case computed(@Sendable (Channel.Node) -> [Channel.EditRequest])
-            /// Changes a role in a closed channel; the result is the number of changes, 0 or 1.
-            case assignment(Channel.Role, to: Channel.Identity)
-            /// Makes a checkpoint.
-            case checkpoint
-        }
-
+    /// A request to the channel thread, and what turns its answer into a reply on that thread.
+    struct Request: Sendable {
+        typealias Answer = ChannelAnswer<NativeChannelPlatform>
         /// Receives the ID of the first edit if any was applied, even if waiting for acknowledgements then failed, and
         /// the number of other members that have acknowledged the edits.
-        typealias Completion = @Sendable (Channel.EntryID?, Result<Int, MeshError>) -> Void
+        typealias AppendCompletion = @Sendable (Channel.EntryID?, Result<Int, MeshError>) -> Void
 
-        let edits: Edits
-        /// The number of other members that must acknowledge the edits.
-        let others: Int
-        let deadline: Instant
-        var completion: Completion
-        /// The ID of the first edit, once it has been applied.
-        var firstEdit: Channel.EntryID?
+        let content: ChannelRequest
+        var completion: @Sendable (Result<Answer, MeshError>, _ firstEdit: Channel.EntryID?) -> Void = { _, _ in }
 
-        func finish(_ result: Result<Int, MeshError>) { completion(firstEdit, result) }
+        func fail(_ error: MeshError) { completion(.failure(error), nil) }
+    }
+}
+
+extension ChannelHost.Request {
+    /// - Parameter value: Returns `nil` for an answer of another kind than the request has.
+    private init<Value>(
+        _ content: ChannelRequest, _ reply: @escaping Reply<Value>, _ value: @escaping @Sendable (Answer) -> Value?
+    ) {
+        self.init(content: content) { result, _ in
+            reply(result.flatMap { value($0).map { .success($0) } ?? .failure(.outcomeUnknown) })
+        }
     }
 
-    /// A change of a channel's state on this node; see the method of ``SharedChannel`` with the same name.
-    enum Action: Sendable {
-        case pause
-        case resume
-        case catchUp
-        case poll
-        case join
-        /// Makes a closed channel with no other member, unless the node has it.
-        case create
-        case leave
-        case delete
-        case acceptLoss
-        /// Removes from the files what compaction has discarded.
-        case erase
+    private init<Value>(
+        channels content: ChannelRequest, _ reply: @escaping Reply<Value>,
+        _ value: @escaping @Sendable ([HostedChannel]) -> Value?
+    ) {
+        self.init(content, reply) { if case .channels(let all) = $0 { value(all) } else { nil } }
     }
+
+    static func append(
+        _ name: Bytes, _ edits: ChannelRequest.Edits, others: Int, deadline: Instant,
+        _ completion: @escaping AppendCompletion
+    ) -> Self {
+        Self(content: .append(name, edits, others: others, deadline: deadline)) { result, firstEdit in
+            completion(firstEdit, result.map { if case .count(let count) = $0 { count } else { 0 } })
+        }
+    }
+
+    static func inspect(_ name: Bytes, _ reply: @escaping Reply<Channel.Node>) -> Self {
+        Self(.inspect(name), reply) { if case .machine(let machine) = $0 { machine } else { nil } }
+    }
+
+    static func command(_ name: Bytes, _ command: Channel.Command) -> Self { Self(content: .command(name, command)) }
+
+    static func perform(_ name: Bytes, _ action: ChannelHost.Action, _ reply: @escaping Reply<Bool>) -> Self {
+        Self(.perform(name, action), reply) { if case .flags(let flags) = $0 { flags.first } else { nil } }
+    }
+
+    static func health(_ name: Bytes, _ reply: @escaping Reply<SharedChannel.Health>) -> Self {
+        Self(channels: .health(name), reply) { $0.first.map { SharedChannel.Health($0) } }
+    }
+
+    static func healthOfAll(_ reply: @escaping Reply<[SharedChannel.Health]>) -> Self {
+        Self(channels: .healthOfAll, reply) { $0.map { SharedChannel.Health($0) } }
+    }
+
+    static func sync(_ name: Bytes, with peer: NodeID?, _ reply: @escaping Reply<[NodeID]>) -> Self {
+        Self(.sync(name, with: peer), reply) { if case .peers(let peers) = $0 { peers } else { nil } }
+    }
+
+    static func syncAll(with peer: NodeID?, _ reply: @escaping Reply<Mesh.ChannelSyncReport>) -> Self {
+        Self(.syncAll(with: peer), reply) { answer in
+            guard case .summary(let summary) = answer else { return nil }
+            return Mesh.ChannelSyncReport(
+                channelCount: summary.channelCount, matchedCount: summary.matchedCount, peers: Array(summary.peers),
+                problems: summary.problems.sorted())
+        }
+    }
+
+    static func list(_ reply: @escaping Reply<[Bytes]>) -> Self {
+        Self(.list, reply) { if case .names(let names) = $0 { names } else { nil } }
+    }
+
+    static func readWarning(_ name: Bytes, _ reply: @escaping Reply<String?>) -> Self {
+        Self(.readWarning(name), reply) { answer in
+            guard case .warning(let text) = answer else { return .none }
+            return .some(text)
+        }
+    }
+
+    static func stored(_ name: Bytes?, _ reply: @escaping Reply<[StoredChannel]>) -> Self {
+        Self(channels: .stored(name, publishes: name == nil), reply) { $0.map { StoredChannel($0) } }
+    }
+
+    static func depart(keepers: Set<NodeID>?, _ reply: @escaping Reply<[UnconfirmedChannel]>) -> Self {
+        Self(.depart(keepers: keepers.map { SortedSet($0) }), reply) {
+            if case .unconfirmed(let channels) = $0 { channels } else { nil }
+        }
+    }
+
+    static var cancelDeparture: Self { Self(content: .cancelDeparture) }
+
+    static func holdings(_ reply: @escaping Reply<[Holding]>) -> Self {
+        Self(.holdings, reply) { answer in
+            guard case .holdings(var all) = answer else { return nil }
+            for index in all.indices { all[index].label = ChannelData.label(of: all[index].id) }
+            return all
+        }
+    }
+
+    static func confirm(_ holdings: [Holding], of asker: NodeID, _ reply: @escaping Reply<[Bool]>) -> Self {
+        Self(.confirm(holdings, of: asker), reply) { if case .flags(let flags) = $0 { flags } else { nil } }
+    }
+
+    static func dependencies(_ reply: @escaping Reply<[Obstacle]>) -> Self {
+        Self(channels: .stored(nil, publishes: false), reply) { ChannelData.obstacles(of: $0) }
+    }
+
+    static func reconcile(_ names: [Bytes], with peer: NodeID) -> Self { Self(content: .reconcile(names, with: peer)) }
 }
 
 /// A channel as a backup needs it.
@@ -108,4 +128,14 @@ struct StoredChannel: Sendable {
     /// Why the node cannot take data that a peer has.
     let syncProblem: String?
     let hasOnlyCopyOfWithdrawnEdits: Bool
+}
+
+extension StoredChannel {
+    fileprivate init(_ channel: HostedChannel) {
+        let isHealthy = channel.condition == .healthy
+        self.init(
+            name: channel.name, machine: isHealthy ? channel.machine : nil, stable: isHealthy ? channel.stable : nil,
+            readers: channel.backupReaders.map { Set($0) }, syncProblem: isHealthy ? channel.syncProblem : nil,
+            hasOnlyCopyOfWithdrawnEdits: channel.hasOnlyCopyOfWithdrawnEdits)
+    }
 }

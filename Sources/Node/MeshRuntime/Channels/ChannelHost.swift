@@ -12,33 +12,14 @@ final class ChannelHost: Sendable {
     /// The maximum size of the queued envelopes, 16 MiB; further ones are dropped, and anti-entropy recovers them.
     private static let queueLimit = 16 << 20
 
+    typealias Usage = ChannelUsage
+    typealias Action = ChannelRequest.Action
+
     /// The input that has accumulated since the last iteration of the loop.
     struct LoopInbox: Sendable {
         var requests: [Request] = []
-        var envelopes: [ChannelEnvelope] = []
-        var byteCount = 0
-        /// The connected peers, if they have changed, and the time of the latest new link.
-        var linked: (peers: [NodeID], time: Instant)?
-        /// The peers with a new link, which may be to another release.
-        var greeted: Set<NodeID> = []
-        /// The keys of the trusted peers, if they have changed.
-        var keys: [NodeID: PublicKey]?
-        /// The keys of the guests in the node's room, if they have changed.
-        var guests: [PublicKey]?
-        /// Whether all channels are paused, if that has changed.
-        var isPaused: Bool?
-        /// All nodes whose keys were revoked, if the list has grown.
-        var revoked: [NodeID]?
-        /// The nodes of this cluster, if they have changed.
-        var cluster: Set<NodeID>?
-        /// Whether the node has just found that its log folder was emptied or rolled back.
-        var hasFoundLoss: Bool = false
-    }
-
-    /// The total resource usage of the node's channels.
-    struct Usage: Sendable {
-        var channelCount = 0
-        var entryCount = 0
+        var news: ChannelPeers.News = ChannelPeers.News()
+        /// The size of the envelopes.
         var byteCount = 0
     }
 
@@ -56,7 +37,6 @@ final class ChannelHost: Sendable {
         /// Why the node accepts no edits; `nil` if it does.
         var editRefusal: String?
         var hasThread = false
-        /// The signing identity; `nil` for in-process nodes, which trust each other.
         var identity: Identity?
         var usage = Usage()
         var groupCommit: GroupCommit = GroupCommit()
@@ -68,7 +48,7 @@ final class ChannelHost: Sendable {
     private let threadFinished = DispatchSemaphore(value: 0)
     let watchers = ChannelWatchers()
     /// Shares the frames of channel envelopes.
-    let backups: BackupExchange = BackupExchange()
+    let backups: QueryExchange = QueryExchange()
     /// Shares those frames too.
     let memberships: MembershipExchange
 
@@ -79,7 +59,8 @@ final class ChannelHost: Sendable {
 
     func sign(as identity: Identity) { state.withLock { $0.identity = identity } }
 
-    var signer: ChannelSigner { ChannelSigner(identity: state.withLock { $0.identity }) }
+    /// The signing identity; `nil` for in-process nodes, which trust each other.
+    var identity: Identity? { state.withLock { $0.identity } }
 
     /// The directory that contains a subdirectory for each channel; `nil` if the node stores nothing.
     var folder: String? { configuration.folder.map { "\($0)/channels" } }
@@ -96,13 +77,14 @@ final class ChannelHost: Sendable {
 
     /// Passes a request to the channel thread, or fails it if the node is not running.
     func post(_ request: Request) {
-        if request.isAppend, let text = state.withLock({ $0.editRefusal }) { return request.fail(.configuration(text)) }
-        let counted = counting(request)
+        if request.content.isAppend, let text = state.withLock({ $0.editRefusal }) {
+            return request.fail(.configuration(text))
+        }
         let needsWakeup: Bool? = state.withLock { state in
             guard state.send != nil else { return nil }
             let wasSignaled = !state.input.requests.isEmpty && !state.groupCommit.isWaiting
-            state.input.requests.append(counted)
-            state.groupCommit.addRequest(isAppend: request.isAppend)
+            state.input.requests.append(request)
+            state.groupCommit.addRequest(isAppend: request.content.isAppend)
             startThread(&state)
             return !wasSignaled && !state.groupCommit.isWaiting
         }
@@ -110,21 +92,17 @@ final class ChannelHost: Sendable {
         if needsWakeup { wakeup.signal() }
     }
 
-    /// Makes an append tell the ``GroupCommit`` when it is answered.
-    private func counting(_ request: Request) -> Request {
-        guard case .append(let name, var append) = request else { return request }
-        append.completion = { [self, completion = append.completion] id, result in
-            state.withLock { $0.groupCommit.removeAppend() }
-            completion(id, result)
-        }
-        return .append(name, append)
+    /// Answers a request that the channel thread has taken.
+    func finish(_ request: Request, _ result: Result<Request.Answer, MeshError>, firstEdit: Channel.EntryID?) {
+        if request.content.isAppend { state.withLock { $0.groupCommit.removeAppend() } }
+        request.completion(result, firstEdit)
     }
 
     /// Stops or resumes the syncing of all channels, independently of each channel's own pause.
     func setAllPaused(_ isPaused: Bool) {
         state.withLock { state in
             state.isPaused = isPaused
-            state.input.isPaused = isPaused
+            state.input.news.isPaused = isPaused
         }
         wakeup.signal()
     }
@@ -136,7 +114,7 @@ final class ChannelHost: Sendable {
         watchers.reopen()
         // The thread also reports a folder that cannot be listed.
         let hasChannels = configuration.folder.map { (try? ChannelStorage.names(in: $0)) != [] } ?? false
-        let hadChannels = memberships.load(signer: signer)
+        let hadChannels = memberships.load(identity: identity)
         state.withLock { state in
             state.linked.time = SystemClock.now.elapsed
             state.send = send
@@ -146,7 +124,7 @@ final class ChannelHost: Sendable {
 
     /// Exchanges the records of memberships over a link that has just opened.
     func greet(_ peer: NodeID) {
-        state.withLock { _ = $0.input.greeted.insert(peer) }
+        state.withLock { _ = $0.input.news.greeted.insert(peer) }
         send(memberships.withTable { $0.greet(peer) })
         wakeup.signal()
     }
@@ -156,7 +134,7 @@ final class ChannelHost: Sendable {
         state.withLock { state in
             if linked.count > state.linked.peers.count { state.linked.time = SystemClock.now.elapsed }
             state.linked.peers = linked
-            state.input.linked = state.linked
+            state.input.news.linked = state.linked
         }
         wakeup.signal()
     }
@@ -164,7 +142,7 @@ final class ChannelHost: Sendable {
     /// Replaces the guests, for whom the node also hosts the channels that it does not use itself.
     func update(guests: [PublicKey]) {
         state.withLock { state in
-            state.input.guests = guests
+            state.input.news.guests = guests
             if state.send != nil { startThread(&state) }
         }
         wakeup.signal()
@@ -182,7 +160,7 @@ final class ChannelHost: Sendable {
         state.withLock { state in
             let count = state.keys.count
             state.keys.merge(keys) { known, _ in known }
-            if state.keys.count > count { state.input.keys = state.keys }
+            if state.keys.count > count { state.input.news.keys = Array(state.keys.values) }
         }
     }
 
@@ -197,7 +175,7 @@ final class ChannelHost: Sendable {
         let isNew = state.withLock { state in
             state.clusterRefreshTime = now + .seconds(1)
             guard state.cluster != cluster else { return false }
-            (state.cluster, state.input.cluster) = (cluster, cluster)
+            (state.cluster, state.input.news.cluster) = (cluster, SortedSet(cluster))
             return true
         }
         if isNew { wakeup.signal() }
@@ -208,7 +186,7 @@ final class ChannelHost: Sendable {
         memberships.withTable { $0.forget(revoked) }
         state.withLock { state in
             state.revoked += revoked
-            state.input.revoked = state.revoked
+            state.input.news.revoked = state.revoked
         }
         wakeup.signal()
     }
@@ -218,7 +196,7 @@ final class ChannelHost: Sendable {
 
     /// Records that the node's log folder was emptied or rolled back.
     func noteLostLog() {
-        state.withLock { $0.input.hasFoundLoss = true }
+        state.withLock { $0.input.news.hasFoundLoss = true }
         wakeup.signal()
     }
 
@@ -245,7 +223,7 @@ final class ChannelHost: Sendable {
             guard state.hasThread else { return false }
             for (content, peer) in arrived where state.input.byteCount < Self.queueLimit {
                 state.input.byteCount += content.count
-                state.input.envelopes.append(ChannelEnvelope(content, peer))
+                state.input.news.envelopes.append(ChannelEnvelope(content, peer))
             }
             return !state.groupCommit.isWaiting
         }
@@ -273,11 +251,10 @@ final class ChannelHost: Sendable {
     private func startThread(_ state: inout LoopSharedState) {
         guard !state.hasThread else { return }
         state.hasThread = true
-        (state.input.linked, state.input.revoked) = (state.linked, state.revoked)
-        (state.input.isPaused, state.input.keys) = (state.isPaused, state.keys)
+        (state.input.news.linked, state.input.news.revoked) = (state.linked, state.revoked)
+        (state.input.news.isPaused, state.input.news.keys) = (state.isPaused, Array(state.keys.values))
         DispatchQueue(label: "mesh.channels", qos: .userInitiated).async { [self] in
-            var loop = ChannelLoop(self)
-            loop.run()
+            run()
             let remaining = self.state.withLock { state in
                 defer { state.input = LoopInbox() }
                 return state.input.requests
@@ -287,8 +264,20 @@ final class ChannelHost: Sendable {
         }
     }
 
+    /// Steps the host until the node stops.
+    private func run() {
+        let platform = NativeChannelPlatform(self)
+        var channels = DurableChannelHost(platform.plan, on: platform, random: Random(seed: .random(in: 0 ... .max)))
+        while let input = takeInput() {
+            let start = SystemClock.now.elapsed
+            let deadline = channels.step(input.news, input.requests.map { ($0.content, $0) })
+            wait(until: deadline, afterIterationFrom: start)
+        }
+        channels.stop()
+    }
+
     /// Removes and returns the pending input, or returns `nil` once the node has stopped.
-    func takeInput() -> LoopInbox? {
+    private func takeInput() -> LoopInbox? {
         state.withLock { state in
             guard state.send != nil else { return nil }
             state.groupCommit.beginIteration()
@@ -305,7 +294,7 @@ final class ChannelHost: Sendable {
     /// Waits for input or a deadline, or briefly for the next appends of the callers that were just answered.
     ///
     /// - Parameter start: The time at which the last iteration started.
-    func wait(until deadline: Instant?, afterIterationFrom start: Instant) {
+    private func wait(until deadline: Instant?, afterIterationFrom start: Instant) {
         guard state.withLock({ $0.groupCommit.beginWaiting() }) else { return wakeup.wait(until: deadline) }
         var now = SystemClock.now.elapsed
         // A pause in the arrivals is worth at most the commit that it may save.

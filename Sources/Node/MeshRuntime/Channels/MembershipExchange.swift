@@ -7,8 +7,6 @@ import Synchronization
 final class MembershipExchange: Sendable {
     typealias Table = MembershipTable<MembershipKeyring>
 
-    private static let lossText: String = "this node has lost the files of channels, and is rejoining them"
-
     private let id: NodeID
     private let folder: String?
     private let problems: ProblemRegistry
@@ -26,31 +24,20 @@ final class MembershipExchange: Sendable {
     // MARK: - The file
 
     /// Reads the file when the node starts, and returns whether it has records.
-    func load(signer: ChannelSigner) -> Bool {
+    func load(identity: Identity?) -> Bool {
         var (found, records) = (folder.map { MembershipFile(in: $0) }, MembershipRecords())
         do { if let found { records = try found.read() } } catch {
             if let path = found?.path, error == .newer(path) { found = nil }
             problems.report(.channelFailed, "the channel members are fetched from the peers again: \(error)")
         }
         file.withLock { [found] in $0 = found }
-        withTable { $0 = Table(of: id, keys: MembershipKeyring(signer.identity), records: records) }
+        withTable { $0 = Table(of: id, keys: MembershipKeyring(identity), records: records) }
         return !records.latest.isEmpty
     }
 
-    var isSaved: Bool { withTable { $0.isSaved } }
-
-    var hasUnsavedMarks: Bool { withTable { $0.hasUnsavedMarks } }
-
-    func takeHasNewStates() -> Bool { withTable { exchange(&$0.hasNewStates, with: false) } }
-
     /// Writes the file if it is out of date, and returns whether that succeeded.
-    @discardableResult
     func save() -> Bool {
-        let changed: MembershipRecords? = withTable { table in
-            defer { (table.isSaved, table.hasUnsavedMarks) = (true, false) }
-            return table.isSaved && !table.hasUnsavedMarks ? nil : table.records
-        }
-        guard let changed, let file = file.withLock({ $0 }) else { return true }
+        guard let changed = withTable({ $0.takeUnsaved() }), let file = file.withLock({ $0 }) else { return true }
         do { try file.write(changed) } catch {
             withTable { $0.isSaved = false }
             problems.report(.channelFailed, "the channel members cannot be saved, which is retried: \(error)")
@@ -80,36 +67,17 @@ final class MembershipExchange: Sendable {
         Dictionary(uniqueKeysWithValues: withTable { $0.records(of: node, visibleTo: asker) }.map { ($0.channel, $0) })
     }
 
-    /// Describes the loss of channels that the node has not rejoined yet; `nil` if there is none.
-    var loss: String? { withTable { $0.hasLoss } ? Self.lossText : nil }
-
     // MARK: - Changing
 
     /// Handles a message, and returns the answers.
     func receive(_ content: [UInt8], from peer: NodeID) -> [ChannelEnvelope] {
         withTable { table in
             let answers = table.receive(content, from: peer)
-            if table.hasLoss { problems.raise(.channelDamaged, Self.lossText) }
+            if table.hasLoss { problems.raise(.channelDamaged, MembershipRecords.lossText) }
             return answers
         }
     }
 
-    /// Records the state of a channel if the node stores anything, and returns the messages for the peers.
-    func declare(_ state: MembershipRecord.State, in name: Bytes, readers: SortedSet<NodeID>? = nil)
-        -> [ChannelEnvelope]
-    {
-        folder == nil ? [] : withTable { $0.declare(state, in: name, readers: readers) }
-    }
-
-    func resolve(returned records: [MembershipRecord], of name: Bytes) {
-        withTable { if $0.resolve(returned: records, of: name), !$0.hasLoss { problems.clear(.channelDamaged) } }
-    }
-
-    func resolve(_ reminder: Table.Reminder) {
-        withTable { table in
-            table.resolve(reminder)
-            // Every channel has a reminder from the file at the start, so checking all for each would be quadratic.
-            if reminder.peer != nil, !table.hasLoss { problems.clear(.channelDamaged) }
-        }
-    }
+    /// Ends the problem of lost channels once the recovery of each has begun.
+    func reviewLoss() { withTable { if !$0.hasLoss { problems.clear(.channelDamaged) } } }
 }

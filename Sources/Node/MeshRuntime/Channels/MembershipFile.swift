@@ -13,9 +13,6 @@ struct MembershipFile {
     }
 
     func write(_ records: MembershipRecords) throws(FileError) {
-        do { try WholeFile.replace(path, with: records.encoded) } catch {
-            try? ChannelDirectory.remove(path + ".new")
-            throw error
-        }
+        try ChannelDirectory.replace(path, with: records.encoded)
     }
 }

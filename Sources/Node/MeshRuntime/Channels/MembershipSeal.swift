@@ -95,10 +95,3 @@ struct MembershipKeyring: MembershipKeys {
 
     func open(_ record: MembershipRecord) -> MembershipRecord? { cipher?.open(record) }
 }
-
-extension MembershipRecord {
-    /// Whether the owner of a key has made the record, which may be sealed.
-    func isAuthentic(under key: PublicKey) -> Bool {
-        key.verifies(Array(signature.slice.dropFirst(isSealed ? Self.sealedSignatureCount : 0)), of: signedBytes)
-    }
-}

@@ -17,8 +17,7 @@ extension SharedChannel {
         }
         let deadline = SystemClock.now.elapsed + host.configuration.operationTimeout
         let _: Int = try await Mesh.awaitReply { [name, host] reply in
-            let request = ChannelHost.AppendRequest(edits: .checkpoint, others: 0, deadline: deadline) { reply($1) }
-            host.post(.append(name, request))
+            host.post(.append(name, .checkpoint, others: 0, deadline: deadline) { reply($1) })
         }
         try await perform(.erase)
         guard let header = try await inspect({ $0.checkpoint }) else { throw .outcomeUnknown }
@@ -33,7 +32,7 @@ extension Channel.Node {
                 + "\"channel-checkpoints\" on all nodes"
         }
         if author != id { return "only \(author) makes the checkpoints of channel \(name); ask that node" }
-        if hasConflictingCheckpoint { return MeshError.conflictingCheckpointText(of: name) }
+        if hasConflictingCheckpoint { return ChannelRefusalText.conflictingCheckpoint(of: name) }
         return batchCount == 0 ? "this node has no edits of channel \(name); check the name" : nil
     }
 }

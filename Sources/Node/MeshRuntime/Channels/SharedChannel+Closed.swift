@@ -16,7 +16,7 @@ extension Mesh {
     /// - Throws: ``MeshError/configuration(_:)`` if the node has no key, because it does not use a ``TCPTransport``.
     @discardableResult
     public func createClosedChannel(_ name: Bytes) async throws(MeshError) -> SharedChannel {
-        guard let key = channels.signer.identity?.publicKey else { throw .noKeyForClosedChannels }
+        guard let key = channels.identity?.publicKey else { throw .noKeyForClosedChannels }
         let channel = channel(name, createdBy: key)
         try await channel.create()
         return channel
@@ -95,7 +95,7 @@ extension SharedChannel {
     @discardableResult
     public func add(_ member: PublicKey, as role: Channel.Role) async throws(MeshError) -> Bool {
         let closed = try closedName()
-        guard closed.creator == host.signer.identity?.publicKey else { throw .notCreator(of: closed) }
+        guard closed.creator == host.identity?.publicKey else { throw .notCreator(of: closed) }
         return try await submit(.assignment(role, to: Channel.Identity(member)), until: .here).count > 0
     }
 
@@ -111,7 +111,7 @@ extension SharedChannel {
     @discardableResult
     func create() async throws(MeshError) -> Bool {
         let closed = try closedName()
-        guard closed.creator == host.signer.identity?.publicKey else { throw .notCreator(of: closed) }
+        guard closed.creator == host.identity?.publicKey else { throw .notCreator(of: closed) }
         return try await !perform(.create)
     }
 
@@ -120,16 +120,5 @@ extension SharedChannel {
         guard ClosedChannelName.isOpenOrQualified(name) else { throw .invalidChannelName }
         throw .configuration(
             "channel \(name) is open to every node and has no roles; \"mesh channel create\" makes a closed one")
-    }
-}
-
-extension MeshError {
-    static var invalidChannelName: MeshError {
-        .configuration("a channel name must be 1 to \(Channel.Address.nameLimit) bytes long")
-    }
-
-    static var noKeyForClosedChannels: MeshError {
-        .configuration(
-            "closed channels need nodes with keys; create the node with a TCP transport, or with an identity")
     }
 }

@@ -83,19 +83,23 @@ extension SharedChannel {
             let node = channel.machine
             name = channel.name
             role = node.role
-            condition = channel.condition
+            condition =
+                switch channel.condition {
+                case .healthy: .healthy
+                case .recovering: .recovering
+                case .failed: .failed
+                }
             problem = channel.problem
             damagedFiles = channel.damagedFiles
             checkpointAuthor = node.settings.checkpointAuthor
             checkpoint = node.checkpoint
             syncProblem = channel.syncProblem
             readWarning = channel.readWarning
-            warnings = [channel.erasure.warnings[.channelNotErased], syncProblem, channel.withdrawalWarning].compactMap
-            { $0 }.sorted()
+            warnings = channel.warnings.sorted()
             isPaused = channel.isPaused
-            lastSyncTimes = channel.lastSyncTimes
+            lastSyncTimes = Dictionary(uniqueKeysWithValues: channel.lastSyncTimes.map { ($0.key, $0.value) })
             clock = Dictionary(uniqueKeysWithValues: node.latestOperations.map { ($0.author, Int($0.number)) })
-            acknowledgedCount = channel.countOperationsHeldElsewhere(in: node)
+            acknowledgedCount = channel.acknowledgedCount
             pendingCount = clock[node.id, default: 0] - acknowledgedCount
             onlineCount = node.onlineMembers.count
             streamCount = node.editedStreams.count
@@ -116,22 +120,4 @@ extension Mesh {
     public var channelHealth: [SharedChannel.Health] {
         get async throws(MeshError) { try await Self.awaitReply { [channels] in channels.post(.healthOfAll($0)) } }
     }
-}
-
-extension HostedChannel {
-    /// Counts this node's operations that a member has acknowledged which has neither left nor been revoked.
-    fileprivate func countOperationsHeldElsewhere(in node: Channel.Node) -> Int {
-        let count = node.acknowledgedOperationCount
-        // Looking at each member's progress costs much more.
-        guard !peers.revoked.isEmpty || node.members.contains(where: { host.hasLeft($0, name) }) else { return count }
-        return min(count, host.holders(of: name, in: node).map { $0.acknowledgedCount(of: node.id) }.max() ?? 0)
-    }
-}
-
-extension Channel.Node {
-    /// The names of the streams, without the unnamed one that batches without edits leave behind.
-    var editedStreams: [Bytes] { streams.filter { !$0.isEmpty || !storedContent(of: $0).sizes.isEmpty } }
-
-    /// The total number of log entries in all streams.
-    var entryCount: Int { streams.reduce(0) { $0 + (content(of: $1)?.log.entries.count ?? 0) } }
 }

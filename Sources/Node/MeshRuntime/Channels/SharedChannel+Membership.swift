@@ -33,17 +33,3 @@ extension SharedChannel {
     /// If this node's lost edits turn up later, they are kept, and the node is reported as an equivocator.
     public func acceptLoss() async throws(MeshError) { try await perform(.acceptLoss) }
 }
-
-extension MeshError {
-    private static let channelLeftAdvice: String = "; to return, edit it or use \"mesh channel join\""
-
-    /// The error of reading a channel that this node has left.
-    static func left(channel: Bytes) -> MeshError {
-        .configuration("this node has left channel \(channel)\(channelLeftAdvice)")
-    }
-
-    /// Whether this is the error of reading a channel that the node has left.
-    package var isChannelLeft: Bool {
-        if case .configuration(let text) = self { text.hasSuffix(Self.channelLeftAdvice) } else { false }
-    }
-}

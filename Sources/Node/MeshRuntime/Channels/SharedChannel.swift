@@ -63,7 +63,7 @@ public struct SharedChannel: Sendable {
 
     /// Returns the ID of the first edit, if there is one, and the number of acknowledgements.
     @discardableResult
-    func submit(_ edits: ChannelHost.AppendRequest.Edits, until durability: Durability)
+    func submit(_ edits: ChannelRequest.Edits, until durability: Durability)
         async throws(MeshError) -> (id: Channel.EntryID?, count: Int)
     {
         try await Mesh.awaitReply { reply in
@@ -73,13 +73,11 @@ public struct SharedChannel: Sendable {
 
     /// Edits streams without a task; `completion` runs on the channel thread.
     func submit(
-        _ edits: ChannelHost.AppendRequest.Edits, until durability: Durability,
-        completion: @escaping ChannelHost.AppendRequest.Completion
+        _ edits: ChannelRequest.Edits, until durability: Durability,
+        completion: @escaping ChannelHost.Request.AppendCompletion
     ) {
         let deadline = SystemClock.now.elapsed + host.configuration.operationTimeout
-        let request = ChannelHost.AppendRequest(
-            edits: edits, others: durability.others, deadline: deadline, completion: completion)
-        host.post(.append(name, request))
+        host.post(.append(name, edits, others: durability.others, deadline: deadline, completion))
     }
 
     /// Asks the online members which edits they have stored, and waits up to a second for their answers.

@@ -54,9 +54,8 @@ extension SharedStream {
     func entry(_ id: Channel.EntryID, at keys: [Bytes]) async throws(MeshError) -> EntryDetails? {
         try await channel.inspect { [name, channel] node in
             guard let entry = node.entry(id, in: node.storedContent(of: name, at: keys).log) else { return nil }
-            let holderCount = channel.host.holders(of: channel.name, in: node).count {
-                $0.acknowledgedCount(of: id.author) >= Int(id.sequence)
-            }
+            let holderCount = channel.host.memberships.withTable { $0 }
+                .acknowledgedCounts(of: id.author, in: channel.name, node).count { $0 >= Int(id.sequence) }
             return EntryDetails(
                 entry: entry, authorKey: channel.key(of: entry, signature: node.authorKeys(of: [entry])[0]),
                 vectorClock: node.vectorClock(of: id),
@@ -88,7 +87,7 @@ extension SharedChannel {
     /// Returns the key in an entry's signature; this node's own key if it has not signed its entry yet.
     func key(of entry: Channel.Log.Entry, signature: Bytes?) -> PublicKey? {
         let key = signature.map { PublicKey(Array($0.slice.prefix(PublicKey.byteCount))) }
-        return (key ?? host.signer.identity?.publicKey).flatMap { $0.id == entry.author ? $0 : nil }
+        return (key ?? host.identity?.publicKey).flatMap { $0.id == entry.author ? $0 : nil }
     }
 }
 

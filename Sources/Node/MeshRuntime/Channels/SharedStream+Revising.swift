@@ -18,7 +18,7 @@ extension SharedStream {
     public func revise(
         _ base: Channel.Text, to text: Bytes, until durability: SharedChannel.Durability = .here
     ) async throws(MeshError) -> Channel.Text {
-        let edits = ChannelHost.AppendRequest.Edits.computed { [name] node in
+        let edits = ChannelRequest.Edits.computed { [name] node in
             let present = node.content(of: name) ?? .empty
             return present.text.edits(turning: base, into: text).map { Channel.EditRequest(name, $0) }
         }

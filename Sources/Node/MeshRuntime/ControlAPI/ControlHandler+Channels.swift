@@ -189,7 +189,7 @@ extension ControlHandler {
         let change = try CRDTEdit(path, operation ?? .append, request)
         let (stream, durability) = (sharedStream(request), try request.durability)
         let problem = EditProblem()
-        let edits: ChannelHost.AppendRequest.Edits =
+        let edits: ChannelRequest.Edits =
             change.fixedEdit.map { .fixed([Channel.EditRequest(stream.name, $0)]) }
             ?? .computed { node in
                 switch change.edits(of: stream.name, in: node) {

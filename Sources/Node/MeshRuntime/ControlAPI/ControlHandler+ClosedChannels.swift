@@ -69,7 +69,7 @@ extension ControlHandler {
         let aliases = routes.filter { $0.path.hasPrefix("/channels/CHANNEL") }.map { route in
             route.aliased(as: "/closed-channels/CREATOR" + route.path.dropFirst("/channels".count)) {
                 let text = String(decoding: $1.path[1], as: UTF8.self)
-                let own = $0.mesh.channels.signer.identity?.publicKey
+                let own = $0.mesh.channels.identity?.publicKey
                 guard let creator = text == "self" ? own : try publicKey(text, of: "the creator") else {
                     throw MeshError.noKeyForClosedChannels
                 }
@@ -104,7 +104,7 @@ extension SharedChannel.Health {
         return [
             "name": .bytes(name), "shortName": .bytes(closed.shortName), "creator": .text("\(closed.creator)"),
             "creatorNode": .node(closed.creator.id),
-            "isCreator": .flag(closed.creator == mesh.channels.signer.identity?.publicKey), "role": .text("\(role)"),
+            "isCreator": .flag(closed.creator == mesh.channels.identity?.publicKey), "role": .text("\(role)"),
         ]
     }
 }

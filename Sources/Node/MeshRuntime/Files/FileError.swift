@@ -53,7 +53,7 @@ public enum FileError: Error, Hashable, Sendable {
     private static let explanation: Int32 = -2
 
     /// An error that no other case describes.
-    static func explained(_ text: String) -> FileError { .system(path: text, number: explanation) }
+    package static func explained(_ text: String) -> FileError { .system(path: text, number: explanation) }
 
     /// The error that has stopped a log; `nil` if it works.
     init?(failureOf log: borrowing WriteAheadLog<some StableState>, in folder: String) {

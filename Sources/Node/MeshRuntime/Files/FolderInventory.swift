@@ -72,7 +72,7 @@ package struct FolderInventory {
         let path = ChannelDirectory.path(of: shortName, in: "\(root)/channel-states") + ".withdrawn"
         do {
             guard let content = try WholeFile.read(path) else { return false }
-            return try WithdrawnEdits.decoded(content, of: path)?.kept.isEmpty != true
+            return try !WithdrawnEdits.decoded(content).kept.isEmpty
         } catch {
             return true
         }

@@ -138,5 +138,3 @@ final class QueryExchange: Sendable {
         state.withLock { $0.mesh }?.post(.sendEnvelopes([ChannelEnvelope(message.encoded, peer)]))
     }
 }
-
-typealias BackupExchange = QueryExchange

@@ -156,7 +156,8 @@ struct ClosedChannelTests {
         for (index, author) in [(1, "this node"), (2, "\(group.nodes[1].id)")] {
             #expect(try await group.entries(index) == [])
             #expect(try await group[index].health.warnings.map { $0.contains("edits of \(author) ") } == [true])
-            #expect(group.nodes[index].problems.current.map(\.kind.name) == ["channel-edits-withdrawn"])
+            let problems = group.nodes[index].problems
+            try await LinkedNodes.wait { problems.current.map(\.kind.name) == ["channel-edits-withdrawn"] }
         }
         await expectRefusal("has withdrawn edits") { try await group[1].leave() }
         if !isPromoted { for index in [1, 2] { try await group[index].acceptLoss() } }

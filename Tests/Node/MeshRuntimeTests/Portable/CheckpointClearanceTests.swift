@@ -13,7 +13,7 @@ struct CheckpointClearanceTests {
         links.update(linked: linked.map { ids[$0] }, changedAt: .zero, at: .zero)
         var records = SortedMap<NodeID, MembershipRecord>()
         for id in ids { records[id] = MembershipRecord(.stored, in: "c", after: nil, keys: TrustingKeys()) }
-        var comparison = ChannelComparison(.observe, of: machine, ticket: 1, until: .zero)
+        var comparison = ChannelComparison(.observe, of: machine, ticket: 1, at: .zero, timeout: .zero)
         for envelope in comparison.advance("c", machine, &links, at: .zero) {
             guard let peer = cluster.nodes.first(where: { $0.id == envelope.peer }),
                 let answer = ChannelProbe.decoded(envelope.content)?.answer(from: peer, roster: nil)

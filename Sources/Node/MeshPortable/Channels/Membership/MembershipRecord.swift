@@ -69,6 +69,11 @@ package struct MembershipRecord: Equatable, Sendable {
 
     package func isSigned(by keys: some MembershipKeys) -> Bool { keys.hasSigned(signedBytes, with: signature.storage) }
 
+    /// Returns what decides whether the owner of a key has made the record, which may be sealed.
+    func check(under key: PublicKey) -> SignatureCheck? {
+        key.check(Array(signature.slice.dropFirst(isSealed ? Self.sealedSignatureCount : 0)), of: signedBytes)
+    }
+
     package func supersedes(_ other: MembershipRecord?) -> Bool {
         other.map { (version, revision) > ($0.version, $0.revision) } ?? true
     }

@@ -12,6 +12,9 @@ package struct MembershipRecords: Sendable {
     static var messagePrefix: [UInt8] { [UInt8(ascii: "M"), 1] }
     private static var recordsPerMessage: Int { 1_024 }
 
+    /// The problem of a node for which `MembershipTable.hasLoss` holds.
+    package static var lossText: String { "this node has lost the files of channels, and is rejoining them" }
+
     package internal(set) var latest: Table = Table()
     /// The first record of each node and channel that a relayed one has replaced since that node was last linked.
     ///

@@ -46,6 +46,9 @@ extension MembershipTable {
             }
     }
 
+    /// Whether a peer has returned a record of a channel that the host has not compared with its files yet.
+    func hasDoubts(about name: Bytes) -> Bool { pending[name]?.peer != nil || returned.contains(name) }
+
     /// The reminders that are not resolved yet, last name first, in which order they are cheapest to resolve.
     package var reminders: [Reminder] { pending.values.reversed() }
 

@@ -59,6 +59,24 @@ package struct MembershipTable<Keys: MembershipKeys>: Sendable {
         (records.latest[node]?.values ?? []).filter { asker == id || $0.isSealed || mayLearn(asker, of: $0) }
     }
 
+    /// Whether a node has reported that it has left or deleted a channel.
+    func hasLeft(_ node: NodeID, _ name: Bytes) -> Bool { record(of: name, by: node)?.state == .left }
+
+    /// Returns how many of an author's operations each other member has acknowledged, unless it has left since.
+    ///
+    /// The machine keeps every acknowledgement, also after its author has discarded its copy.
+    package func acknowledgedCounts(of author: NodeID, in name: Bytes, _ machine: Channel.Node) -> [Int] {
+        machine.syncStateInput(of: nil).state.members.filter { !hasLeft($0.node, name) }.map { member in
+            Int(clamping: member.vectorClock.filter { $0.author == author }.map { $0.number }.max() ?? 0)
+        }
+    }
+
+    /// Returns the records if they have changed since they were last taken, and regards them as saved.
+    package mutating func takeUnsaved() -> MembershipRecords? {
+        defer { (isSaved, hasUnsavedMarks) = (true, false) }
+        return isSaved && !hasUnsavedMarks ? nil : records
+    }
+
     private func mayLearn(_ node: NodeID, of record: MembershipRecord) -> Bool {
         !record.isOfClosedChannel || readers[record.channel]?.contains(node) == true
     }

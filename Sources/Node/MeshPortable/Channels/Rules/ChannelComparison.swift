@@ -46,11 +46,14 @@ package struct ChannelComparison: Sendable {
     package var audience: SortedSet<NodeID>?
     /// The peers that must confirm a handover.
     package var successors: [NodeID] = []
+    /// The other nodes that have reported a copy, for whose answers a handover waits.
+    package var holders: [NodeID] = []
     /// The peers of which one must confirm a handover without successors; `nil` means all.
     package var keepers: SortedSet<NodeID>?
     /// Whether to fetch from peers that ignore probes, which costs a wait if they have nothing.
     package var fetchesWithoutProbes: Bool = false
     package private(set) var ticket: UInt64
+    private let startTime: Instant
     private let deadline: Instant
     private var heads: [Channel.BatchReference]
     /// The checkpoint that the peers must have reached, if the goal includes the exchange of checkpoints.
@@ -60,11 +63,11 @@ package struct ChannelComparison: Sendable {
     package private(set) var hasCaughtUp: Bool = false
 
     /// - Parameter ticket: A random number, which pairs the answers with this comparison.
-    package init(_ goal: Goal, of machine: Channel.Node, ticket: UInt64, until deadline: Instant) {
+    package init(_ goal: Goal, of machine: Channel.Node, ticket: UInt64, at now: Instant, timeout: Interval) {
         self.goal = goal
         self.heads = machine.heads
         if case .sync = goal { self.checkpoint = machine.checkpointNumber } else { self.checkpoint = nil }
-        self.deadline = deadline
+        (startTime, deadline) = (now, now + timeout)
         self.ticket = ticket
     }
 
@@ -206,7 +209,12 @@ package struct ChannelComparison: Sendable {
             let confirmed = progress.filter { $0.value.answer == .hasBatches }.map { $0.key }
             let isKept = confirmed.contains { !successors.isEmpty || keepers?.contains($0) ?? true }
             if isKept, successors.allSatisfy({ confirmed.contains($0) }) { return true }
-            if unmatched.isEmpty, !peers.isConnecting(at: now) { return false }
+            // A holder answers probes however slow it is, and one that has just restarted is about to be linked.
+            let isEarly = now - startTime < ChannelLinks.gracePeriod
+            let awaitsHolder = holders.contains {
+                progress[$0]?.answer == nil && (isEarly || peers.linked.contains($0))
+            }
+            if unmatched.isEmpty, !awaitsHolder, !peers.isConnecting(at: now) { return false }
         }
         return now < deadline ? nil : false
     }

@@ -11,7 +11,7 @@ package enum ChannelCopyAnswer: Sendable {
     ///   - machine: The replica, all of whose batches must be durable.
     ///   - mayInform: Whether the asker may learn which batches this node has.
     package init(
-        about version: ProgressMark, of asker: NodeID, in machine: Channel.Node, standing: ChannelAccess.Standing,
+        about version: ProgressMark, of asker: NodeID, in machine: Channel.Node, standing: ChannelStanding,
         mayInform: Bool
     ) {
         if standing == .removed || machine.hasRemoved(asker) {

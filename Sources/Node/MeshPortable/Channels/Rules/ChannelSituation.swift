@@ -3,7 +3,7 @@ package import MeshCore
 /// All that a node knows about one channel, from which the rules of recovery, checkpoints and departure decide.
 package struct ChannelSituation {
     let machine: Channel.Node
-    let standing: ChannelAccess.Standing
+    let standing: ChannelStanding
     /// `nil` until the node joins the channel.
     let membership: ChannelMembership?
     /// `nil` if the channel is open.
@@ -13,7 +13,7 @@ package struct ChannelSituation {
     let records: SortedMap<NodeID, MembershipRecord>
 
     package init(
-        _ machine: Channel.Node, standing: ChannelAccess.Standing, membership: ChannelMembership?,
+        _ machine: Channel.Node, standing: ChannelStanding, membership: ChannelMembership?,
         keptRoster: KeptRoster?,
         links: ChannelLinks, records: SortedMap<NodeID, MembershipRecord>
     ) {

@@ -1,0 +1,87 @@
+package import MeshCore
+
+/// The error of a ``ChannelRequest``, in the platform's own type.
+package protocol ChannelHostFailure: Error, CustomStringConvertible {
+    associatedtype FileFailure: ChannelFileFailure
+
+    static var notRunning: Self { get }
+    static var outcomeUnknown: Self { get }
+    static var tooLarge: Self { get }
+    static func configuration(_ text: String) -> Self
+    static func storage(_ failure: FileFailure) -> Self
+    /// Whether the request certainly had no effect.
+    var isDefinite: Bool { get }
+}
+
+/// The texts by which a platform tells refusals apart, because its released errors have no cases for them.
+package enum ChannelRefusalText {
+    package static var forbiddenPrefix: String { "access denied: " }
+    package static var leftSuffix: String { "; to return, edit it or use \"mesh channel join\"" }
+    package static var omittedCreatorSuffix: String { "; for the open one, first run \"mesh channel join --open\"" }
+
+    static var conflictRemedy: String {
+        "on the side that has lost data, usually the checkpoint author, save any new edits with \"mesh backup\" and "
+            + "then run \"mesh channel delete\" and \"mesh channel join\""
+    }
+
+    package static func conflictingCheckpoint(of channel: Bytes) -> String {
+        "channel \(channel) does not sync, because a peer's checkpoint lacks part of this node's; " + conflictRemedy
+    }
+}
+
+extension ChannelHostFailure {
+    package static var invalidChannelName: Self {
+        .configuration("a channel name must be 1 to \(Channel.Address.nameLimit) bytes long")
+    }
+
+    package static var noKeyForClosedChannels: Self {
+        .configuration(
+            "closed channels need nodes with keys; create the node with a TCP transport, or with an identity")
+    }
+
+    static func left(channel: Bytes) -> Self {
+        .configuration("this node has left channel \(channel)\(ChannelRefusalText.leftSuffix)")
+    }
+
+    static func omittedCreator(of name: Bytes, options: String) -> Self {
+        .configuration(
+            "\"\(name)\" alone names an open channel, which every node can read; "
+                + "for the closed one, name its creator: \(options)\(ChannelRefusalText.omittedCreatorSuffix)")
+    }
+
+    private static func forbidden(_ text: String) -> Self { .configuration(ChannelRefusalText.forbiddenPrefix + text) }
+
+    static func notMember(of channel: ClosedChannelName) -> Self {
+        forbidden(
+            "this node is not a member of the \(channel), or no connected member has told it so; "
+                + "the creator can add its key with \"mesh channel add\"")
+    }
+
+    static func removed(from channel: ClosedChannelName) -> Self {
+        forbidden("this node was removed from the \(channel); \"mesh channel delete\" discards its old copy")
+    }
+
+    static func notWriter(of channel: ClosedChannelName) -> Self {
+        forbidden("this node may only read the \(channel); the creator can make it a writer")
+    }
+
+    package static func notCreator(of channel: ClosedChannelName) -> Self {
+        forbidden("only the creator can change the members of the \(channel)")
+    }
+
+    static func restored(_ channel: ClosedChannelName) -> Self {
+        forbidden("the \(channel) was restored from a backup and is read-only; copy its contents to a new channel")
+    }
+
+    static func unconfirmed(_ channel: ClosedChannelName) -> Self {
+        .configuration(
+            "this node may have lost removals of members of the \(channel), "
+                + "so it makes no edits until it has reached the creator")
+    }
+
+    static func notCreated(_ channel: ClosedChannelName) -> Self {
+        .configuration(
+            "this node has no closed channel \"\(channel.shortName)\" of its own; "
+                + "if it has lost its log, start another member; otherwise create it with \"mesh channel create\"")
+    }
+}

@@ -1,0 +1,295 @@
+package import MeshCore
+
+/// The layer around the channel host for a node whose key outlasts its files, which may fail, be lost or be set back.
+///
+/// It runs each channel in the same entry and routes packets by the same rules as ``ChannelHostMachine``. It adds a
+/// log for each channel, requests that wait, recovery, erasure and hand-overs. Tabs do not instantiate it.
+///
+/// A step visits only the channels that have input or a due timer, so idle channels do not slow down busy ones.
+package struct DurableChannelHost<Platform: ChannelPlatform> {
+    package typealias Hosted = DurableChannel<Platform>
+    typealias Failure = Platform.Failure
+    typealias FileFailure = Platform.Files.Failure
+    typealias Context = ChannelHostContext<Platform>
+
+    /// The number of channels above which their timers are coalesced, and the resolution of those timers.
+    private static var coalescing: (channelCount: Int, resolution: Interval) { (16, .milliseconds(50)) }
+    /// The maximum size of ``dormant``.
+    private static var dormantLimit: Int { 1_024 }
+
+    private struct Deadline: Comparable, Sendable {
+        let time: Instant
+        let name: Bytes
+
+        static func < (left: Deadline, right: Deadline) -> Bool { left.time < right.time }
+    }
+
+    /// The context, except while a channel has borrowed it.
+    private var lent: [Context]
+    /// Each channel in an array of its own, so that an insertion moves only pointers.
+    private var channels: SortedMap<Bytes, [Hosted]> = SortedMap()
+    /// The channels that this node has left.
+    var left: SortedMap<Bytes, ChannelMembership> = SortedMap()
+    /// The channels that were read and found empty, oldest first; the node joins one if a peer turns out to have data.
+    private(set) var dormant: [Bytes] = []
+    /// Why the stored channels cannot be listed, and when to try again.
+    private(set) var listingFailure: (text: String, retryTime: Instant)?
+    private var due: [Bytes] = []
+    private var deadlines: MinHeap<Deadline> = MinHeap()
+    private var usageTime: Instant?
+    var publication: Publication = Publication()
+    var copies: Copies = Copies()
+    var relay: MembershipRelay
+
+    /// Opens the stored channels.
+    ///
+    /// - Parameter random: The source of random choices, with a new seed at each start.
+    package init(_ plan: ChannelHostPlan, on platform: Platform, random: Random) {
+        lent = [Context(plan, platform, random: random)]
+        relay = MembershipRelay(random: random)
+        openStoredChannels()
+        loadCopyTargets()
+    }
+
+    var context: Context {
+        get { lent[0] }
+        _modify { yield &lent[0] }
+    }
+
+    var peers: ChannelPeers {
+        get { lent[0].peers }
+        _modify { yield &lent[0].peers }
+    }
+
+    package var platform: Platform {
+        get { lent[0].platform }
+        _modify { yield &lent[0].platform }
+    }
+
+    /// Takes all that has happened since the last step, with one commit for each channel.
+    ///
+    /// - Returns: The time of the next step, unless something happens earlier.
+    package mutating func step(
+        _ news: ChannelPeers.News, _ requests: [(request: ChannelRequest, caller: Platform.Caller)]
+    ) -> Instant? {
+        let (now, plan) = (platform.now, context.plan)
+        if let listingFailure, listingFailure.retryTime <= now.elapsed { openStoredChannels() }
+        if peers.take(news, on: plan.id, key: plan.key, at: now.elapsed) {
+            if news.cluster != nil || news.revoked != nil { copies.needsReview = true }
+            for name in names { use(name) { $0.updatePeers(at: now) } }
+        }
+        if news.hasFoundLoss { for name in names { use(name) { $0.doubtRoster() } } }
+        followReminders(at: now)
+        for envelope in news.envelopes { receive(envelope, at: now) }
+        for call in exchange(&context.readmitted, with: []) { handle(call, at: now) }
+        for (request, caller) in requests { handle(Context.Call(request: request, caller: caller), at: now) }
+        while let next = deadlines.first, next.time <= now.elapsed {
+            _ = deadlines.popFirst()
+            guard read(next.name, { $0.scheduledTime }) == next.time else { continue }
+            use(next.name) { $0.scheduledTime = nil }
+        }
+        advance(at: now)
+        updateUsage(at: now)
+        let publicationTime = publishProgressIfDue(at: now)
+        advanceRelay(greeting: Array(news.greeted), at: now.elapsed)
+        let saveTime = saveMemberships()
+        let times: [Instant?] = [
+            deadlines.first?.time, listingFailure?.retryTime, saveTime, publicationTime, relay.nextRound,
+            context.readmitted.isEmpty ? nil : now.elapsed,
+        ]
+        return times.compactMap { $0 }.min()
+    }
+
+    /// Saves what is left, fails the requests that wait, and closes the files.
+    package mutating func stop() {
+        publishProgress(at: platform.now)
+        reviewCopyTargets()
+        for call in exchange(&context.readmitted, with: []) { context.fail(call.caller, .notRunning) }
+        for name in names { visit(name) { $0.close() } }
+        _ = platform.saveMemberships()
+    }
+
+    private mutating func openStoredChannels() {
+        guard context.plan.isStoring else { return }
+        do throws(FileFailure) {
+            for name in try platform.storedNames() where !isOpen(name) && !left.contains(name) {
+                let now = platform.now
+                add(name, at: now)
+                use(name) { $0.retry(at: now) }
+            }
+            listingFailure = nil
+            platform.perform(.clear(.failed, subject: ""))
+        } catch {
+            let text = "the channels cannot be listed, which is retried automatically: \(error)"
+            listingFailure = (text, platform.now.elapsed + .seconds(1))
+            platform.perform(.raise(.failed, subject: "", isError: true, text))
+        }
+    }
+
+    // MARK: - The table of channels
+
+    var names: [Bytes] { channels.keys }
+
+    package func isOpen(_ name: Bytes) -> Bool { channels.contains(name) }
+
+    /// Returns a copy of a channel that is open, which must not be kept.
+    package subscript(name: Bytes) -> Hosted? {
+        guard var copy = channels[name]?[0] else { return nil }
+        copy.lent = lent
+        return copy
+    }
+
+    /// Reads a channel without its context; `nil` if it is not open.
+    func read<Value>(_ name: Bytes, _ body: (Hosted) -> Value?) -> Value? { channels[name].flatMap { body($0[0]) } }
+
+    /// Lends the context to a channel, and drops that if the node has then left it; `nil` if it is not open.
+    @discardableResult
+    mutating func visit<Value>(_ name: Bytes, _ body: (inout Hosted) -> Value) -> Value? {
+        let (index, isPresent) = channels.position(of: name)
+        guard isPresent else { return nil }
+        var borrowed = exchange(&lent, with: [])
+        let (value, isRemoved): (Value, Bool) = channels.updateValue(at: index) { box in
+            box[0].lent = exchange(&borrowed, with: [])
+            let value = body(&box[0])
+            borrowed = exchange(&box[0].lent, with: [])
+            if var files = box[0].storage.files.take() {
+                borrowed[0].platform.didUse(&files)
+                box[0].storage.files = files
+            }
+            return (value, box[0].isRemoved)
+        }
+        lent = borrowed
+        if isRemoved {
+            left[name] = channels.removeValue(forKey: name)?[0].storage.membership
+            declareIfLeft(name)
+            usageTime = nil
+        }
+        return value
+    }
+
+    /// Visits a channel, which then advances in this step.
+    @discardableResult
+    mutating func use<Value>(_ name: Bytes, _ body: (inout Hosted) -> Value) -> Value? {
+        var wasDue = true
+        let value: Value? = visit(name) { channel in
+            let value = body(&channel)
+            wasDue = exchange(&channel.isDue, with: true)
+            return value
+        }
+        if !wasDue { due.append(name) }
+        return value
+    }
+
+    private mutating func add(_ name: Bytes, at now: ClockReading) {
+        let channel = Hosted(name, in: &lent[0], at: now)
+        channels[name] = [channel]
+        dormant.removeAll { $0 == name }
+    }
+
+    /// Makes sure that a channel is open for an application to use.
+    ///
+    /// - Parameter rejoins: Whether to return to a channel that this node has left, instead of throwing.
+    mutating func open(_ name: Bytes, rejoins: Bool, at now: ClockReading) throws(Failure) {
+        use(name) { channel in
+            channel.lastUseTime = now.elapsed
+            if rejoins { channel.isWanted = true }
+            channel.retryIfAllowed(at: now)
+        }
+        guard !isOpen(name) else { return }
+        try checkName(name)
+        var former = left[name]
+        if former != nil, !rejoins { throw .left(channel: name) }
+        // The record of the leave must be durable first, or the marks before it would count again.
+        if former != nil, !platform.memberships.isSaved { _ = platform.saveMemberships() }
+        former?.phase = .rejoining
+        add(name, at: now)
+        var (failure, hasRejoined): (FileFailure?, Bool) = (nil, false)
+        use(name) { channel in
+            channel.isWanted = rejoins
+            do throws(FileFailure) {
+                if let former { try channel.storage.save(former) }
+                hasRejoined = former != nil
+                try channel.load(at: now)
+                channel.publishCondition()
+            } catch {
+                failure = error
+            }
+        }
+        if hasRejoined { left[name] = nil }
+        if let failure {
+            channels[name] = nil
+            throw .storage(failure)
+        }
+        // The files say that the node has left.
+        if !isOpen(name) { try open(name, rejoins: rejoins, at: now) }
+    }
+
+    func checkName(_ name: Bytes) throws(Failure) {
+        guard ClosedChannelName.isOpenOrQualified(name) else { throw .invalidChannelName }
+        if name.count > Channel.Address.nameLimit, context.plan.key == nil { throw .noKeyForClosedChannels }
+    }
+
+    /// Reads the joined channels in the order of their names, and throws if some may be missing.
+    mutating func listed<Value>(_ body: (Hosted) -> Value?) throws(Failure) -> [Value] {
+        if let listingFailure { throw .storage(.explained(listingFailure.text)) }
+        return names.compactMap { name in visit(name) { $0.isListed ? body($0) : nil }.flatMap { $0 } }
+    }
+
+    /// Advances the channels that are due, and sends their messages.
+    mutating func advance(at now: ClockReading) {
+        let isCoalescing = channels.count > Self.coalescing.channelCount
+        for name in exchange(&due, with: []) {
+            var (isExpired, declared, time): (Bool, (isNew: Bool, hasProgress: Bool), Instant?) =
+                (false, (false, false), nil)
+            visit(name) { channel in
+                guard exchange(&channel.isDue, with: false) else { return }
+                channel.advance(at: now)
+                guard !channel.isRemoved else { return }
+                isExpired = channel.isExpired(at: now.elapsed)
+                guard !isExpired else { return channel.endWarnings() }
+                declared = channel.declare()
+                time = Self.schedule(&channel, isCoalescing: isCoalescing, at: now.elapsed)
+            }
+            if declared.isNew { copies.needsReview = true }
+            if declared.hasProgress { publication.changed.insert(name) }
+            if let time { deadlines.insert(Deadline(time: time, name: name)) }
+            guard isExpired else { continue }
+            channels[name] = nil
+            if name.count <= Channel.Address.nameLimit { dormant = dormant.suffix(Self.dormantLimit - 1) + [name] }
+        }
+        if peers.needsProgressPublished { publishProgress(at: now) }
+        let outgoing = exchange(&peers.outgoing, with: [])
+        context.send(outgoing)
+    }
+
+    /// Returns the time of a new entry in the queue of deadlines, if the channel needs one.
+    private static func schedule(_ channel: inout Hosted, isCoalescing: Bool, at now: Instant) -> Instant? {
+        var time = channel.nextDeadline(after: now)
+        if isCoalescing, time - now > coalescing.resolution {
+            let resolution = coalescing.resolution.nanoseconds
+            time = Instant(nanoseconds: (time.nanoseconds + resolution - 1) / resolution * resolution)
+        }
+        // An entry that is too early only causes a visit without work.
+        guard channel.scheduledTime.map({ time < $0 }) ?? true else { return nil }
+        channel.scheduledTime = time
+        return time
+    }
+
+    /// Recomputes the usage at most once per second, because the host steps far more often than monitoring reads.
+    private mutating func updateUsage(at now: ClockReading) {
+        guard usageTime.map({ now.elapsed - $0 > .seconds(1) }) ?? true else { return }
+        usageTime = now.elapsed
+        var usage = ChannelUsage()
+        for name in names {
+            visit(name) { channel in
+                guard channel.isListed else { return }
+                usage.channelCount += 1
+                usage.entryCount += channel.machine.entryCount
+                usage.byteCount += channel.machine.uncompactedBytes + channel.machine.snapshotBytes
+            }
+        }
+        platform.perform(.usage(usage))
+    }
+}
+
+extension DurableChannelHost: Sendable where Platform: Sendable, Platform.Files: Sendable {}
