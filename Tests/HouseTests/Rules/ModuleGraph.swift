@@ -5,6 +5,7 @@ enum ModuleGraph {
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",
         "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshDriver", "MeshTab", "RoomSimulation",
+        "ChannelHostSimulation",
     ]
 
     /// The folders under `Sources` that hold targets without being one.
@@ -21,6 +22,9 @@ enum ModuleGraph {
         "Scenarios": ["MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers"],
         "MeshCryptography": ["MeshCore"],
         "MeshPortable": ["MeshCore", "MeshCryptography"],
+        "ChannelHostSimulation": [
+            "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshPortable",
+        ],
         "MeshOverlay": ["MeshCore", "MeshCryptography"],
         "MeshDHT": ["MeshCore", "MeshCryptography"],
         "MeshVault": ["MeshCore", "MeshCryptography"],
