@@ -2,8 +2,7 @@ import MeshCore
 
 /// The file that says that a quorum has decided a history without this node's last block.
 ///
-/// A node with this file takes no further part in consensus. It would otherwise replay its log only up to the fork,
-/// adopt the other history, and discard the writes that it has acknowledged.
+/// A node with this file takes no further part in consensus.
 struct BFTDivergence: Sendable {
     static let text: String =
         "the voters have decided two histories, so acknowledged writes may be missing: too many are faulty, or "

@@ -9,8 +9,7 @@ extension BFTHost {
         case .propose(let operation, let reply):
             submit(.request(KeyValueStore.Request(id: 0, operation))) { reply($0.map(\.result)) }
         case .proposeCommand(let command, let reply):
-            let entry = KeyValueStore.Request(command: command).map { BFT.Entry.request($0) } ?? .opaque(command)
-            submit(entry) { reply($0.map(\.index)) }
+            submit(BFT.Entry(command: command)) { reply($0.map(\.index)) }
         case .read(let key, let reply):
             submit(.request(KeyValueStore.Request(id: 0, .get(key: key)))) { outcome in
                 reply(

@@ -9,23 +9,11 @@ final class BFTHost: Sendable {
         /// `nil` while the node is not running.
         var service: Service<BFT.Node>?
         var status: Mesh.BFTStatus?
-        var log: AppliedLog = AppliedLog()
-        /// The epoch of the blocks that are being applied.
-        var epoch: UInt64 = 0
-        /// Whether the blocks on disk have been applied again, whose original times are unknown.
-        var hasReplayed: Bool = false
-        /// The last epoch whose voters are trusted, and the last one whose predecessors are revoked.
-        var trustedEpoch: UInt64?
-        var settledEpoch: UInt64 = 0
+        var supervisor: BFT.Supervisor = BFT.Supervisor(hasDiverged: false)
         var trustChanges: [TrustChange] = []
-        /// The time up to which each peer has used its share of answers.
-        var usedUntil: [NodeID: Instant] = [:]
         var equivocations: [NodeID: BFT.Equivocation] = [:]
-        var monitor: BFTProgressMonitor = BFTProgressMonitor()
         var standing: VoterStanding = VoterStanding()
         var failure: FileError?
-        /// Whether the node has diverged, in this run or an earlier one; it then ignores all messages.
-        var hasDiverged: Bool = false
     }
 
     let id: NodeID
@@ -42,7 +30,7 @@ final class BFTHost: Sendable {
 
     var standing: VoterStanding.Verdict { state.withLock { $0.standing.verdict } }
 
-    var hasDiverged: Bool { state.withLock { $0.hasDiverged } }
+    var hasDiverged: Bool { state.withLock { $0.supervisor.hasDiverged } }
 
     /// The latest proof against each voter that has equivocated since the node started.
     var equivocations: [NodeID: BFT.Equivocation] { state.withLock { $0.equivocations } }
@@ -56,7 +44,15 @@ final class BFTHost: Sendable {
 
     /// Returns the index before the oldest entry that is kept, and the entries after an index.
     func entries(after position: Raft.LogIndex?, limit: Int) -> (base: Raft.LogIndex, entries: [Mesh.LogEntry]) {
-        state.withLock { (Raft.LogIndex($0.log.base), $0.log.entries(after: position?.rawValue, limit: limit)) }
+        let (base, items) = state.withLock {
+            ($0.supervisor.log.base, $0.supervisor.log.items(after: position?.rawValue, limit: limit))
+        }
+        let entries = items.map { item in
+            Mesh.LogEntry(
+                term: Raft.Term(item.epoch), index: Raft.LogIndex(item.applied.index),
+                payload: item.command.map { .command($0) } ?? .noOp, timestamp: item.time)
+        }
+        return (Raft.LogIndex(base), entries)
     }
 
     // MARK: - Called by the node's event loop
@@ -69,19 +65,19 @@ final class BFTHost: Sendable {
         }
         definition.limitsEachPeer = true
         let divergence = services.configuration.folder.map { BFTDivergence(in: $0) }
-        definition.observe = { [self] node in
-            if node.hasDiverged { noteDivergence(in: divergence, notifier.problems) }
-            observe(node, notifier, alarm)
+        definition.observe = { [self] in observe($0, divergence, notifier, alarm) }
+        definition.admits = { [self] message, peer in
+            state.withLock { $0.supervisor.admits(message, from: peer, at: SystemClock.now.elapsed) }
         }
         definition.onFatalFailure = { [self] error in
             state.withLock { $0.failure = BFTFolder.explaining(error) }
             alarm.signal()
         }
         guard let service = try? services.service(definition) else { fatalError("a node on TCP has an identity") }
-        state.withLock { $0 = State(service: service) }
-        if divergence?.isRecorded == true { noteDivergence(in: nil, notifier.problems) }
+        let hasDiverged = divergence?.isRecorded == true
+        state.withLock { $0 = State(service: service, supervisor: BFT.Supervisor(hasDiverged: hasDiverged)) }
+        if hasDiverged { notifier.problems.raise(.consensusDiverged, BFTDivergence.text) }
         service.onEvent { [self] in handle($0, notifier) }
-        service.intercept { [self] in hasDiverged || exceedsShare($0, from: $1) }
         service.start()
     }
 
@@ -102,13 +98,10 @@ final class BFTHost: Sendable {
     // MARK: - Called by the service's thread
 
     private func handle(_ output: BFT.Output, _ notifier: Notifier) {
+        state.withLock { $0.supervisor.note(output, at: SystemClock.now.wall) }
         switch output {
         case .applied(_, _, let entries):
-            guard let last = entries.last else { return }
-            let now = SystemClock.now.wall
-            state.withLock { $0.log.append(entries, epoch: $0.epoch, at: $0.hasReplayed ? now : nil) }
-            notifier.publish(.applied(upTo: Raft.LogIndex(last.index)))
-        case .reconfigured(let epoch, _): state.withLock { $0.epoch = epoch }
+            if let last = entries.last { notifier.publish(.applied(upTo: Raft.LogIndex(last.index))) }
         case .equivocated(let voter, let proof):
             state.withLock { $0.equivocations[voter] = proof }
             notifier.problems.raise(
@@ -124,42 +117,49 @@ final class BFTHost: Sendable {
         case .halted:
             notifier.problems.raise(
                 .serviceFailed, subject: BFTFolder.name, "the snapshot of the store is unreadable; replace this node")
-        case .reply, .outcomeUnknown, .installed, .cryptography: break
+        case .reply, .outcomeUnknown, .installed, .reconfigured, .cryptography: break
         }
     }
 
-    private func noteDivergence(in file: BFTDivergence?, _ problems: ProblemRegistry) {
-        guard !state.withLock({ exchange(&$0.hasDiverged, with: true) }) else { return }
-        var text = BFTDivergence.text
-        do { try file?.record() } catch { text += "; a restart would discard this node's history, because \(error)" }
-        problems.raise(.consensusDiverged, text)
-    }
-
-    private func observe(_ node: BFT.Node, _ notifier: Notifier, _ alarm: Wakeup) {
-        let status = Mesh.BFTStatus(node)
-        let (old, hasSkipped, changesTrust) = state.withLock { state in
-            let (old, hasSkipped) = (state.status, status.appliedIndex.rawValue > state.log.lastIndex)
-            state.log.skip(to: status.appliedIndex.rawValue)
-            (state.status, state.epoch, state.hasReplayed) = (status, status.epoch, old != nil)
-            Self.follow(node, &state)
-            return (old, hasSkipped, !state.trustChanges.isEmpty)
+    private func observe(_ node: BFT.Node, _ divergence: BFTDivergence?, _ notifier: Notifier, _ alarm: Wakeup) {
+        let (status, problems) = (Mesh.BFTStatus(node), notifier.problems)
+        let events = state.withLock { state in
+            state.status = status
+            return state.supervisor.observe(node, at: SystemClock.now.elapsed)
         }
-        var monitor = state.withLock { $0.monitor }
-        monitor.observe(node, notifier.problems)
-        state.withLock { $0.monitor = monitor }
-        if hasSkipped { notifier.publish(.applied(upTo: status.appliedIndex)) }
-        if changesTrust { alarm.signal() }
-        guard old?.epoch != status.epoch else { return }
-        let isRemoved = node.ownIndex == nil && node.configurations.contains { $0.voters.contains(node.own) }
-        state.withLock { $0.standing.note(voters: status.voters, quorum: status.quorum, isRemoved: isRemoved) }
-        alarm.signal()
-        for voter in old?.voters ?? [] where !status.voters.contains(voter) {
-            notifier.problems.clear(.voterEquivocated, subject: "\(voter)")
+        for event in events {
+            switch event {
+            case .trust(let voter):
+                guard let key = PublicKey(voter.key) else { continue }
+                state.withLock { $0.trustChanges.append(.trust(Contact(key: key, address: nil))) }
+            case .revoke(let voter):
+                if let key = PublicKey(voter.key) { state.withLock { $0.trustChanges.append(.revoke(key)) } }
+            case .skipped(to: let index): notifier.publish(.applied(upTo: Raft.LogIndex(index)))
+            case .diverged:
+                var text = BFTDivergence.text
+                do { try divergence?.record() } catch {
+                    text += "; a restart would discard this node's history, because \(error)"
+                }
+                problems.raise(.consensusDiverged, text)
+            case .stalled(for: let limit):
+                problems.raise(
+                    .consensusStalled,
+                    "this node has executed no block for \(limit), although commands wait; check that a quorum is "
+                        + "running, that all nodes have the same setting \"voters\", and that \"view-timeout\" exceeds "
+                        + "the latency")
+            case .resumed: problems.clear(.consensusStalled)
+            case .enteredEpoch(let leavers, let isRemoved):
+                state.withLock { $0.standing.note(voters: status.voters, quorum: status.quorum, isRemoved: isRemoved) }
+                for voter in leavers { problems.clear(.voterEquivocated, subject: "\(voter)") }
+                if node.ownIndex == nil {
+                    problems.raise(.notAVoter, Self.notAVoterText)
+                } else {
+                    problems.clear(.notAVoter)
+                }
+            case .probe: _ = try? service.post(.submit(id: 0, .request(KeyValueStore.Request(id: 0, .get(key: "")))))
+            }
         }
-        guard node.ownIndex != nil else { return notifier.problems.raise(.notAVoter, Self.notAVoterText) }
-        notifier.problems.clear(.notAVoter)
-        // A new block finalizes what a crash of all nodes has left open, and shows that a new epoch works.
-        _ = try? service.post(.submit(id: 0, .request(KeyValueStore.Request(id: 0, .get(key: "")))))
+        if !events.isEmpty { alarm.signal() }
     }
 
     static let removedText: String =
@@ -167,36 +167,4 @@ final class BFTHost: Sendable {
 
     static let notAVoterText: String =
         "this node is not a voter: it has been removed, or waits until a quorum approves it with \"mesh voters\""
-
-    /// Trusts new voters at once, and revokes former ones when a quorum of their successors has taken over the state.
-    private static func follow(_ node: BFT.Node, _ state: inout State) {
-        let voters = node.configuration.voters
-        if state.trustedEpoch != node.epoch {
-            state.trustedEpoch = node.epoch
-            state.trustChanges += voters.compactMap { PublicKey($0.key) }.map { .trust(Contact(key: $0, address: nil)) }
-        }
-        guard state.settledEpoch < node.epoch, node.ownIndex != nil, node.ledger.epoch == node.epoch,
-            node.ledger.tip.view > 0
-        else { return }
-        state.settledEpoch = node.epoch
-        let former = Set(node.configurations.flatMap(\.voters)).subtracting(voters)
-        state.trustChanges += former.compactMap { PublicKey($0.key) }.map { .revoke($0) }
-    }
-
-    /// Limits the requests of each peer whose answers are much larger than they are.
-    private func exceedsShare(_ message: BFT.Message, from peer: NodeID) -> Bool {
-        let cost: Interval
-        switch message {
-        case .fetch, .read: cost = .milliseconds(20)
-        case .status: cost = .milliseconds(1)
-        case _: return false
-        }
-        let now = SystemClock.now.elapsed
-        return state.withLock { state in
-            let end = max(state.usedUntil[peer] ?? now, now) + cost
-            guard end - now <= .milliseconds(640) else { return true }
-            state.usedUntil[peer] = end
-            return false
-        }
-    }
 }

@@ -23,60 +23,22 @@ extension Mesh {
         // The change must apply to the current voters.
         _ = try await read("")
         let history = try await host.service.inspect { $0.configurations }
-        let current = history[history.count - 1]
-        let voters = try Self.voters(after: history, adding: newcomer.map { KeyedNode($0) }, removing: leaver)
-        if voters == current.voters, newcomer != nil || leaver != nil { return true }
-        if voters != current.voters { try await checkQuorum(of: current.followed(by: voters), newcomer: newcomer?.id) }
-        let approval = BFT.Entry.approval(epoch: current.epoch, voters: voters == current.voters ? [] : voters)
-        _ = try await Self.awaitReply { host.submit(approval, $0) }
-        let (epoch, decided) = try await host.service.inspect { node in
-            (node.epoch, node.epoch == current.epoch ? node.ledger.successors : node.configuration.voters)
+        let running = try await [id] + inspect { Array($0.linked) }
+        let (change, approval): (BFT.VoterChange, BFT.Entry)
+        do throws(BFT.VoterChange.Refusal) {
+            change = try BFT.VoterChange(after: history, adding: newcomer.map { KeyedNode($0) }, removing: leaver)
+            approval = try change.approval(running: running)
+        } catch {
+            throw .configuration(error.text)
         }
-        guard decided == voters || decided.isEmpty && epoch == current.epoch else {
+        if change.isDone { return true }
+        _ = try await Self.awaitReply { host.submit(approval, $0) }
+        try await host.service.wait { change.progress(at: $0) != .approved }
+        let progress = try await host.service.inspect { change.progress(at: $0) }
+        guard progress != .superseded else {
             throw .configuration("the voters have changed in another way meanwhile; check them and try again")
         }
-        guard decided == voters else { return false }
-        // The present quorum is needed until it has finalized the end of its epoch.
-        let deadline = SystemClock.now.elapsed + configuration.operationTimeout
-        while try await host.service.inspect({ $0.epoch }) == current.epoch {
-            guard SystemClock.now.elapsed < deadline, (try? await Task.sleep(for: .milliseconds(10))) != nil else {
-                throw .outcomeUnknown
-            }
-        }
-        return true
-    }
-
-    /// Throws unless a quorum of the next voters is running.
-    ///
-    /// A newcomer cannot link yet. It is presumed to run, but never in place of a voter that is down.
-    private func checkQuorum(of next: BFT.Configuration, newcomer: NodeID?) async throws(MeshError) {
-        let linked = try await inspect { $0.linked }
-        let absent = next.voters.map(\.node).filter { $0 != id && $0 != newcomer && !linked.contains($0) }
-        let unproven = newcomer.map { linked.contains($0) ? 0 : 1 } ?? 0
-        guard !absent.isEmpty, next.voters.count - absent.count - unproven < next.quorum else { return }
-        throw .configuration(
-            "the new voters might have no quorum, which is \(next.quorum) of \(next.voters.count), without "
-                + "\(absent.map(\.description).joined(separator: ", ")); start or replace those first")
-    }
-
-    private static func voters(
-        after history: [BFT.Configuration], adding newcomer: KeyedNode?, removing leaver: NodeID?
-    ) throws(MeshError) -> [KeyedNode] {
-        let (current, everyone) = (history[history.count - 1].voters, history.flatMap(\.voters))
-        if let leaver, !everyone.contains(where: { $0.node == leaver }) {
-            throw .configuration("\(leaver) has never been a voter")
-        }
-        var voters = current.filter { $0.node != leaver }
-        if let newcomer, !voters.contains(newcomer) {
-            guard !everyone.contains(where: { $0.node == newcomer.node }) else {
-                throw .configuration("\(newcomer.node) has been a voter before; a node must return under a new key")
-            }
-            voters = (voters + [newcomer]).sorted { $0.node < $1.node }
-        }
-        guard BFT.Configuration.areValid(voters) else {
-            throw .configuration("a cluster needs 1 to \(BFT.voterLimit) voters")
-        }
-        return voters
+        return progress == .done
     }
 
     fileprivate func changeRaftVoters<Value: Sendable>(
@@ -96,6 +58,19 @@ extension Mesh {
                         + "\"mesh voters --promote\"; \"mesh status\" shows them")
             }
             return host
+        }
+    }
+}
+
+extension BFT.VoterChange.Refusal {
+    fileprivate var text: String {
+        switch self {
+        case .neverVoted(let node): "\(node) has never been a voter"
+        case .hasVoted(let node): "\(node) has been a voter before; a node must return under a new key"
+        case .invalidCount: "a cluster needs 1 to \(BFT.voterLimit) voters"
+        case .noQuorum(let quorum, of: let count, let absent):
+            "the new voters might have no quorum, which is \(quorum) of \(count), without "
+                + "\(absent.map(\.description).joined(separator: ", ")); start or replace those first"
         }
     }
 }

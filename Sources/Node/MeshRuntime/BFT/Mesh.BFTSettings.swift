@@ -90,6 +90,8 @@ extension MeshError {
 }
 
 extension Mesh.Problem.Kind {
+    /// Commands wait, but Byzantine consensus decides nothing on this node.
+    public static let consensusStalled: Self = Self("consensus-stalled")
     /// A voter has signed conflicting votes; the subject is its id.
     public static let voterEquivocated: Self = Self("voter-equivocated")
     /// The node runs Byzantine consensus, but has been removed from the voters or has not been approved yet.

@@ -5,53 +5,28 @@ import Synchronization
 
 /// One service during one run of its node: the queues between its thread and all others.
 final class Service<Machine: ServiceMachine>: AnyService {
-    /// The maximum size of the queued frames, 32 MiB; further ones are dropped, as the network may drop them.
-    private static var queueLimit: Int { 32 << 20 }
-    /// How long after a disk failure the log is not opened again.
-    private static var retryDelay: Interval { .seconds(5) }
-
-    /// Sees a message before the machine does, and returns whether to withhold it.
-    typealias Interceptor = @Sendable (Machine.Message, _ peer: NodeID) -> Bool
-
-    /// The input that has accumulated since the last iteration of the loop.
-    struct Inbox: Sendable {
-        var frames: [(content: [UInt8], peer: NodeID)] = []
-        var byteCount: Int = 0
-        var peerByteCounts: [NodeID: Int] = [:]
-        var commands: [Machine.Command] = []
-        var inspections: [Reply<Machine>] = []
-        /// The other nodes, if they have changed.
-        var members: [KeyedNode]?
-    }
-
-    private struct Pending {
-        let reply: Reply<Machine.Output>
-        let deadline: Instant
-    }
+    /// A reply gets the output that completes its request, or `nil` once its condition is met.
+    typealias Queue = ServiceQueue<Machine.Command, Reply<Machine.Output?>, FileError>
 
     private struct State {
-        var inbox: Inbox = Inbox()
-        var members: [KeyedNode]?
-        var pending: [UInt64: Pending] = [:]
+        var queue: Queue
+        var inspections: [Reply<Machine>] = []
+        var conditions: [UInt64: @Sendable (Machine) -> Bool] = [:]
         var onEvent: (@Sendable (Machine.Output) -> Void)?
-        var interceptor: Interceptor?
-        var lastRequest: UInt64 = 0
-        var hasThread: Bool = false
-        var isClosed: Bool = false
-        var failure: (error: MeshError, retry: Instant)?
     }
 
     let definition: ServiceDefinition<Machine>
     let host: ServiceHost
     let wakeup: Wakeup = Wakeup()
-    private let state: Mutex<State> = Mutex(State())
-    private let queue: DispatchQueue
+    private let state: Mutex<State>
+    private let thread: DispatchQueue
     private let outputs: EventHub<Machine.Output>
 
     init(_ definition: ServiceDefinition<Machine>, _ host: ServiceHost) {
         self.definition = definition
         self.host = host
-        self.queue = DispatchQueue(label: "mesh.\(definition.name)", qos: .userInitiated)
+        self.state = Mutex(State(queue: Queue(limitsEachPeer: definition.limitsEachPeer)))
+        self.thread = DispatchQueue(label: "mesh.\(definition.name)", qos: .userInitiated)
         self.outputs = EventHub(limit: host.configuration.maxEvents)
     }
 
@@ -74,16 +49,32 @@ final class Service<Machine: ServiceMachine>: AnyService {
         timeout: Interval? = nil, _ command: (UInt64) -> Machine.Command, reply: @escaping Reply<Machine.Output>
     ) {
         guard !host.isPaused else { return reply(.failure(.notRunning)) }
-        let deadline = SystemClock.now.elapsed + (timeout ?? host.configuration.operationTimeout)
-        let id = state.withLock { state in
-            state.lastRequest += 1
-            return state.lastRequest
-        }
+        let id = state.withLock { $0.queue.makeRequestID() }
         let made = command(id)
+        expect(id, within: timeout, { $0.queue.append(made) }) { result in
+            reply(result.flatMap { $0.map { .success($0) } ?? .failure(.outcomeUnknown) })
+        }
+    }
+
+    /// Returns once a condition holds for the machine, whose records are then durable.
+    ///
+    /// - Throws: ``MeshError/outcomeUnknown`` after the timeout, by default the node's operation timeout.
+    func wait(timeout: Interval? = nil, until isMet: @escaping @Sendable (Machine) -> Bool) async throws(MeshError) {
+        let id = state.withLock { $0.queue.makeRequestID() }
+        defer { state.withLock { $0.conditions[id] = nil } }
+        _ = try await Mesh.awaitReply { (reply: @escaping Reply<Machine.Output?>) in
+            expect(id, within: timeout, { $0.conditions[id] = isMet }, reply: reply)
+        }
+    }
+
+    private func expect(
+        _ id: UInt64, within timeout: Interval?, _ begin: (inout State) -> Void, reply: @escaping Reply<Machine.Output?>
+    ) {
+        let deadline = SystemClock.now.elapsed + (timeout ?? host.configuration.operationTimeout)
         let refusal = enqueue { state in
-            guard state.pending.count < host.configuration.maxOperations else { return .busy }
-            state.pending[id] = Pending(reply: reply, deadline: deadline)
-            state.inbox.commands.append(made)
+            guard state.queue.requestCount < host.configuration.maxOperations else { return .busy }
+            state.queue.expect(id, until: deadline, reply)
+            begin(&state)
             return nil
         }
         if let refusal { reply(.failure(refusal)) }
@@ -95,7 +86,7 @@ final class Service<Machine: ServiceMachine>: AnyService {
     @discardableResult
     func post(_ command: Machine.Command) -> MeshError? {
         enqueue { state in
-            state.inbox.commands.append(command)
+            state.queue.append(command)
             return nil
         }
     }
@@ -119,7 +110,7 @@ final class Service<Machine: ServiceMachine>: AnyService {
     /// Does the same without a task; `reply` must not block.
     func inspect<Value: Sendable>(_ body: @escaping @Sendable (Machine) -> Value, reply: @escaping Reply<Value>) {
         let refusal = enqueue { state in
-            state.inbox.inspections.append { reply($0.map(body)) }
+            state.inspections.append { reply($0.map(body)) }
             return nil
         }
         if let refusal { reply(.failure(refusal)) }
@@ -138,13 +129,8 @@ final class Service<Machine: ServiceMachine>: AnyService {
         }
     }
 
-    /// Sets the function that sees the messages of other nodes on the service's thread; it must not block.
-    func intercept(_ interceptor: Interceptor?) { state.withLock { $0.interceptor = interceptor } }
-
-    var interceptor: Interceptor? { state.withLock { $0.interceptor } }
-
     /// The members that the machine was last given.
-    var members: [KeyedNode] { state.withLock { $0.members ?? [] } }
+    var members: [KeyedNode] { state.withLock { $0.queue.members ?? [] } }
 
     /// Returns the frame that carries a message to this service on another node.
     func envelope(_ message: Machine.Message, to peer: NodeID) -> ChannelEnvelope {
@@ -161,14 +147,16 @@ final class Service<Machine: ServiceMachine>: AnyService {
         var isStarting = false
         var needsWakeup = false
         let refusal: MeshError? = state.withLock { state in
-            guard !state.isClosed else { return .notRunning }
-            if !state.hasThread {
-                if let failure = state.failure, SystemClock.now.elapsed < failure.retry { return failure.error }
-                (state.hasThread, state.members, isStarting) = (true, nil, true)
+            switch state.queue.admit(at: SystemClock.now.elapsed) {
+            case .closed: return .notRunning
+            case .failed(let error): return .storage(error)
+            case .running: break
+            case .starting:
+                isStarting = true
                 outputs.reopen()
-                queue.async { [self] in finish(ServiceLoop.run(self)) }
+                thread.async { [self] in finish(ServiceLoop.run(self)) }
             }
-            needsWakeup = state.inbox.frames.isEmpty && state.inbox.commands.isEmpty
+            needsWakeup = state.queue.isIdle
             return change(&state)
         }
         if isStarting { host.requestMembers() }
@@ -184,58 +172,52 @@ final class Service<Machine: ServiceMachine>: AnyService {
 
     func receive(_ frame: [UInt8], from peer: NodeID) {
         _ = enqueue { state in
-            let queued = definition.limitsEachPeer ? state.inbox.peerByteCounts[peer] ?? 0 : state.inbox.byteCount
-            guard queued < Self.queueLimit else { return .busy }
-            // A short frame takes more memory and time than its bytes.
-            if definition.limitsEachPeer { state.inbox.peerByteCounts[peer] = queued + frame.count + 4_096 }
-            state.inbox.byteCount += frame.count
-            state.inbox.frames.append((frame, peer))
+            state.queue.receive(frame, from: peer)
             return nil
         }
     }
 
     func update(members: [KeyedNode]) {
-        let isNew = state.withLock { state in
-            guard state.hasThread, state.members != members else { return false }
-            (state.members, state.inbox.members) = (members, members)
-            return true
-        }
-        if isNew { wakeup.signal() }
+        if state.withLock({ $0.queue.update(members: members) }) { wakeup.signal() }
     }
 
     func close() {
-        state.withLock { $0.isClosed = true }
+        state.withLock { $0.queue.close() }
         wakeup.signal()
-        queue.sync {}
+        thread.sync {}
         outputs.end()
     }
 
     // MARK: - Called by the service's thread
 
     /// Removes and returns the input, which is empty until the members are known; `nil` once the node has stopped.
-    func takeInput() -> Inbox? {
+    func takeInput() -> (batch: Queue.Batch?, inspections: [Reply<Machine>])? {
         state.withLock { state in
-            guard !state.isClosed else { return nil }
-            return state.members == nil ? Inbox() : exchange(&state.inbox, with: Inbox())
+            guard !state.queue.isClosed else { return nil }
+            guard let batch = state.queue.takeBatch() else { return (nil, []) }
+            return (batch, exchange(&state.inspections, with: []))
         }
     }
 
     /// Passes an output to the request that it completes, or to the readers of events.
-    func deliver(_ output: Machine.Output) {
-        guard let id = Machine.completedRequest(in: output) else {
+    func deliver(_ output: Machine.Output, completing id: UInt64?) {
+        guard let id else {
             state.withLock { $0.onEvent }?(output)
             return outputs.publish(output)
         }
-        state.withLock { $0.pending.removeValue(forKey: id) }?.reply(.success(output))
+        state.withLock { $0.queue.complete(id) }?(.success(output))
     }
 
-    var hasPendingRequests: Bool { state.withLock { !$0.pending.isEmpty } }
+    func checkConditions(on machine: Machine) {
+        for (id, isMet) in state.withLock({ $0.conditions }) where isMet(machine) {
+            state.withLock { $0.queue.complete(id) }?(.success(nil))
+        }
+    }
+
+    var hasPendingRequests: Bool { state.withLock { $0.queue.requestCount > 0 } }
 
     func expireRequests(at now: Instant) {
-        let expired = state.withLock { state in
-            state.pending.filter { $0.value.deadline <= now }.keys.compactMap { state.pending.removeValue(forKey: $0) }
-        }
-        for request in expired { request.reply(.failure(.outcomeUnknown)) }
+        for reply in state.withLock({ $0.queue.expireRequests(at: now) }) { reply(.failure(.outcomeUnknown)) }
     }
 
     private func finish(_ error: FileError?) {
@@ -246,13 +228,11 @@ final class Service<Machine: ServiceMachine>: AnyService {
                 .serviceFailed, subject: definition.name, "\(definition.name) has stopped: \(error)")
         }
         outputs.end()
-        let (pending, inbox) = state.withLock { state in
-            state.hasThread = false
-            let retry = definition.onFatalFailure == nil ? SystemClock.now.elapsed + Self.retryDelay : .distantFuture
-            state.failure = error.map { (.storage($0), retry) }
-            return (exchange(&state.pending, with: [:]), exchange(&state.inbox, with: Inbox()))
+        let (retries, now) = (definition.onFatalFailure == nil, SystemClock.now.elapsed)
+        let (pending, inspections) = state.withLock { state in
+            (state.queue.stop(because: error, retries: retries, at: now), exchange(&state.inspections, with: []))
         }
-        for reply in inbox.inspections { reply(.failure(error.map { .storage($0) } ?? .notRunning)) }
-        for request in pending.values { request.reply(.failure(error.map { .storage($0) } ?? .outcomeUnknown)) }
+        for reply in inspections { reply(.failure(error.map { .storage($0) } ?? .notRunning)) }
+        for reply in pending { reply(.failure(error.map { .storage($0) } ?? .outcomeUnknown)) }
     }
 }

@@ -13,6 +13,8 @@ struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition {
     let makeMachine: @Sendable (ServiceContext) -> Machine
     /// Sees the machine on the service's thread once it is restored, and whenever all its effects are released.
     var observe: (@Sendable (Machine) -> Void)?
+    /// Returns whether the machine may see a peer's message; it runs on the service's thread, and must not block.
+    var admits: (@Sendable (Machine.Message, _ peer: NodeID) -> Bool)?
     /// Whether each peer has its own limit of queued frames, so that none can crowd out the others.
     var limitsEachPeer: Bool = false
     /// Gets the failure of a log that the node cannot do without, which includes its deletion or replacement.

@@ -62,33 +62,31 @@ enum ServiceLoop {
             configuration: configuration)
         var machine = service.definition.makeMachine(context)
         if let stable = log.stable { machine.restore(stable) }
-        var driver = NodeDriver(consume machine, recordStore: log)
+        var driver = NodeDriver(HostedService(consume machine, queuesRequests: true), recordStore: log)
         let provider = OpenSSLCryptography(connection.identity)
         configuration.problems.clear(.serviceFailed, subject: service.definition.name)
-        service.definition.observe?(driver.machine)
-        var hasStarted = false
+        service.definition.observe?(driver.machine.node)
         var nextExpiry = Instant.zero
-        while let inbox = service.takeInput() {
+        while let (batch, inspections) = service.takeInput() {
             let now = SystemClock.now
-            if let members = inbox.members {
-                if !exchange(&hasStarted, with: true) { driver.take(.restarted, at: now) }
-                if let command = Machine.command(members: members) { driver.take(.command(command), at: now) }
-            }
-            let interceptor = service.interceptor
-            for (frame, peer) in inbox.frames {
+            if let members = batch?.members { driver.take(.command(.members(members)), at: now) }
+            for (frame, peer) in batch?.frames ?? [] {
                 guard let message = decode(frame, from: peer, for: service) else { continue }
-                if interceptor?(message, peer) == true { continue }
+                guard service.definition.admits?(message, peer) != false else { continue }
                 driver.take(.receive(message, from: peer), at: now)
             }
-            for command in inbox.commands { driver.take(.command(command), at: now) }
+            for command in batch?.commands ?? [] { driver.take(.command(.application(command)), at: now) }
             // Release what needs no sync first. Answers of the provider may lead to further records.
             release(&driver, service, provider, connection)
-            for reply in inbox.inspections { reply(.success(driver.machine)) }
+            for reply in inspections { reply(.success(driver.machine.node)) }
             repeat {
                 try driver.settle(at: SystemClock.now)
                 release(&driver, service, provider, connection)
             } while driver.isWaitingForDisk
-            if hasStarted { service.definition.observe?(driver.machine) }
+            if driver.machine.hasStarted {
+                service.definition.observe?(driver.machine.node)
+                service.checkConditions(on: driver.machine.node)
+            }
             if nextExpiry <= now.elapsed {
                 try watched?.checkIsInPlace()
                 service.expireRequests(at: now.elapsed)
@@ -116,23 +114,24 @@ enum ServiceLoop {
         }
     }
 
+    /// Answers the machine's cryptographic requests, and performs the effects that wait for no sync.
     private static func release<Machine: ServiceMachine, Log: FileRecordStore & ~Copyable>(
-        _ driver: inout NodeDriver<Machine, Log>, _ service: Service<Machine>, _ provider: OpenSSLCryptography,
-        _ connection: ServiceHost.Connection
+        _ driver: inout NodeDriver<HostedService<Machine>, Log>, _ service: Service<Machine>,
+        _ provider: OpenSSLCryptography, _ connection: ServiceHost.Connection
     ) {
+        while true {
+            var request: Cryptography.Request?
+            driver.configure { request = $0.takeRequest() }
+            guard let request else { break }
+            let answer = Cryptography.Answer(id: request.id, provider.perform(request.operation))
+            driver.take(.command(.answer(answer)), at: SystemClock.now)
+        }
         var envelopes: [ChannelEnvelope] = []
         while let effect = driver.nextOutgoingEffect() {
             switch effect {
-            case .send(let message, to: let peer) where peer == connection.identity.publicKey.id:
-                driver.take(.receive(message, from: peer), at: SystemClock.now)
             case .send(let message, to: let peer): envelopes.append(service.envelope(message, to: peer))
-            case .output(let output):
-                guard let request = Machine.cryptographyRequest(in: output) else {
-                    service.deliver(output)
-                    continue
-                }
-                let answer = Cryptography.Answer(id: request.id, provider.perform(request.operation))
-                driver.take(.command(Machine.command(answer: answer)), at: SystemClock.now)
+            case .output(.application(let output, completes: let id)): service.deliver(output, completing: id)
+            case .output(.cryptography): fatalError("the host queues its cryptographic requests")
             }
         }
         if !envelopes.isEmpty { connection.send(envelopes) }

@@ -45,10 +45,10 @@ public struct VaultDocument: Sendable {
     private static let changing: Mutex<Set<Bytes>> = Mutex([])
 
     /// What precedes the name of a document in that of the object with its keys.
-    static var keysPrefix: Bytes { "document/" }
+    static var keysPrefix: Bytes { Vault.DocumentKeys.prefix }
 
     var keysName: Bytes { Bytes(Self.keysPrefix.storage + name.storage) }
-    private var context: Bytes { DocumentKeys.context(of: name, owner: owner) }
+    private var context: Bytes { Vault.DocumentKeys.context(of: name, owner: PeerKey(owner)) }
 
     /// Appends an entry, encrypted with the present key.
     @inline(never)  // Swift 6.3 crashes when it optimises a route into which this is inlined.
@@ -69,7 +69,7 @@ public struct VaultDocument: Sendable {
             if try vault.identity.publicKey != owner { _ = try? await channel.sync(with: owner.id) }
             let entries = try await encryptedEntries()
             // Read again, so that it includes the keys of all these entries.
-            return try await keys(isConfirmed: false).decrypt(entries)
+            return try await keys(isConfirmed: false).decrypt(entries, with: provider)
         }
     }
 
@@ -86,15 +86,13 @@ public struct VaultDocument: Sendable {
 
     /// Encrypts a value with the present key, which no member has that was removed before this call.
     public func encrypt(_ value: Bytes) async throws(VaultError) -> Bytes {
-        guard let (label, key) = try await keys(isConfirmed: true).all.last,
-            let ciphertext = try perform(.encrypt(value, context: context, key: key))
-        else { throw VaultError(.corrupt, "the document has no key") }
-        return Bytes(label.storage + ciphertext.storage)
+        let (label, operation) = try await keys(isConfirmed: true).encryption(of: value)
+        return Bytes(label.storage + (try perform(operation)).storage)
     }
 
     /// Decrypts a value of any epoch; `nil` if it was not encrypted for this document.
     public func decrypt(_ ciphertext: Bytes) async throws(VaultError) -> Bytes? {
-        try await keys(isConfirmed: false).decrypt(ciphertext)
+        try await keys(isConfirmed: false).decrypt(ciphertext, with: provider)
     }
 
     /// Adds a member or changes its role; only the owner can.
@@ -118,8 +116,7 @@ public struct VaultDocument: Sendable {
     public func remove(_ member: PublicKey) async throws(VaultError) -> Bool {
         var wasMember = false
         try await changeMembers { () throws(VaultError) in
-            let earlier = try await keys(isConfirmed: true).all.flatMap { $0.label.storage + $0.key.storage }
-            let keys = Bytes(earlier + (try makeKey()).storage)
+            let keys = try await keys(isConfirmed: true).adding(perform(Vault.DocumentKeys.generation))
             wasMember = try await vault.change(
                 .revoke, keysName, Vault.Grant(key: PeerKey(member), role: .reader), false
             ).hadGrant
@@ -157,7 +154,7 @@ public struct VaultDocument: Sendable {
     fileprivate func create() async throws(VaultError) {
         try await changeMembers { () throws(VaultError) in
             var request = Vault.Request(.create, keysName)
-            request.value = try makeKey()
+            request.value = try perform(Vault.DocumentKeys.generation)
             if try await vault.get(keysName) == nil { _ = try await vault.perform(request) }
             _ = try await keys(isConfirmed: false)
             do throws(MeshError) { try await vault.mesh.createClosedChannel(name) } catch { throw VaultError(error) }
@@ -165,11 +162,8 @@ public struct VaultDocument: Sendable {
     }
 
     /// Returns the keys that a restore stores, or `nil` if the present ones include the saved ones.
-    ///
-    /// No key is ever dropped. The last one is never from the backup, because a member may have been removed since.
     func keys(restoring saved: Bytes, over present: Bytes?) throws(VaultError) -> Bytes? {
-        guard let present else { return Bytes(saved.storage + (try makeKey()).storage) }
-        return present.slice.firstRange(of: saved.slice) == nil ? Bytes(saved.storage + present.storage) : nil
+        Vault.DocumentKeys.restoring(saved, over: present, fresh: try perform(Vault.DocumentKeys.generation))
     }
 
     /// Replaces the advice about closed channels, which would not provide the keys.
@@ -201,7 +195,7 @@ public struct VaultDocument: Sendable {
     /// Returns the keys of all epochs, the oldest first.
     ///
     /// - Parameter isConfirmed: Whether to refuse keys that may be out of date.
-    private func keys(isConfirmed: Bool) async throws(VaultError) -> DocumentKeys {
+    private func keys(isConfirmed: Bool) async throws(VaultError) -> Vault.DocumentKeys {
         let (bytes, info): (Bytes, VaultStore.Info)
         do { (bytes, info) = try await vault.read(keysName, owner: owner) } catch {
             throw error.reason == .notFound ? VaultError(.notFound, "there is no such document") : error
@@ -210,18 +204,39 @@ public struct VaultDocument: Sendable {
             throw VaultError(
                 .unconfirmed, "some replicas are down, and the others may have lost the document's last key")
         }
-        return try DocumentKeys(bytes, info, OpenSSLCryptography(vault.identity))
+        return try Vault.DocumentKeys(bytes, info)
     }
 
-    private func makeKey() throws(VaultError) -> Bytes {
-        guard let key = try perform(.random(count: DocumentKeys.labelByteCount + Cryptography.keyByteCount)) else {
-            throw VaultError(.cryptographyFailed, "no key could be generated")
+    private var provider: OpenSSLCryptography { get throws(VaultError) { OpenSSLCryptography(try vault.identity) } }
+
+    private func perform(_ operation: Cryptography.Operation) throws(VaultError) -> Bytes {
+        try provider.perform(operation).mapError { VaultError(.cryptographyFailed, $0.description) }.get()
+    }
+}
+
+extension Vault.DocumentKeys {
+    /// Takes the keys from the object that holds them.
+    init(_ bytes: Bytes, _ info: VaultStore.Info) throws(VaultError) {
+        guard let keys = Self(bytes, named: info.name, in: info.space.stored, owner: PeerKey(info.owner)) else {
+            throw VaultError(.corrupt, "the object with the document's keys contains something else")
         }
-        return key
+        self = keys
     }
 
-    /// Returns the result of an operation, or `nil` if its input is not authentic.
-    private func perform(_ operation: Cryptography.Operation) throws(VaultError) -> Bytes? {
-        try DocumentKeys.perform(operation, OpenSSLCryptography(vault.identity))
+    /// Returns the plaintext; `nil` if the value was not encrypted for this document.
+    func decrypt(_ ciphertext: Bytes, with provider: OpenSSLCryptography) throws(VaultError) -> Bytes? {
+        switch decryption(of: ciphertext).map({ provider.perform($0) }) {
+        case .success(let bytes)?: return bytes
+        case .failure(.rejected)?, nil: return nil
+        case .failure(let failure)?: throw VaultError(.cryptographyFailed, failure.description)
+        }
+    }
+
+    func decrypt(
+        _ entries: [VaultDocument.Entry], with provider: OpenSSLCryptography
+    ) throws(VaultError) -> [VaultDocument.Entry] {
+        try entries.map { entry throws(VaultError) in
+            VaultDocument.Entry(author: entry.author, value: try decrypt(entry.value ?? Bytes(), with: provider))
+        }
     }
 }

@@ -124,10 +124,8 @@ extension VaultStore {
         _ body: ((success: Vault.Success, info: Info)?) async throws(VaultError) -> Void
     ) async throws(VaultError) -> Bool {
         var isConfirmed = found.outcome.isConfirmed
-        let (ids, absent) = (found.success.ids, found.success.isPartial ? found.outcome.missing : [])
-        let width = kind == .describe ? 64 : 16
-        for start in stride(from: 0, to: ids.count, by: width) {
-            for reply in await send(kind, for: ids[start...].prefix(width), absent: absent) {
+        for requests in found.outcome.reads(kind) {
+            for reply in await send(requests) {
                 let described = reply.flatMap { success, outcome in
                     Result { () throws(VaultError) in
                         (success: success, info: try Info(success, outcome, Vault.Request(kind)))
@@ -150,12 +148,21 @@ extension VaultStore {
 
     /// Makes one request for each of some objects, all at once.
     func send(
-        _ kind: Vault.Request.Kind, for ids: ArraySlice<Hash256>, absent: [NodeID] = [], timeout: Interval? = nil
+        _ kind: Vault.Request.Kind, for ids: ArraySlice<Hash256>, timeout: Interval? = nil
     ) async -> [Result<(success: Vault.Success, outcome: Vault.Outcome), VaultError>] {
-        let tasks = ids.map { id in
-            Task { () -> Result<(success: Vault.Success, outcome: Vault.Outcome), VaultError> in
+        await send(
+            ids.map { id in
                 var request = Vault.Request(kind)
-                (request.id, request.absent) = (id, absent)
+                request.id = id
+                return request
+            }, timeout: timeout)
+    }
+
+    private func send(
+        _ requests: [Vault.Request], timeout: Interval? = nil
+    ) async -> [Result<(success: Vault.Success, outcome: Vault.Outcome), VaultError>] {
+        let tasks = requests.map { request in
+            Task { () -> Result<(success: Vault.Success, outcome: Vault.Outcome), VaultError> in
                 do throws(VaultError) { return .success(try await send(request, timeout: timeout)) } catch {
                     return .failure(error)
                 }

@@ -58,7 +58,7 @@ package struct StoredDocument {
     /// Decrypts the entries, without a running node.
     package func open(with identity: Identity) throws(VaultError) -> [VaultDocument.Entry] {
         let (value, info) = try keys.open(with: identity)
-        return try DocumentKeys(value, info, OpenSSLCryptography(identity)).decrypt(entries)
+        return try Vault.DocumentKeys(value, info).decrypt(entries, with: OpenSSLCryptography(identity))
     }
 }
 
@@ -102,29 +102,14 @@ package struct StoredVaultObject {
 
     /// Verifies and decrypts the object, without a running node.
     package func open(with identity: Identity) throws(VaultError) -> (value: Bytes, info: VaultStore.Info) {
-        // The value may still be encrypted for a key that the latest policy has revoked.
-        guard object.record.policy.role(of: PeerKey(identity.publicKey)) != nil else {
+        let provider = OpenSSLCryptography(identity)
+        guard var outcome = object.open(as: KeyedNode(identity.publicKey), provider: provider.perform) else {
             throw VaultError(.accessDenied, "access denied: the key \(identity.publicKey) has no grant for the object")
         }
-        var request = Vault.Request(.open)
-        request.exported = object
-        let provider = OpenSSLCryptography(identity)
-        var node = Vault.Node(identity: KeyedNode(identity.publicKey), nonce: 0)
-        var (commands, outcome): ([Vault.Command], Vault.Outcome?) = ([.request(0, request)], nil)
-        while let command = commands.popLast() {
-            var outbox = Vault.Node.Effects()
-            node.step(.command(command), at: .zero, into: &outbox)
-            outbox.forEach { effect in
-                if case .output(.completed(_, let result)) = effect { outcome = result }
-                guard case .output(.cryptography(let asked)) = effect else { return }
-                commands.append(.answer(Cryptography.Answer(id: asked.id, provider.perform(asked.operation))))
-            }
-        }
-        guard var outcome else { throw VaultError(.cryptographyFailed, "the object could not be opened") }
         switch outcome.result {
         case .success(let success):
             outcome.isConfirmed = isConfirmed
-            return (success.value, try VaultStore.Info(success, outcome, request))
+            return (success.value, try VaultStore.Info(success, outcome, Vault.Request(.open)))
         case .failure(let failure): throw VaultError(failure, outcome)
         }
     }

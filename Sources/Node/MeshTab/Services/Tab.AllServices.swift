@@ -1,4 +1,5 @@
 package import MeshCore
+import MeshCryptography
 import MeshDHT
 package import MeshRoom
 import MeshSignalling

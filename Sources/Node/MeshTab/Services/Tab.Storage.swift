@@ -14,8 +14,8 @@ extension Tab {
         private static var vaultTimers: [Vault.Timer] { [.retry, .queue, .sync] }
         private static var timeout: Interval { .seconds(10) }
 
-        var dht: DHT.Node
-        var vault: Vault.Node
+        var dht: HostedService<DHT.Node>
+        var vault: HostedService<Vault.Node>
         var replicas: ReplicaAgreement
         /// The id of a replica set that this tab would create.
         private let newSetID: UInt64
@@ -27,10 +27,11 @@ extension Tab {
         private var isVaultActive: Bool = false
 
         init(_ plan: Plan) {
-            dht = DHT.Node(plan.node, random: plan.random)
+            dht = HostedService(DHT.Node(plan.node, random: plan.random))
             var settings = Vault.Settings()
             settings.syncInterval = .seconds(10)
-            vault = Vault.Node(identity: plan.node, settings: settings, nonce: plan.random.bits(.tabNumber, 0))
+            let nonce = plan.random.bits(.tabNumber, 0)
+            vault = HostedService(Vault.Node(identity: plan.node, settings: settings, nonce: nonce))
             (replicas, newSetID) = (ReplicaAgreement(plan), plan.random.bits(.tabNumber, 2) | 1)
         }
 
@@ -39,13 +40,13 @@ extension Tab {
         mutating func step(_ input: ServiceInput, _ context: inout ServiceContext) {
             switch input {
             case .restarted:
-                isVaultActive = vault.objectCount > 0
+                isVaultActive = vault.node.objectCount > 0
                 stepDHT(.restarted, &context)
                 stepVault(.restarted, &context)
                 useReplicaSet(&context)
             case .timer(.dht, let code): stepDHT(.timer(Self.dhtTimers[Int(code)]), &context)
             case .timer(.vault, let code): stepVault(.timer(Self.vaultTimers[Int(code)]), &context)
-            case .answer(.dht, let answer): stepDHT(.command(.cryptography(answer)), &context)
+            case .answer(.dht, let answer): stepDHT(.command(.answer(answer)), &context)
             case .answer(.vault, let answer): stepVault(.command(.answer(answer)), &context)
             case .peers(let new): replicas.greet(new, &context)
             case .frame(let frame, let peer): if peer != context.network.id { receive(frame, from: peer, &context) }
@@ -62,7 +63,7 @@ extension Tab {
             for key in keys where key.id.word0 != 0 { sorted[Room.id(of: key)] = KeyedNode(Room.id(of: key), key: key) }
             let isClient = sorted.removeValue(forKey: context.network.id) == nil
             guard sorted.values != members, !isClient || !sorted.isEmpty else { return }
-            (members, dht.isClient, vault.isClient) = (sorted.values, isClient, isClient)
+            (members, dht.node.isClient, vault.node.isClient) = (sorted.values, isClient, isClient)
             stepDHT(.command(.members(sorted.values)), &context)
             if isVaultActive { stepVault(.command(.members(sorted.values)), &context) }
         }
@@ -132,18 +133,19 @@ extension Tab {
                 try replicas.create(call, id: newSetID, &context)
                 useReplicaSet(&context)
             case "dht.get":
-                stepDHT(.command(.get(id: id, .named(try arguments["key"].string()), timeout: Self.timeout)), &context)
+                let key = DHT.Key.named(try arguments["key"].string())
+                stepDHT(.command(.application(.get(id: id, key, timeout: Self.timeout))), &context)
             case "dht.put":
                 var write = DHT.Write(.named(try arguments["key"].string()), try arguments["value"].optionalString())
                 if arguments["ttl"] != .null {
                     write.timeToLive = .milliseconds(min(max(try arguments["ttl"].integer(), 0), 1 << 40))
                 }
-                stepDHT(.command(.write(id: id, write, timeout: Self.timeout)), &context)
+                stepDHT(.command(.application(.write(id: id, write, timeout: Self.timeout))), &context)
             case _:
                 let request = try Self.vaultRequest(call)
                 if request.kind == .get { reads.append(call.id) }
                 activateVault(&context)
-                stepVault(.command(.request(id, request)), &context)
+                stepVault(.command(.application(.request(id, request))), &context)
             }
         }
 
@@ -175,22 +177,29 @@ extension Tab {
 
         // MARK: - The machines
 
-        private mutating func stepDHT(_ input: Input<DHT.Node>, _ context: inout ServiceContext) {
-            var own: [DHT.Message] = []
+        /// Performs an effect of either machine, unless it is an output for the application, which it returns.
+        private func perform<Service>(
+            _ effect: Effect<HostedService<Service>>, of part: ServicePart, timerCode: (Service.Timer) -> UInt16,
+            _ context: inout ServiceContext
+        ) -> Service.Output? {
+            switch effect {
+            case .send(let message, to: let peer):
+                send(Room.encode(message), isForDHT: part == .dht, to: peer, &context)
+            case .setTimer(let timer, at: let time): context.effects.append(.setTimer(part, timerCode(timer), at: time))
+            case .cancelTimer(let timer): context.effects.append(.cancelTimer(part, timerCode(timer)))
+            case .persist(let record, _): context.persist(Room.encode(record), of: part)
+            case .output(.cryptography(let request)): context.effects.append(.ask(part, request))
+            case .output(.application(let output, _)): return output
+            }
+            return nil
+        }
+
+        private mutating func stepDHT(_ input: Input<HostedService<DHT.Node>>, _ context: inout ServiceContext) {
             for effect in Tab.effects(of: &dht, input, at: context.now) {
-                switch effect {
-                case .send(let message, to: context.network.id): own.append(message)
-                case .send(let message, to: let peer): send(Room.encode(message), isForDHT: true, to: peer, &context)
-                case .setTimer(let timer, at: let time): context.effects.append(.setTimer(.dht, timer.code, at: time))
-                case .cancelTimer(let timer): context.effects.append(.cancelTimer(.dht, timer.code))
-                case .persist(let record, _): context.persist(Room.encode(record), of: .dht)
-                case .output(.cryptography(let request)): context.effects.append(.ask(.dht, request))
-                case .output(.done(let id, let outcome)):
+                if case .done(let id, let outcome)? = perform(effect, of: .dht, timerCode: { $0.code }, &context) {
                     context.effects.append(.emitWhenDurable(reply(to: Int64(bitPattern: id), outcome)))
-                case .output(.changed), .output(.interrupted), .output(.asked): break
                 }
             }
-            for message in own { stepDHT(.receive(message, from: context.network.id), &context) }
         }
 
         private func reply(to call: Int64, _ outcome: DHT.Outcome) -> CBOR {
@@ -206,18 +215,14 @@ extension Tab {
             }
         }
 
-        private mutating func stepVault(_ input: Input<Vault.Node>, _ context: inout ServiceContext) {
+        private mutating func stepVault(_ input: Input<HostedService<Vault.Node>>, _ context: inout ServiceContext) {
             for effect in Tab.effects(of: &vault, input, at: context.now) {
-                switch effect {
-                case .send(let message, to: let peer): send(Room.encode(message), isForDHT: false, to: peer, &context)
-                case .setTimer(let timer, at: let time): context.effects.append(.setTimer(.vault, timer.code, at: time))
-                case .cancelTimer(let timer): context.effects.append(.cancelTimer(.vault, timer.code))
-                case .persist(let record, _): context.persist(Room.encode(record), of: .vault)
-                case .output(.cryptography(let request)): context.effects.append(.ask(.vault, request))
-                case .output(.completed(let id, let outcome)):
+                switch perform(effect, of: .vault, timerCode: { $0.code }, &context) {
+                case .completed(let id, let outcome)?:
                     context.effects.append(.emitWhenDurable(reply(to: Int64(bitPattern: id), outcome)))
-                case .output(.forgery(let peer)):
+                case .forgery(let peer)?:
                     context.emit(Failure("ignored", "the vault has ignored a forged object").problem(with: peer))
+                case .cryptography?, nil: break
                 }
             }
         }

@@ -1,5 +1,5 @@
-import MeshBFT
-import MeshCore
+package import MeshBFT
+package import MeshCore
 import MeshCryptography
 
 /// The ways in which a node sends what its machine did not. It cannot sign with another node's key.
@@ -20,7 +20,7 @@ extension SimulatedBFT {
     }
 
     /// Sends a message of the node, or whatever the node's faults make of it.
-    mutating func send(_ message: BFT.Message, to peer: NodeID, _ outbox: inout Effects) {
+    package mutating func send(_ message: BFT.Message, to peer: NodeID, _ outbox: inout Effects) {
         adversary.sentCount += 1
         if outbox.fault("replays") { replay(beside: message, to: peer, &outbox) }
         if outbox.fault("floods"), case .vote(let vote) = message { flood(after: vote, to: peer, &outbox) }

@@ -1,24 +1,13 @@
 package import MeshBFT
 package import MeshCore
-import MeshCryptography
+package import MeshCryptography
 
 /// A node of Byzantine consensus with what a real node's host supplies: cryptography and an operator.
-package struct SimulatedBFT: StateMachine {
+package struct SimulatedBFT: ServiceHosting {
     package typealias Message = BFT.Message
     package typealias Output = BFT.Output
     package typealias Stable = BFT.Stable
-
-    package enum Timer: Hashable, Traceable {
-        case node(BFT.Timer)
-        /// The provider gives its delayed answers.
-        case cryptography
-
-        package func digest(into digest: inout Digest) {
-            if case .node(let timer) = self { timer.digest(into: &digest) } else { digest.mix(true) }
-        }
-
-        package var description: String { if case .node(let timer) = self { timer.rawValue } else { "cryptography" } }
-    }
+    package typealias Timer = SimulatedServiceTimer<BFT.Timer>
 
     package enum Command: Traceable, FieldListable {
         case submit(id: UInt64, BFT.Entry)
@@ -35,10 +24,10 @@ package struct SimulatedBFT: StateMachine {
         }
     }
 
-    package private(set) var node: BFT.Node
+    package var node: BFT.Node
     private let nodes: [NodeID]
     let random: Random
-    private var delayedAnswers: [Cryptography.Answer] = []
+    private var provider: SlowProvider = SlowProvider(delay: .milliseconds(20))
     var adversary = Adversary()
     package private(set) var tally = Tally()
 
@@ -70,10 +59,7 @@ package struct SimulatedBFT: StateMachine {
         case .restarted: run(.restarted, at: now, &outbox)
         case .receive(let message, from: let peer): run(.receive(message, from: peer), at: now, &outbox)
         case .timer(.node(let timer)): run(.timer(timer), at: now, &outbox)
-        case .timer(.cryptography):
-            let answers = delayedAnswers
-            delayedAnswers = []
-            for answer in answers.reversed() { run(.command(.cryptography(answer)), at: now, &outbox) }
+        case .timer(.cryptography): for delayed in provider.takeAnswers() { answer(delayed, at: now, &outbox) }
         case .command(.submit(let id, let entry)): run(.command(.submit(id: id, entry)), at: now, &outbox)
         case .command(.approve(let id)): run(.command(.submit(id: id, approval)), at: now, &outbox)
         case .persisted: break
@@ -86,45 +72,26 @@ package struct SimulatedBFT: StateMachine {
         return .approval(epoch: node.epoch, voters: chosen.sorted().map { Self.contact(of: $0) })
     }
 
-    /// Steps the node, and then gives it the provider's answers.
-    private mutating func run(_ input: consuming Input<BFT.Node>, at now: Instant, _ outbox: inout Effects) {
-        var answers: Ring<Cryptography.Answer> = Ring()
-        var inner = outbox.lend(Effect<BFT.Node>.self)
-        node.step(input, at: now, into: &inner)
-        while true {
-            while !inner.isEmpty {
-                switch inner.take() {
-                case .send(let message, to: let peer): send(message, to: peer, &outbox)
-                case .setTimer(let timer, at: let instant): outbox.setTimer(.node(timer), at: instant)
-                case .cancelTimer(let timer): outbox.cancelTimer(.node(timer))
-                case .persist(let record, let ticket): outbox.persist(record, ticket)
-                case .output(let output): if let answer = handle(output, at: now, &outbox) { answers.append(answer) }
-                }
-            }
-            guard let answer = answers.popFirst() else { break }
-            node.step(.command(.cryptography(answer)), at: now, into: &inner)
+    package static func hostTimer(for timer: BFT.Timer) -> Timer { .node(timer) }
+
+    package mutating func ask(_ request: Cryptography.Request, at now: Instant, _ outbox: inout Effects)
+        -> Cryptography.Answer?
+    {
+        if case .sign = request.operation { tally.signatures += 1 } else { tally.verifications += 1 }
+        var answer = SimulatedCryptography(identity: node.own.key).answer(request, entropy: request.id)
+        if outbox.fault("cryptography fails"), random.bits(.bftFailure, request.id) & 1 == 0 {
+            answer = Cryptography.Answer(id: request.id, .failure(.unavailable))
         }
-        outbox.takeBack(inner)
+        return provider.pass(answer, at: now, &outbox)
     }
 
-    private mutating func handle(_ output: BFT.Output, at now: Instant, _ outbox: inout Effects) -> Cryptography.Answer?
-    {
+    package mutating func deliver(_ output: BFT.Output, _ outbox: inout Effects) -> BFT.Command? {
         switch output {
-        case .cryptography(let request):
-            if case .sign = request.operation { tally.signatures += 1 } else { tally.verifications += 1 }
-            var answer = SimulatedCryptography(identity: node.own.key).answer(request, entropy: request.id)
-            if outbox.fault("cryptography fails"), random.bits(.bftFailure, request.id) & 1 == 0 {
-                answer = Cryptography.Answer(id: request.id, .failure(.unavailable))
-            }
-            guard outbox.fault("slow cryptography") else { return answer }
-            if delayedAnswers.isEmpty { outbox.setTimer(.cryptography, at: now + .milliseconds(20)) }
-            delayedAnswers.append(answer)
-            return nil
         case .reply(let reply, _):
             if reply.result != nil { tally.highestAnswered = max(tally.highestAnswered, reply.request) }
         case .installed: tally.installed += 1
         case .equivocated: tally.accused += 1
-        case .outcomeUnknown, .applied, .reconfigured, .rejected, .cryptographyFailed, .halted: break
+        case .outcomeUnknown, .applied, .reconfigured, .rejected, .cryptographyFailed, .halted, .cryptography: break
         }
         outbox.output(output)
         return nil

@@ -1,5 +1,6 @@
 import MeshBFT
 package import MeshCore
+import MeshCryptography
 package import Simulator
 
 /// Enumerates the ways in which a network can be split between twins, view by view.

@@ -1,6 +1,6 @@
-import MeshCore
+package import MeshCore
 import MeshCryptography
-import MeshDHT
+package import MeshDHT
 import Simulator
 
 /// The ways in which a node answers wrongly. It cannot sign with another node's key.
@@ -38,7 +38,7 @@ extension SimulatedDHT {
     /// Sends a message of the node.
     ///
     /// A forger alters the record in an answer, and also asks the peer to store it.
-    func send(_ message: DHT.Message, to peer: NodeID, _ outbox: inout Effects) {
+    package func send(_ message: DHT.Message, to peer: NodeID, _ outbox: inout Effects) {
         guard case .found(var found) = message, let genuine = found.record, outbox.fault("forges") else {
             return outbox.send(message, to: peer)
         }

@@ -3,22 +3,11 @@ package import MeshCryptography
 package import MeshDHT
 
 /// A node of the DHT with what a real node's service host supplies: its members, cryptography and an application.
-package struct SimulatedDHT: StateMachine {
+package struct SimulatedDHT: ServiceHosting {
     package typealias Message = DHT.Message
     package typealias Output = DHT.Output
     package typealias Stable = DHT.Store
-
-    package enum Timer: Hashable, Traceable {
-        case node(DHT.Timer)
-        /// The provider gives its delayed answers.
-        case cryptography
-
-        package func digest(into digest: inout Digest) {
-            if case .node(let timer) = self { timer.digest(into: &digest) } else { digest.mix(true) }
-        }
-
-        package var description: String { if case .node(let timer) = self { timer.rawValue } else { "cryptography" } }
-    }
+    package typealias Timer = SimulatedServiceTimer<DHT.Timer>
 
     package enum Command: Traceable, FieldListable {
         /// An operation of a workload, which the node turns into a command; see ``SimulatedDHT/command(for:)``.
@@ -51,7 +40,7 @@ package struct SimulatedDHT: StateMachine {
     let accomplices: [KeyedNode]
     /// The timeout of the application's reads and writes, if it is not the default.
     var clientTimeout: Interval?
-    private var delayedAnswers: [Cryptography.Answer] = []
+    private var provider: SlowProvider = SlowProvider(delay: .milliseconds(30))
     /// The last sequence number that the application has seen for each named key, which `swap` expects.
     private(set) var sequences: SortedMap<Bytes, UInt64> = SortedMap()
     private(set) var watches: [UInt64] = []
@@ -87,10 +76,7 @@ package struct SimulatedDHT: StateMachine {
         case .timer(.node(let timer)):
             applyFaults(at: now, &outbox)
             run(.timer(timer), at: now, &outbox)
-        case .timer(.cryptography):
-            let answers = delayedAnswers
-            delayedAnswers = []
-            for answer in answers.reversed() { run(.command(.cryptography(answer)), at: now, &outbox) }
+        case .timer(.cryptography): for delayed in provider.takeAnswers() { answer(delayed, at: now, &outbox) }
         case .command(let request):
             // The checker derives the command before the step, in which a change of members may end other requests.
             guard let command = command(for: request) else { return }
@@ -116,39 +102,24 @@ package struct SimulatedDHT: StateMachine {
         let misses = canMiss && outbox.fault("misses a member")
         guard isStarting || misses != missesMember else { return }
         missesMember = misses
-        run(.command(.members(misses ? Array(members.dropLast()) : members)), at: now, &outbox)
+        update(members: misses ? Array(members.dropLast()) : members, at: now, &outbox)
     }
 
-    /// Steps the node, and then gives it the answers of the provider and of the application.
-    private mutating func run(_ input: consuming Input<DHT.Node>, at now: Instant, _ outbox: inout Effects) {
-        var replies: [DHT.Command] = []
-        var inner = outbox.lend(Effect<DHT.Node>.self)
-        node.step(input, at: now, into: &inner)
-        inner.drain { effect in
-            switch effect {
-            case .send(let message, to: let peer): send(message, to: peer, &outbox)
-            case .setTimer(let timer, at: let instant): outbox.setTimer(.node(timer), at: instant)
-            case .cancelTimer(let timer): outbox.cancelTimer(.node(timer))
-            case .persist(let change, let ticket): outbox.persist(change, ticket)
-            case .output(let output): if let reply = handle(output, at: now, &outbox) { replies.append(reply) }
-            }
-        }
-        outbox.takeBack(inner)
-        for reply in replies { run(.command(reply), at: now, &outbox) }
+    package static func hostTimer(for timer: DHT.Timer) -> Timer { .node(timer) }
+
+    package mutating func ask(_ request: Cryptography.Request, at now: Instant, _ outbox: inout Effects)
+        -> Cryptography.Answer?
+    {
+        let answer = SimulatedCryptography(identity: node.own.key).answer(request, entropy: request.id)
+        return provider.pass(answer, at: now, &outbox)
     }
 
-    private mutating func handle(_ output: DHT.Output, at now: Instant, _ outbox: inout Effects) -> DHT.Command? {
+    package mutating func deliver(_ output: DHT.Output, _ outbox: inout Effects) -> DHT.Command? {
         switch output {
-        case .cryptography(let request):
-            let answer = SimulatedCryptography(identity: node.own.key).answer(request, entropy: request.id)
-            guard outbox.fault("slow cryptography") else { return .cryptography(answer) }
-            if delayedAnswers.isEmpty { outbox.setTimer(.cryptography, at: now + .milliseconds(30)) }
-            delayedAnswers.append(answer)
-            return nil
         case .asked(let question):
             return .respond(question: question.id, Self.answer(of: node.own.node, to: question.payload))
         case .done(_, let outcome): note(outcome)
-        case .changed, .interrupted: break
+        case .changed, .interrupted, .cryptography: break
         }
         outbox.output(output)
         return nil

@@ -8,7 +8,7 @@ extension SimulatedVaultNode {
     /// Sends every member a value that this node has no right to write.
     mutating func intrude(_ call: VaultCall, bits: UInt64, at now: Instant, _ outbox: inout Effects) {
         let id = call.object
-        guard let record = vault.record(of: id), record.policy.role(of: provider.identity) != .writer else { return }
+        guard let record = node.record(of: id), record.policy.role(of: provider.identity) != .writer else { return }
         var policy = record.policy
         if let former = formerPolicies[id], bits & 0x300 != 0 {
             // Properly signed and encrypted, but under a policy that has been replaced.

@@ -53,7 +53,7 @@ extension SimulatedVaultNode {
             let operation = VaultOperation(
                 name: "put", key: Bytes("\(experiment.seed)-\(trial)"), number: number, bits: 0)
             var observer = PutObserver(call: VaultCall(operation, at: nodes[0], among: nodes, settings: settings))
-            let (start, replicas) = (simulation.now, simulation[nodes[0]].vault.replicas(of: observer.call.object))
+            let (start, replicas) = (simulation.now, simulation[nodes[0]].node.replicas(of: observer.call.object))
             simulation.command(operation, at: nodes[0], observing: &observer)
             repeat {
                 simulation.run(until: simulation.now + .milliseconds(500), observing: &observer)

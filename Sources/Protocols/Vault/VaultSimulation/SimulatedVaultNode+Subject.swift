@@ -72,7 +72,7 @@ extension SimulatedVaultNode: Subject {
 
     package static func facts(of machine: borrowing SimulatedVaultNode) -> [Fact] {
         [
-            Fact("objects", machine.vault.objectCount), Fact("synced", machine.vault.syncedPeerCount),
+            Fact("objects", machine.node.objectCount), Fact("synced", machine.node.syncedPeerCount),
             Fact("successes", machine.successCount), Fact("timeouts", machine.timeoutCount),
         ]
     }

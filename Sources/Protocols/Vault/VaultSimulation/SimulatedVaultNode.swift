@@ -1,10 +1,10 @@
 package import MeshCore
-import MeshCryptography
+package import MeshCryptography
 package import MeshVault
 import Scenarios
 
 /// A vault node with what surrounds it on a real one: a provider of cryptography, the members, and clients.
-package struct SimulatedVaultNode: StateMachine {
+package struct SimulatedVaultNode: ServiceHosting {
     package typealias Message = Vault.Message
     package typealias Command = VaultOperation
 
@@ -42,7 +42,7 @@ package struct SimulatedVaultNode: StateMachine {
         }
     }
 
-    package private(set) var vault: Vault.Node
+    package var node: Vault.Node
     let plan: NodePlan<Settings>
     let provider: SimulatedCryptography
     /// The disk as it was found, until the node has started.
@@ -61,7 +61,7 @@ package struct SimulatedVaultNode: StateMachine {
     init(_ plan: NodePlan<Settings>) {
         self.plan = plan
         let identity = KeyedNode(plan.id, key: SimulatedCryptography.key(of: plan.id))
-        vault = Vault.Node(identity: identity, settings: plan.settings.vault, nonce: plan.nonce)
+        node = Vault.Node(identity: identity, settings: plan.settings.vault, nonce: plan.nonce)
         provider = SimulatedCryptography(identity: identity.key)
     }
 
@@ -73,12 +73,12 @@ package struct SimulatedVaultNode: StateMachine {
         case .timer(.members):
             outbox.output(.membersChanged)
             updateMembers(at: now, &outbox)
-        case .timer(.retry): drive(.timer(.retry), at: now, &outbox)
-        case .timer(.queue): drive(.timer(.queue), at: now, &outbox)
-        case .timer(.sync): drive(.timer(.sync), at: now, &outbox)
+        case .timer(.retry): run(.timer(.retry), at: now, &outbox)
+        case .timer(.queue): run(.timer(.queue), at: now, &outbox)
+        case .timer(.sync): run(.timer(.sync), at: now, &outbox)
         case .timer(.cryptography): answerRequests(at: now, &outbox)
         case .receive(let message, from: let peer):
-            if !isOutside { drive(.receive(message, from: peer), at: now, &outbox) }
+            if !isOutside { run(.receive(message, from: peer), at: now, &outbox) }
         case .command(let operation): if !isOutside { perform(operation, at: now, &outbox) }
         case .persisted: break
         }
@@ -90,9 +90,9 @@ package struct SimulatedVaultNode: StateMachine {
             outbox.persist(.rollBack)
             outbox.output(.rolledBack)
         }
-        vault.restore(isRolledBack ? disk.copy : disk.current)
+        node.restore(isRolledBack ? disk.copy : disk.current)
         disk = Stable()
-        drive(.restarted, at: now, &outbox)
+        run(.restarted, at: now, &outbox)
         updateMembers(at: now, &outbox)
     }
 
@@ -111,7 +111,7 @@ package struct SimulatedVaultNode: StateMachine {
         // A real node stops when it leaves. Without members, it would answer its last requests as a cluster of one.
         guard !isOutside else { return }
         let members = nodes.map { KeyedNode($0, key: SimulatedCryptography.key(of: $0)) }
-        drive(.command(.members(members)), at: now, &outbox)
+        update(members: members, at: now, &outbox)
     }
 
     private mutating func perform(_ operation: VaultOperation, at now: Instant, _ outbox: inout Effects) {
@@ -119,7 +119,7 @@ package struct SimulatedVaultNode: StateMachine {
         var call = VaultCall(operation, at: plan.id, among: plan.nodes, settings: plan.settings)
         if call.grantee != nil, call.owner == plan.id {
             // Without these choices, most grants and revocations of a short run would change nothing.
-            let grants = vault.record(of: call.object).flatMap { $0.value.isDeleted ? nil : $0.grants }
+            let grants = node.record(of: call.object).flatMap { $0.value.isDeleted ? nil : $0.grants }
             if grants == nil { (call.kind, call.grantee) = (.put, nil) }
             if let grants, call.kind == .revoke, Random.further(operation.bits, 6) & 7 != 0 {
                 let index = Int(Random.further(operation.bits, 7) % 1_000) % max(grants.count, 1)
@@ -132,7 +132,7 @@ package struct SimulatedVaultNode: StateMachine {
         }
         if call.isIntrusion { return intrude(call, bits: operation.bits, at: now, &outbox) }
         outbox.output(.began(call))
-        drive(.command(.request(call.number, call.request)), at: now, &outbox)
+        run(.command(.request(call.number, call.request)), at: now, &outbox)
     }
 
     /// Answers the waiting requests in a random order.
@@ -143,10 +143,8 @@ package struct SimulatedVaultNode: StateMachine {
             let bits = makeEntropy()
             let request = waiting.remove(at: Int(Random.number(below: UInt64(waiting.count), from: bits)))
             let isFailing = Random.further(bits, 99) & 3 == 0 && outbox.fault("cryptography fails")
-            let answer =
-                isFailing
-                ? Cryptography.Answer(id: request.id, .failure(.unavailable)) : provider.answer(request, entropy: bits)
-            drive(.command(.answer(answer)), at: now, &outbox)
+            let failure = Cryptography.Answer(id: request.id, .failure(.unavailable))
+            answer(isFailing ? failure : provider.answer(request, entropy: bits), at: now, &outbox)
         }
     }
 
@@ -155,38 +153,42 @@ package struct SimulatedVaultNode: StateMachine {
         return plan.random.bits(.vaultEntropy, entropyCount)
     }
 
-    /// Steps the vault and performs its effects.
-    private mutating func drive(_ input: Input<Vault.Node>, at now: Instant, _ outbox: inout Effects) {
-        var inner = outbox.lend(Effect<Vault.Node>.self)
-        vault.step(input, at: now, into: &inner)
-        inner.drain { translate($0, at: now, &outbox) }
-        outbox.takeBack(inner)
+    package static func hostTimer(for timer: Vault.Timer) -> Timer {
+        timer == .retry ? .retry : timer == .queue ? .queue : .sync
     }
 
-    private mutating func translate(_ effect: Effect<Vault.Node>, at now: Instant, _ outbox: inout Effects) {
-        switch effect {
-        case .send(let message, to: let peer):
-            outbox.send(outbox.fault("forges") ? forged(message) : message, to: peer)
-        case .setTimer(let timer, at: let instant):
-            outbox.setTimer(timer == .retry ? .retry : timer == .queue ? .queue : .sync, at: instant)
-        case .cancelTimer: outbox.unreachable("the vault cancels a timer")
-        case .persist(let change, _):
-            if case .record(let record) = change, record.policy.role(of: provider.identity) == .writer {
-                formerPolicies[record.id] = record.policy
-            }
-            outbox.persist(.change(change))
-        case .output(.cryptography(let request)):
-            if requests.isEmpty { outbox.setTimer(.cryptography, at: now + .microseconds(200)) }
-            requests.append(request)
-        case .output(.completed(let number, let outcome)):
+    package func send(_ message: Message, to peer: NodeID, _ outbox: inout Effects) {
+        outbox.send(outbox.fault("forges") ? forged(message) : message, to: peer)
+    }
+
+    package mutating func persist(_ change: Vault.Change, _ ticket: Ticket, _ outbox: inout Effects) {
+        if case .record(let record) = change, record.policy.role(of: provider.identity) == .writer {
+            formerPolicies[record.id] = record.policy
+        }
+        outbox.persist(.change(change))
+    }
+
+    package mutating func ask(_ request: Cryptography.Request, at now: Instant, _ outbox: inout Effects)
+        -> Cryptography.Answer?
+    {
+        if requests.isEmpty { outbox.setTimer(.cryptography, at: now + .microseconds(200)) }
+        requests.append(request)
+        return nil
+    }
+
+    package mutating func deliver(_ output: Vault.Output, _ outbox: inout Effects) -> Vault.Command? {
+        switch output {
+        case .completed(let number, let outcome):
             switch outcome.result {
             case .success: successCount += 1
             case .failure(let failure):
                 if failure.reason == .unavailable || failure.reason == .unconfirmed { timeoutCount += 1 }
             }
             outbox.output(.completed(number, outcome))
-        case .output(.forgery(let peer)): outbox.output(.forgery(from: peer))
+        case .forgery(let peer): outbox.output(.forgery(from: peer))
+        case .cryptography: break
         }
+        return nil
     }
 }
 

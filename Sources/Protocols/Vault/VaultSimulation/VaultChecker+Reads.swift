@@ -74,7 +74,7 @@ extension VaultChecker {
         for (id, history) in histories {
             guard let last = history.writes.last(where: { $0.acknowledged != nil }) else { continue }
             var reference: (node: NodeID, record: Vault.Record)?
-            for node in simulation[first].vault.replicas(of: id) where running.contains(node) {
+            for node in simulation[first].node.replicas(of: id) where running.contains(node) {
                 guard let object = simulation.stable(of: node).current.objects[id] else {
                     // The only honest replica that had the object may have lost its disk.
                     if mayBeConcealed, hasLostReplica { continue }

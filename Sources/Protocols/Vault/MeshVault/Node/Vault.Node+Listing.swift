@@ -19,6 +19,24 @@ extension Vault {
     }
 }
 
+extension Vault.Outcome {
+    /// Returns the requests that read what a listing has found, in groups that may run at once.
+    ///
+    /// After a partial listing they do not wait for its silent members again.
+    package func reads(_ kind: Vault.Request.Kind) -> [[Vault.Request]] {
+        guard case .success(let found) = result else { return [] }
+        // A value has up to 8 MiB, so a group of them has up to 128 MiB.
+        let width = kind == .describe ? 64 : 16
+        return stride(from: 0, to: found.ids.count, by: width).map { start in
+            found.ids[start...].prefix(width).map { id in
+                var request = Vault.Request(kind)
+                (request.id, request.absent) = (id, found.isPartial ? missing : [])
+                return request
+            }
+        }
+    }
+}
+
 /// Finds objects without knowing their names.
 extension Vault.Node {
     /// Returns one page of the ids of this node's objects that a key may read.

@@ -2,7 +2,8 @@ package import MeshCore
 
 /// A protocol that a real node runs beside its built-in ones, with cryptography and the member list supplied.
 ///
-/// The driver delivers `restarted`, then the members, and only then messages and the application's commands.
+/// Its ``ServiceHosting`` delivers `restarted`, then the members, and only then messages and commands. The machine
+/// sends no message to its own node.
 package protocol ServiceMachine: StateMachine where Message: WireCodable {
     /// Returns the cryptographic request in an output, or `nil` if the output is for the application.
     static func cryptographyRequest(in output: Output) -> Cryptography.Request?
