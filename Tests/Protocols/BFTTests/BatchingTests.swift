@@ -37,6 +37,25 @@ struct BatchingTests {
         #expect(group[1].ledger.height <= 30)
     }
 
+    @Test("A lone client's writes share their finalizations, and no node repeats a notarization")
+    func cost() {
+        var group = Group()
+        group.simulation.network.base.latency = .uniform(.microseconds(200), .microseconds(300))
+        let (writes, nodes) = (64, group.simulation.nodes)
+        for _ in 0..<writes {
+            let (id, start) = (group.submit(.opaque("x"), at: 1), group.simulation.now)
+            while group.replies.last?.request != id, group.simulation.now < start + .seconds(1) {
+                group.run(for: .microseconds(200))
+            }
+        }
+        group.run(for: .seconds(5))
+        let verifications = nodes.reduce(0) { $0 + group.simulation[$1].tally.verifications }
+        let signatures = nodes.reduce(0) { $0 + group.simulation[$1].tally.signatures }
+        #expect(nodes.allSatisfy { group[$0.rawValue].finalized.view == UInt64(writes) })
+        #expect(
+            signatures <= 9 * writes && verifications <= 11 * writes && group.recorder.messages.count <= 31 * writes)
+    }
+
     @Test("A lone client waits for nobody, wherever it asks, and after a crowd only for a moment")
     func loneClient() {
         var group = makeGroup()

@@ -24,7 +24,11 @@ struct HostileInputTests {
     private func deliver(_ message: BFT.Message, from peer: UInt64, to node: inout BFT.Node, answers: Bool = true)
         -> [BFT.Output]
     {
-        var inputs: [Input<BFT.Node>] = [.receive(message, from: NodeID(peer))]
+        step(.receive(message, from: NodeID(peer)), of: &node, answers: answers)
+    }
+
+    private func step(_ input: Input<BFT.Node>, of node: inout BFT.Node, answers: Bool) -> [BFT.Output] {
+        var inputs: [Input<BFT.Node>] = [input]
         var outputs: [BFT.Output] = []
         var outbox = BFT.Node.Effects()
         while !inputs.isEmpty {
@@ -114,6 +118,33 @@ struct HostileInputTests {
             outbox.forEach { if case .send(.submission, _) = $0 { Issue.record("n\(number) passes it on") } }
             #expect(node.footprint.submissions == 0)
         }
+    }
+
+    @Test("A quorum of links decides a block, one voter does not, and invalid signatures leave work to do")
+    func earlyExecution() {
+        var group = Group()
+        var node = group[4]
+        group.ask(.put(key: "k", value: "v"), at: 1)
+        var finalizes: [BFT.Vote] = []
+        for sent in group.recorder.messages where sent.to == NodeID(4) {
+            if case .certificate = sent.message { continue }
+            if case .vote(var vote) = sent.message, vote.statement.kind == .finalize {
+                vote.signature = Bytes([UInt8](repeating: 0, count: 64))
+                finalizes.append(vote)
+            } else {
+                deliver(sent.message, from: sent.from.rawValue, to: &node)
+            }
+        }
+        // The second vote counts only from its own voter's link.
+        for vote in [finalizes[0], finalizes[0], finalizes[1]] {
+            deliver(.vote(vote), from: UInt64(finalizes[0].voter + 1), to: &node)
+        }
+        #expect(node.view == 2 && node.ledger.height == 0)
+        deliver(.vote(finalizes[1]), from: UInt64(finalizes[1].voter + 1), to: &node)
+        #expect(node.ledger.store.value(of: "k") == "v" && node.finalized.view == 0 && !node.hasWork)
+        let outputs = step(.timer(.proof), of: &node, answers: true)
+        #expect(outputs.count == 2 && outputs.allSatisfy { $0.description.hasPrefix("rejected") })
+        #expect(node.finalized.view == 0 && node.hasWork)
     }
 
     @Test("A node notices a finalized chain that lacks its last block")

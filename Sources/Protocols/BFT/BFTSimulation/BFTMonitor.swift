@@ -74,9 +74,12 @@ struct BFTMonitor: Sendable {
     {
         var vote: BFT.Statement?
         if case .vote(let signed) = message { vote = signed.statement }
-        if case .proposal(let block, _, _) = message {
+        if case .proposal(let block, _, let certificates) = message {
             vote = BFT.Statement(.notarize, epoch: block.header.epoch, block.id)
             check(block.header.checkpoint, context)
+            for certificate in certificates where certificate != lastValid {
+                check(certificate, configurations, context)
+            }
         }
         if case .certificate(let certificate) = message, certificate != lastValid {
             check(certificate, configurations, context)
@@ -88,6 +91,8 @@ struct BFTMonitor: Sendable {
                 "\(context.node.description) signs \(vote.description) after \(earlier.value.description)",
                 [earlier.context.evidence("sends the first vote"), context.evidence("sends the second vote")])
         }
+        // A node votes so only for a block whose notarization it has, but need not pass on.
+        if vote.kind == .finalize { noteCertified(BFT.Statement(.notarize, epoch: vote.epoch, vote.block), context) }
         if lastVotes[context.node].map({ Place($0, node: 0) < Place(vote, node: 0) }) ?? true {
             lastVotes[context.node] = vote
         }
@@ -133,6 +138,10 @@ struct BFTMonitor: Sendable {
                 [context.evidence("passes the certificate on")])
         }
         lastValid = certificate
+        noteCertified(statement, context)
+    }
+
+    private mutating func noteCertified(_ statement: BFT.Statement, _ context: EventContext) {
         guard let earlier = add(statement, at: Place(statement, node: 0), context) else { return }
         report(
             BFTProperties.finality, "both \(earlier.value.description) and \(statement.description) are certified",

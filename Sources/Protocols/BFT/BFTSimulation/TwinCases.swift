@@ -90,7 +90,7 @@ package struct TwinCases: Sendable {
             step(copy, .command(.submit(id: round, entry)), &outbox)
         }
         deliver(upTo: round, split: split, &outbox)
-        for timer in [BFT.Timer.proposal, .view] {
+        for timer in [BFT.Timer.proof, .proposal, .view] {
             for copy in copies.indices where copies[copy].node.view <= round { fire(timer, of: copy, &outbox) }
             deliver(upTo: round, split: split, &outbox)
         }
@@ -104,8 +104,8 @@ package struct TwinCases: Sendable {
         if monitor.hasExecuted { summary.decidedCount += 1 }
         let honest = copies.indices.filter { monitor.isHonest(identities[$0]) }
         deliver(upTo: .max, split: 0, &outbox)
-        for turn in 0..<60 where monitor.violations.isEmpty && honest.contains(where: { unanswered[$0] > 0 }) {
-            for copy in copies.indices { fire([.proposal, .catchUp, .view][turn % 3], of: copy, &outbox) }
+        for turn in 0..<80 where monitor.violations.isEmpty && honest.contains(where: { unanswered[$0] > 0 }) {
+            for copy in copies.indices { fire([.proof, .proposal, .catchUp, .view][turn % 4], of: copy, &outbox) }
             deliver(upTo: .max, split: 0, &outbox)
         }
         if monitor.violations.isEmpty, let stuck = honest.first(where: { unanswered[$0] > 0 }) {

@@ -47,13 +47,16 @@ extension BFT.Node {
             // If the chain passes the tip, too many voters are faulty, and the node stays where it is.
             guard cursor == ledger.tip else { return (catchUp.target, catchUp.missingBlock) = (target, cursor) }
             (catchUp.target, catchUp.missingBlock) = (nil, nil)
-            executeChain(to: target, &outbox)
+            guard let header = blocks[target.statement.block]?.block.header else { continue }
+            executeChain(to: target.statement.block, &outbox)
+            let proof = BFT.Proof(header, target)
+            if header.isSeal { seal(proof, &outbox) } else { storeSnapshot(provedBy: proof, &outbox) }
         }
     }
 
-    private mutating func executeChain(to target: BFT.Certificate, _ outbox: inout Effects) {
+    mutating func executeChain(to target: BFT.BlockID, _ outbox: inout Effects) {
         var chain: [BFT.HeldBlock] = []
-        var cursor = target.statement.block
+        var cursor = target
         while cursor != ledger.tip, let held = blocks[cursor] {
             chain.append(held)
             cursor = held.block.header.parent
@@ -76,9 +79,6 @@ extension BFT.Node {
                 }
             }
         }
-        guard let header = chain.first?.block.header else { return }
-        let proof = BFT.Proof(header, target)
-        if header.isSeal { seal(proof, &outbox) } else { storeSnapshot(provedBy: proof, &outbox) }
     }
 
     private mutating func execute(_ block: BFT.Block, _ outbox: inout Effects) {

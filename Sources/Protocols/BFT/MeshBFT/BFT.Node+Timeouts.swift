@@ -15,6 +15,8 @@ extension BFT {
         var isProposalDue: Bool = false
         /// The leaders that have sent nothing since their last view timed out.
         var silent: [NodeID] = []
+        /// Whether ``Timer/proof`` runs.
+        var defersProof: Bool = false
 
         func isProposalDue(in view: UInt64) -> Bool { isProposalDue && timedView == view }
     }
@@ -27,8 +29,16 @@ extension BFT.Node {
         #if MUTANTS
         if Mutant.bftTimerRunsWhileIdle.isEnabled { return ownIndex != nil }
         #endif
-        return ownIndex != nil
-            && (!pool.isEmpty || !queue.undecided.isEmpty || (ledger.isFrozen && ledger.epoch == epoch))
+        guard ownIndex != nil else { return false }
+        return !pool.isEmpty || !queue.undecided.isEmpty || (ledger.isFrozen && ledger.epoch == epoch)
+            || (!pacemaker.defersProof && unprovedNotarization != nil)
+    }
+
+    /// The last notarization of a block that may have commands and lacks a finalization; a peer may have executed it.
+    private var unprovedNotarization: BFT.Certificate? {
+        rounds.values.last { round in
+            round.notarization.map { notarizedBlock(in: $0.statement.view)?.submissions.isEmpty != true } ?? false
+        }?.notarization
     }
 
     /// The length of the current view in view timeouts, which doubles with each view since the last finalized one.
@@ -36,7 +46,7 @@ extension BFT.Node {
     /// Beyond 32 it grows only as far as the waiting submissions may need on a slow link. It then doubles once in
     /// f + 1 views, so that faulty leaders alone cannot lengthen it.
     private var timeoutFactor: Int64 {
-        let failed = max(view - finalized.view, 1) - 1
+        let failed = max(view - max(finalized.view, executedView), 1) - 1
         guard failed > 5 else { return 1 << Int64(failed) }
         let doublings = 5 + (failed - 5) / UInt64(configuration.voters.count - configuration.quorum + 1)
         let needed = pool.reduce(0) { $0 + $1.byteCount } / BFT.slowestLinkBytes
@@ -57,7 +67,7 @@ extension BFT.Node {
         #endif
         if pacemaker.hasProposalTimer { outbox.cancelTimer(.proposal) }
         let isRepeat = wanted == pacemaker.timedView
-        pacemaker = BFT.Pacemaker(timedView: wanted, silent: pacemaker.silent)
+        pacemaker = BFT.Pacemaker(timedView: wanted, silent: pacemaker.silent, defersProof: pacemaker.defersProof)
         guard wanted != nil else { return outbox.cancelTimer(.view) }
         let leader = configuration.voters[configuration.leader(of: view)].node
         var timeout = settings.viewTimeout * timeoutFactor
@@ -78,6 +88,7 @@ extension BFT.Node {
         }
         catchUp.reportedGap = gap
         broadcast(.status(status), &outbox)
+        if let unprovedNotarization { broadcast(.certificate(unprovedNotarization), &outbox) }
         repeatSubmissions(afterTimeouts: Int(timeoutFactor), &outbox)
         #if MUTANTS
         if Mutant.bftFinalizesAfterNullify.isEnabled, let block = rounds[view - 1]?.notarization?.statement.block {

@@ -35,7 +35,7 @@ extension BFT {
     }
 }
 
-/// Admits messages: none changes the node's state before it is known to be authentic.
+/// Admits messages: none changes the node's state before its link or its signatures prove it authentic.
 extension BFT.Node {
     mutating func receive(_ message: Message, from peer: NodeID, _ outbox: inout Effects) {
         pacemaker.silent.removeAll { $0 == peer }
@@ -48,6 +48,7 @@ extension BFT.Node {
             if submission.isWellFormed(in: configuration) { addToPool(submission, isChecked: false) }
             return
         }
+        if case .vote(let vote) = message { return receive(vote, from: peer, &outbox) }
         guard case .proposal(let block, let signature, let certificates) = message else {
             return admit(message, from: peer, &outbox)
         }

@@ -8,6 +8,8 @@ extension BFT {
         var ownVotes: [Statement] = []
         /// The verified votes, at most one of each kind from each voter.
         var votes: [Vote] = []
+        /// The `finalize` votes for which only their links vouch, at most one from each voter.
+        var uncheckedVotes: [Vote] = []
         /// The first valid proposal.
         var proposal: Block?
         var notarization: Certificate?
@@ -112,8 +114,12 @@ extension BFT.Node {
         #if MUTANTS
         if signatures.indices.dropFirst().contains(where: { signatures[$0 - 1] == signatures[$0] }) { return }
         #endif
-        handleCertificate(
-            BFT.Certificate(statement, signatures: Array(signatures.prefix(configuration.quorum))), &outbox)
+        // Deviation: without dissent, the peers have the same votes. A timeout sends the notarization after all.
+        let isKnown =
+            statement.kind == .notarize
+            && votes.allSatisfy { $0.statement.kind != .nullify && $0.statement.block == statement.block }
+        let certificate = BFT.Certificate(statement, signatures: Array(signatures.prefix(configuration.quorum)))
+        handleCertificate(certificate, isKnownToPeers: isKnown, &outbox)
     }
 
     private mutating func record(_ vote: BFT.Vote, _ outbox: inout Effects) {
@@ -142,11 +148,19 @@ extension BFT.Node {
         }
     }
 
+    /// Returns the notarized block of a view that is not final, if the node has it.
+    func notarizedBlock(in view: UInt64) -> BFT.Block? {
+        guard let id = rounds[view]?.notarization?.statement.block else { return nil }
+        return blocks[id]?.block ?? rounds[view]?.proposal.flatMap { $0.id == id ? $0 : nil }
+    }
+
     /// Stores and passes on a certificate that is valid and new, and leaves its view.
-    mutating func handleCertificate(_ certificate: BFT.Certificate, _ outbox: inout Effects) {
+    mutating func handleCertificate(
+        _ certificate: BFT.Certificate, isKnownToPeers: Bool = false, _ outbox: inout Effects
+    ) {
         let statement = certificate.statement
         for vote in certificate.votes { record(vote, &outbox) }
-        broadcast(.certificate(certificate), &outbox)
+        if !isKnownToPeers { broadcast(.certificate(certificate), &outbox) }
         let wasReached = statement.view < view
         view = max(view, statement.view + 1)
         if statement.kind == .finalize {

@@ -26,7 +26,7 @@ extension BFT {
 
         /// The view after the highest one with a certificate.
         package internal(set) var view: UInt64 = 1
-        /// The highest finalization of the epoch, whose block the ledger may not have reached.
+        /// The highest finalization of the epoch, whose block the ledger may not have reached, or may have passed.
         var finalization: Certificate?
         /// Whether it waits to be written together with the node's next vote.
         var isFinalizationUnwritten: Bool = false
@@ -86,6 +86,7 @@ extension BFT {
             case .timer(.batch): queue.isDue = true
             case .timer(.commands): queue.wait.expire()
             case .timer(.submissions): load.wait.expire()
+            case .timer(.proof): pacemaker.defersProof = false
             case .timer(.catchUp): handleCatchUpTimeout(&outbox)
             case .command(.submit(let id, let entry)): handleSubmit(id, entry, at: now, &outbox)
             case .command(.connected(let peer)):
@@ -96,6 +97,7 @@ extension BFT {
             case .persisted: return
             }
             execute(&outbox)
+            countUncheckedVotes(at: now, &outbox)
             noteBlockTime(at: now)
             submitQueuedCommands(at: now, &outbox)
             propose(at: now, &outbox)
@@ -166,8 +168,8 @@ extension BFT {
 extension BFT.Node {
     package var footprint: BFT.Footprint {
         BFT.Footprint(
-            views: rounds.count, votes: rounds.values.reduce(0) { max($0, $1.votes.count) }, submissions: pool.count,
-            unverified: requests.unverified.count, blocks: blocks.count)
+            views: rounds.count, votes: rounds.values.reduce(0) { max($0, $1.votes.count, $1.uncheckedVotes.count) },
+            submissions: pool.count, unverified: requests.unverified.count, blocks: blocks.count)
     }
 
     /// Whether a quorum has finalized a chain without the last executed block, which takes more than f faulty voters.

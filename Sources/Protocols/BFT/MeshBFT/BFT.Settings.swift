@@ -11,8 +11,8 @@ extension BFT {
         /// It doubles with each view since the last finalized one, up to 32 times this value, or more while
         /// large submissions wait.
         package var viewTimeout: Interval = .milliseconds(500)
-        /// How long a command waits for others to share its signature; 100 µs, a guess.
-        package var batchDelay: Interval = .microseconds(100)
+        /// How long a command waits for others to share its signature; 1 µs, which joins those that arrive at once.
+        package var batchDelay: Interval = .microseconds(1)
         /// The size at which a submission or a block takes no more; 1 MiB.
         package var batchBytes: Int = 1 << 20
         /// The most bytes of the node's own commands that wait for a submission; 16 MiB.

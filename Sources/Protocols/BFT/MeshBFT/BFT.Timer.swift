@@ -13,6 +13,8 @@ extension BFT {
         case commands
         /// The leader stops waiting for the recent origins to add submissions to its block.
         case submissions
+        /// The node verifies the votes on which it has executed its last block.
+        case proof
         /// A peer has not answered a request for blocks or for a snapshot.
         case catchUp = "catch-up"
     }
