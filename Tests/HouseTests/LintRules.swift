@@ -33,6 +33,9 @@ enum LintRules {
                 rule: "unsafe", path: "Sources/MeshCore/Basics/Mutant.swift",
                 reason: "the mutant switch is a process-wide global that exists only under the Mutants trait"),
             Exception(
+                rule: "unsafe", path: "Sources/Node/MeshPortable/RuntimeMutant.swift",
+                reason: "the mutant switch is a process-wide global that exists only under the Mutants trait"),
+            Exception(
                 rule: "no existentials", path: "Sources/Node/MeshDriver/NodeDriver.swift",
                 reason: "the observer has a concrete type in Embedded Swift, and its released type elsewhere"),
             Exception(

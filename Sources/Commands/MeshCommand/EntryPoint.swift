@@ -32,6 +32,9 @@ extension Subject {
 public func main<each Tested: Subject>(_ subjects: repeat (each Tested).Type) -> Never {
     var customSubjects: [any Subject.Type] = []
     for subject in repeat each subjects { customSubjects.append(subject) }
+    #if MUTANTS && HAS_NODES
+    NodeSupport.enableRuntimeMutant()
+    #endif
     CommandLineTool.withBuiltInProtocols(customSubjects: customSubjects, nodes: nodes).main()
 }
 

@@ -99,6 +99,9 @@ enum VotersSubcommand {
 
     /// Throws if the removal of a voter would lose data, unless it is forced.
     private static func checkLosses(of node: NodeID, through folder: NodeFolder, isForced: Bool) async throws {
+        #if MUTANTS
+        if RuntimeMutant.voterRemovalUnchecked.isEnabled { return }
+        #endif
         var client = try await folder.connect()
         let voters = try JSON(parsing: client.expect("GET", "/voters"))["voters"]?.array ?? []
         guard voters.contains(where: { $0["id"]?.string == "\(node)" }) else { return }

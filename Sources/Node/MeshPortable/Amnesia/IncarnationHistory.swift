@@ -132,6 +132,9 @@ package struct IncarnationHistory: Sendable {
     /// The start with the same count followed the loss only if the lost folder descended from this one. It did not if
     /// it had been emptied or rolled back itself. A start that has met the peer precedes the loss in any case.
     func state(afterLossOf record: PeerRecord, knownTo peer: NodeID) -> LogState? {
+        #if MUTANTS
+        if RuntimeMutant.repairedLossRecalled.isEnabled { return state(atStart: record.startCount) }
+        #endif
         guard let met = meetings[peer] else {
             return record.repairIndex > repairIndex ? nil : state(atStart: record.startCount)
         }

@@ -105,6 +105,9 @@ public struct Trust: Hashable, Sendable {
             return true
         }
         guard entries.count < Self.contactLimit else { return false }
+        #if MUTANTS
+        if RuntimeMutant.addressForgotten.isEnabled { suspended[contact.key.id] = nil }
+        #endif
         // Byzantine consensus trusts its voters again at each start, and knows only their keys.
         let known: Contact? = suspended[contact.key.id]?.contact
         let address: Address? = contact.address ?? (known?.key == contact.key ? known?.address : nil)

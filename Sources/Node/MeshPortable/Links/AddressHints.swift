@@ -22,6 +22,9 @@ package struct AddressHints: Sendable {
 
     /// Adds a hint, which replaces the sender's earlier one.
     package mutating func add(_ address: Address, from sender: NodeID) {
+        #if MUTANTS
+        if RuntimeMutant.addressHintsIgnored.isEnabled { return }
+        #endif
         guard let index = queue.firstIndex(where: { $0.sender == sender }) else {
             return queue.append((sender, address))
         }

@@ -55,6 +55,9 @@ package struct VoterCount: Sendable {
         isRunning: (NodeID) -> Bool
     ) -> (commands: [Raft.Command], highest: Int?) {
         nextCheck = now + Self.intervals.checks
+        #if MUTANTS
+        if RuntimeMutant.votersNotRestored.isEnabled { return ([], nil) }
+        #endif
         // The configuration of such a node may be outdated.
         guard status.leader != nil, !status.isAmnesiac else {
             (lackingSince, shortage) = (nil, nil)

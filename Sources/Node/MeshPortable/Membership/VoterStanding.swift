@@ -31,6 +31,9 @@ package struct VoterStanding: Sendable {
 
     /// A node that was down during its removal learns of it only from refusals, one of which must be honest.
     package var verdict: Verdict {
+        #if MUTANTS
+        if RuntimeMutant.removedVoterAcknowledges.isEnabled { return .member }
+        #endif
         let count = refusers.count { voters.contains($0) }
         return count > voters.count - quorum ? .shutOut : isRemoved ? .removed : .member
     }

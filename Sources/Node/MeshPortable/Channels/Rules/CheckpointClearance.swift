@@ -24,6 +24,9 @@ package struct CheckpointClearance: Sendable {
 
     /// Takes the answers of the linked peers into account; a silent or lying member counts until it times out.
     package mutating func review(_ situation: ChannelSituation, _ answers: ChannelComparison.Answers, at now: Instant) {
+        #if MUTANTS
+        if RuntimeMutant.checkpointBeforeComparison.isEnabled { (hasWitness, isComplete) = (true, true) }
+        #endif
         let (machine, links) = (situation.machine, situation.links)
         guard !links.cluster.isEmpty else { return }
         for (peer, known) in answers

@@ -1,0 +1,59 @@
+#if MUTANTS
+/// A deliberate bug in a node's links, files or care of its data, for mutation testing.
+///
+/// Mutants exist only under the package trait `Mutants`, where `MESH_BUG` enables one.
+/// `scripts/campaigns/node-mutants` checks that the campaign of real nodes detects each.
+package enum RuntimeMutant: String, CaseIterable, Sendable {
+    // Links.
+
+    /// A frame that spans several buffers loses the parts between the first and the last.
+    case framePartForgotten
+    /// After a partial write to a socket, the remaining bytes are dropped.
+    case shortSendForgotten
+    /// A failed connection attempt counts as in progress forever.
+    case failedDialKept
+
+    // Files.
+
+    /// Records count as durable once they are written, so that responses are sent before the sync.
+    case answersBeforeSync
+    /// A new segment's content is synced but its folder is not, so that a power failure loses the file.
+    case namesNotSynced
+    /// A short write to a file counts as complete.
+    case shortWriteForgotten
+    /// A node whose log was emptied or rolled back votes as if it were intact.
+    case lostLogTrusted
+
+    // The faults of commit 544575bd.
+
+    /// Readiness and the count of copies omit the vault.
+    case vaultCopiesUncounted
+    /// Readiness and the count of copies omit the DHT.
+    case dhtCopiesUncounted
+    /// Readiness and the count of copies omit the channels.
+    case channelCopiesUncounted
+    /// A voter of Byzantine consensus is removed without a check of what only it holds.
+    case voterRemovalUnchecked
+    /// A removed voter of Byzantine consensus goes on acknowledging writes.
+    case removedVoterAcknowledges
+    /// No learner replaces a voter that is gone, and no node says so.
+    case votersNotRestored
+    /// A node makes a checkpoint before it knows whether its disk was rolled back.
+    case checkpointBeforeComparison
+    /// A rollback after an earlier repair counts as noticed too late.
+    case repairedLossRecalled
+    /// A node ignores the addresses that other members know, so two moved nodes never link.
+    case addressHintsIgnored
+    /// A node that trusts a key again after a restart forgets its address.
+    case addressForgotten
+    /// The deletion of a shared document leaves its keys.
+    case documentKeysKept
+    /// Arguments that are not UTF-8 are altered.
+    case argumentsAltered
+
+    /// The mutant that is enabled for the whole process.
+    package nonisolated(unsafe) static var enabled: RuntimeMutant?
+
+    package var isEnabled: Bool { unsafe RuntimeMutant.enabled == self }
+}
+#endif
