@@ -46,8 +46,10 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case addressHintsIgnored
     /// A node that trusts a key again after a restart forgets its address.
     case addressForgotten
-    /// The deletion of a shared document leaves its keys.
-    case documentKeysKept
+    /// A node whose departure a crash has cut off stays outside its group.
+    case outsiderNotReadmitted
+    /// The deletion of a shared document has no effect.
+    case documentNotDeleted
     /// Arguments that are not UTF-8 are altered.
     case argumentsAltered
 
@@ -55,5 +57,15 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     package nonisolated(unsafe) static var enabled: RuntimeMutant?
 
     package var isEnabled: Bool { unsafe RuntimeMutant.enabled == self }
+
+    /// Whether the enabled mutant omits a kind of data from readiness and from the count of copies.
+    static func omits(_ kind: DataKind) -> Bool {
+        switch kind {
+        case .vault: vaultCopiesUncounted.isEnabled
+        case .dht: dhtCopiesUncounted.isEnabled
+        case .channels: channelCopiesUncounted.isEnabled
+        case .store, .gossip: false
+        }
+    }
 }
 #endif

@@ -33,6 +33,16 @@ struct DivergenceGuard: Sendable {
     /// Whether ``advance(_:_:comparing:_:)`` is due.
     var hasNews: Bool { rival != nil || mayFound || hasChanged }
 
+    /// The linked peers whose logs certainly descend from the same founding as this node's.
+    func relatives(in exchange: LogExchange) -> [NodeID] {
+        let own: UInt64 = exchange.history.clusterID
+        guard own > Self.defaultClusterID else { return [] }
+        return exchange.peers.compactMap { id, peer in
+            guard peer.isOpen, let summary = peer.summary else { return nil }
+            return summary.clusterID == own && !summary.isDiverged && !foreign.contains(id) ? id : nil
+        }
+    }
+
     mutating func begin(_ status: Raft.Status, _ exchange: inout LogExchange) {
         guard status.lastIndex == .zero else { return }
         // An empty log has no history, even if the file beside it has survived.

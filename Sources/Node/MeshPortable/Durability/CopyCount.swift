@@ -46,6 +46,9 @@ package struct CopyCount: Sendable {
 
     package init(_ kind: DataKind, holdings: [Holding], replicas: [ReplicaCount]) {
         self.kind = kind
+        #if MUTANTS
+        if RuntimeMutant.omits(kind) { return }
+        #endif
         var lasting: [Int] = Array(repeating: 0, count: holdings.count)
         var possible: [Int] = lasting
         for replica in replicas {

@@ -67,6 +67,9 @@ package struct Refill: Sendable {
 
     package mutating func add(_ holdings: [Holding], of kind: DataKind, from peer: NodeID, run: UInt64, at now: Instant)
     {
+        #if MUTANTS
+        if RuntimeMutant.omits(kind) { return }
+        #endif
         for start in stride(from: 0, to: holdings.count, by: Self.batchSize) {
             let part: [Holding] = Array(holdings[start...].prefix(Self.batchSize))
             queues[Int(kind.rawValue)].append(Batch(kind: kind, peer: peer, run: run, holdings: part))

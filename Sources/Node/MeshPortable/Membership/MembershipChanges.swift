@@ -9,13 +9,17 @@ package struct MembershipChanges: Sendable {
     private var removals: RemovalTracker
     private var promotions: PromotionTracker
     private var count: VoterCount
+    private var readmission: Readmission
     private var callers: [RequestToken] = []
     /// Whether the node stops even if the group needs it.
     private var stopsAnyway: Bool = false
     /// Scopes the keys in the gossip state, which a restored, a recovered or a neighbouring cluster shares.
     package var clusterID: UInt64 = 0
+    /// The linked peers whose logs descend from this cluster's, which the driver updates when ``isCheckDue(at:)``.
+    package var peersWithSameLog: [NodeID] = []
 
-    init(initialVoterCount: Int, random: Random) {
+    init(initialVoterCount: Int, timeout: Interval, random: Random) {
+        readmission = Readmission(timeout: timeout, seed: random.bits(.groupChange, 4))
         admission = VoterAdmission(seed: random.bits(.groupChange, 0))
         removals = RemovalTracker(seed: random.bits(.groupChange, 1))
         promotions = PromotionTracker(seed: random.bits(.groupChange, 2))
@@ -26,6 +30,8 @@ package struct MembershipChanges: Sendable {
         [admission.nextDeadline, removals.nextDeadline, promotions.nextDeadline, count.nextDeadline]
             .lazy.compactMap { $0 }.min()
     }
+
+    package func isCheckDue(at now: Instant) -> Bool { count.nextCheck <= now }
 
     // MARK: Requests
 
@@ -119,6 +125,7 @@ package struct MembershipChanges: Sendable {
             status, record, at: now, isRevoked: { revoked.contains($0) },
             isRunning: { running.contains($0, asSeenBy: node) })
         commands += promotion
+        commands += readmission.advance(status, peers: peersWithSameLog.filter { !revoked.contains($0) }, at: now)
         effects.reports.append(.voters(count.shortage))
         guard let highest, node.gossip != nil else { return nil }
         return .set(key: key("highest"), value: Bytes("\(highest)"))

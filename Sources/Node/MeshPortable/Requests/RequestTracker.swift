@@ -48,7 +48,7 @@ package struct RequestTracker: Sendable {
         (self.configuration, self.timeout) = (configuration, timeout)
         log = LogRequestTracker(random: random)
         gossip = GossipRequestTracker(seed: random.bits(.chunkNumber))
-        members = MembershipChanges(initialVoterCount: configuration.voters.count, random: random)
+        members = MembershipChanges(initialVoterCount: configuration.voters.count, timeout: timeout, random: random)
     }
 
     /// The time at which the next iteration is due, even without an event.

@@ -24,6 +24,7 @@ package struct NodeInspection: Sendable {
     let bft: Mesh.BFTStatus?
     /// Whether the node has what its peers held for it when it started; see ``Refill``.
     let isRefilled: Bool
+    let peersWithSameLog: [NodeID]
 
     var leader: NodeID? { node.raft?.leader ?? bft?.leader }
 
@@ -32,7 +33,9 @@ package struct NodeInspection: Sendable {
     var isPaused: Bool { peers.suspension.isTotal }
 
     /// The running members that belong to another replicated log than this node, sorted; `nil` if it cannot tell.
-    package var liveSeparateLogMembers: [NodeID]? { node.liveSeparateLogMembers(revoked: revoked) }
+    package var liveSeparateLogMembers: [NodeID]? {
+        node.liveSeparateLogMembers(revoked: revoked)?.filter { !peersWithSameLog.contains($0) }
+    }
 
     /// Whether the node can do all of its job.
     var isHealthy: Bool { isInCluster && isRefilled && !hasError }

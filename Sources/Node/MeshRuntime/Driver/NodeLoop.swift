@@ -141,6 +141,9 @@ where Log.Stable == MeshNode.Stable {
                 step(.heartbeat(.removePeer(peer)), at: now)
             }
         }
+        if let amnesiaGuard = restart.amnesiaGuard, handler.tracker.members.isCheckDue(at: now.elapsed) {
+            handler.tracker.members.peersWithSameLog = amnesiaGuard.state.peersWithSameLog
+        }
         let running = RunningNodes(linked: peers.linked, isSparse: transport.isSparse)
         handler.advance(driver.machine, running, at: now.elapsed)
         for change in handler.takeTrustChanges() { _ = transport.apply(change) }
@@ -327,7 +330,7 @@ where Log.Stable == MeshNode.Stable {
             metrics: metrics, peers: peers, revoked: handler.revoked, overview: transport.overview,
             lastSyncs: handler.tracker.lastSyncs,
             applyTimes: handler.applyTimes, runsBFT: handler.bft != nil, bft: handler.bft?.status,
-            isRefilled: copies.isReady)
+            isRefilled: copies.isReady, peersWithSameLog: restart.amnesiaGuard?.state.peersWithSameLog ?? [])
     }
 
     /// Why this node may not make the change of trust that a request implies; `nil` if it may.

@@ -139,6 +139,9 @@ public struct VaultDocument: Sendable {
     /// - Throws: ``VaultError/Reason/notFound`` if there are neither keys nor entries.
     public func delete() async throws(VaultError) {
         try await changeMembers { () throws(VaultError) in
+            #if MUTANTS
+            if RuntimeMutant.documentNotDeleted.isEnabled { return }
+            #endif
             var hasExisted = true
             do throws(VaultError) { _ = try await vault.perform(Vault.Request(.delete, keysName)) } catch {
                 guard error.reason == .notFound else { throw error }

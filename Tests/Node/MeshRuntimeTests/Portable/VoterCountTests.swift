@@ -66,6 +66,31 @@ struct VoterCountTests {
         }
     }
 
+    @Test("A removed node that stays trusted returns once its departure has timed out, and no other node does")
+    func readmission() throws {
+        var group = try Group(voters: 3, learners: [4])
+        let (leader, outsider) = (try group.leader, NodeID(4))
+        group.raft.change(leader, [.remove(outsider)])
+        group.run(seconds: 1)
+        var readmission = Readmission(timeout: .seconds(3), seed: 9)
+        func isMember(after seconds: Int, linked: [NodeID]) -> Bool {
+            for _ in 0..<seconds {
+                for command in readmission.advance(group.raft[leader].node.status, peers: linked, at: group.now) {
+                    group.raft.step(NodeID(UInt64(leader)), .command(command))
+                }
+                group.run(seconds: 1)
+            }
+            return !group.raft[leader].node.configuration.duties(of: outsider).isEmpty
+        }
+        let voters = try group.voters
+        #expect(!isMember(after: 4, linked: voters + [outsider]))
+        #expect(!isMember(after: 8, linked: voters))
+        #expect(!isMember(after: 4, linked: voters + [outsider]))
+        #expect(isMember(after: 3, linked: voters + [outsider]))
+        #expect(group.raft[4].node.configuration.duties(of: outsider) == .learner)
+        #expect(try group.voters == voters)
+    }
+
     @Test("Replacing every voter by a learner or a voter, in either order, keeps their number", arguments: 0..<8)
     func replacement(choices: Int) throws {
         var group = try Group(voters: 3, learners: choices % 2 == 0 ? [] : [7], seed: UInt64(choices + 1))
