@@ -122,12 +122,14 @@ class Oracle:
 
     def is_reported(self, write: Event, audit: Event) -> bool:
         """A report must follow the write, name its kind of data, and come no later than the audit."""
+        # The command has named what a node that left may have lost, so the general warning about it adds nothing.
+        left = {("data-left-behind", event["id"]) for event in self.all("left")}
         for event in self.events[write["at"] : audit["at"] + 1]:
-            if write["kind"] in reports.of_event(event):
+            if (event.get("kind"), event.get("subject")) not in left and write["kind"] in reports.of_event(event):
                 return True
             # A problem that remains at an audit, even one that was raised before the write.
             for node in event["nodes"].values() if event["event"] == "audited" else []:
-                for kind, subject, _ in node["problems"]:
+                for kind, subject in {(kind, subject) for kind, subject, _ in node["problems"]} - left:
                     if write["kind"] in reports.of_problem(kind, subject, reports.LOSSES | reports.REPAIRS):
                         return True
         # A cluster that is out of service does not pretend to have anything.

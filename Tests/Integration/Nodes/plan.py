@@ -97,7 +97,12 @@ def maintenance(rng: random.Random, plan: Plan) -> list[Step]:
         plan |= {"load": 3, "bandwidth": 256, "options": [*plan["options"], "large"], "kinds": plan["kinds"][-2:]}
     actions = [action] * plan["size"]
     if not plan["careful"] and rng.random() < 0.8:
+        # It misses many writes of few kinds, so that a warning about one kind does not excuse the loss of another.
         actions[0] = "stop"
+        plan |= {"load": 3, "kinds": plan["kinds"] if plan["old"] else plan["kinds"][-2:]}
+        if "dht" in plan["kinds"] and not plan["old"] and rng.random() < 0.5:
+            # More keys than the nodes can republish between two steps.
+            plan |= {"load": 24, "kinds": ["dht"], "options": [name for name in plan["options"] if name != "large"]}
     rolling = [make_step(rng, action, plan["careful"], is_rolling=True) for action in actions]
     return draw(rng, plan, HARMLESS | {"write": 8}, rng.randint(0, 1)) + rolling
 

@@ -122,6 +122,12 @@ class OracleTests(unittest.TestCase):
         self.check("unreported-loss", *loss, *audit(read(None)), problem("data-lost"))
         self.check("unreported-loss", command("warning: the DHT"), *loss, *audit(read(None)))
 
+    def test_a_forced_leave_excuses_only_what_the_command_names(self):
+        loss = [write("1"), discard(), problem("data-left-behind", "n1")]
+        self.check("", *loss, *audit(read(None)))
+        self.check("unreported-loss", *loss, event("left", id="n1"), *audit(read(None)))
+        self.check("", *loss, command("warning: the DHT", name="leave"), event("left", id="n1"), *audit(read(None)))
+
     def test_only_two_kinds_of_losses_are_beyond_notice(self):
         lost = audit(read(None, "gossip"))
         self.check("", write("1", "gossip"), discard("a"), *lost)

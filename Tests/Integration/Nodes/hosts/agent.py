@@ -77,7 +77,7 @@ def write(files: dict[str, str]) -> None:
 def corrupt(folder: str, choice: int) -> str:
     """Changes one byte of one file, outside the zeros of preallocated space."""
     paths = sorted(f"{parent}/{name}" for parent, _, names in os.walk(folder) for name in names)
-    paths = [path for path in paths if os.path.getsize(path) and "damaged" not in path]
+    paths = [path for path in paths if os.path.getsize(path) and "damaged" not in path and path[-5:] != "/lock"]
     if not paths:
         return "nothing"
     path = paths[choice % len(paths)]

@@ -28,9 +28,11 @@ def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
         obstacle = wait(cluster, settle, PATIENCE)
     if not obstacle and any(isinstance(kind, Channels) for kind in clients.kinds):
         time.sleep(max(0, cluster.last_departure + WARNING_DELAY - now()))
-    if not obstacle and not cluster.was_careless and (is_patient or unready(cluster) or shortage(cluster)):
+    # A repaired voter is ready a moment before it votes again.
+    lacks_voters = any(len(node.status.get("voters", [])) < 3 for node in cluster.members)
+    if not obstacle and not cluster.was_careless and (is_patient or lacks_voters or warnings(cluster)):
         wait(cluster, lambda: unhealthy(cluster) or restore_copies(cluster, clients), 70)
-        wait(cluster, lambda: unready(cluster) or shortage(cluster), WARNING_DELAY)
+        wait(cluster, partial(warnings, cluster), WARNING_DELAY)
         obstacle = wait(cluster, settle)
     record("audit")
     clients.audit(rng)
@@ -43,16 +45,18 @@ def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
         read_without_one(cluster, clients, rng)
 
 
-def shortage(cluster: Cluster) -> str:
-    kinds = ("voters-missing", "copies-missing")
-    return " ".join(kind for kind in kinds for node in cluster.members if node.has_problem(kind))
+def warnings(cluster: Cluster) -> str:
+    reason = unready(cluster)
+    return reason or " ".join(problem["kind"] for node in cluster.members for problem in node.status["problems"])
 
 
 def read_without_one(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
     """Reads the DHT while a node is down, since no other read shows whether a value has a second copy."""
     for dht in (kind for kind in clients.kinds if kind.kind == "dht"):
-        cluster.stop([rng.choice(cluster.members)], kills=True)
         keys = [key for key in dht.keys if key not in dht.fragile]
+        fewest = min((dht.holders[key] for key in keys if key in dht.holders), key=len, default=[])
+        holders = [node for node in cluster.members if node.id in fewest]
+        cluster.stop([rng.choice(holders or cluster.members)], kills=True)
         together([partial(dht.insist_on, key, rng.choice(cluster.running)) for key in keys], 16)
 
 

@@ -126,8 +126,11 @@ def remove(cluster: Cluster, node: Node, rng: random.Random, revokes: bool = Fal
 
 def leave(cluster: Cluster, node: Node, is_forced: bool) -> str:
     """Returns why the node has stayed, or nothing if it has left."""
+    if not node.id:
+        cluster.observe(node, fully=True)
     status, output = cluster.command(node, "leave", node.name, *(["--force"] if is_forced else []))
     if status == 0:
+        record("left", id=node.id)
         time.sleep(0.1)
         return ""
     # A fault may have interrupted the command after its effect. Then the node exits whenever it is started,

@@ -122,7 +122,7 @@ class Operator:
         cluster.stop(victims, kills=self.rng.random() < 0.3)
         for node in victims:
             self.harm(node, action)
-        # Writes slow the operator down, which gives a slow refill the time that it should have to ask for.
+        # With much data, writes would delay the next step until even a refill that nobody waits for has ended.
         has_writes = cluster.plan["load"] == 1 and self.rng.random() < 0.4
         if has_writes and action != "roll-back":
             self.clients.write(self.rng, 1)
@@ -188,6 +188,7 @@ class Operator:
             reason = membership.leave(self.cluster, node, is_forced=self.rng.random() < 0.2)
             if reason:
                 self.clients.add_copies(reason)
+                self.clients.bequeath(node)
             return not reason or not membership.leave(self.cluster, node, is_forced=self.rng.random() < 0.3)
 
         def refusal() -> str:
@@ -220,6 +221,10 @@ class Operator:
         nodes = self.cluster.running[-1:] if self.is_rolling else self.some(self.cluster.running)
         self.cluster.stop(nodes, kills=self.rng.random() < 0.5)
         self.clients.write(self.rng, 8)
+        if "expiry" in self.cluster.plan["options"] and "dht" in self.cluster.plan["kinds"]:
+            # Nodes discard what has expired once a second.
+            time.sleep(1.5)
+            self.clients.read(self.rng)
 
     def start_step(self) -> None:
         self.cluster.start(self.some([node for node in self.cluster.members if not node.should_run]))

@@ -31,6 +31,8 @@ class Registers:
         self.single: set[str] = set()
         self.replicated: set[str] = set()
         self.permanent: set[str] = set()
+        # The ids of the nodes that the DHT has named in its last answer to a write of each key.
+        self.holders: dict[str, list[str]] = {}
 
     def path(self, key: str) -> str:
         return f"/{ROUTES[self.kind]}/{key}"
@@ -91,6 +93,8 @@ class Registers:
 
     def finish(self, key: str, value: str | None, node: Node, response: Response, **more: float) -> bool:
         self.keys = [*(other for other in self.keys if other != key), key]
+        if self.kind == "dht" and response.status == 200 and response.body:
+            self.holders[key] = response.json()["replicas"]
         return record_write(self.kind, key, value, node, response, **more)
 
     def read(self, key: str, node: Node) -> None:
@@ -109,7 +113,7 @@ class Registers:
 
     def audit(self, rng: random.Random) -> list[Callable[[], None]]:
         members = self.cluster.members
-        count = len(members) if self.kind == "gossip" else min(2, len(members))
+        count = len(members) if self.kind == "gossip" else min(3, len(members))
         return [partial(self.insist_on, key, node) for key in self.keys for node in rng.sample(members, count)]
 
     @property
