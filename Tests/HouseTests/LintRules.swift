@@ -2,7 +2,7 @@
 enum LintRules {
     static let rules: [Rule] = [
         // Module dependencies.
-        .imports, .targetDependencies, .noTestable,
+        .imports, .targetDependencies, .noTestable, .noDecisionsInRuntime,
         // Determinism: the same seed must give the same run on every machine.
         .noDictionaryOrSet, .noSystemRandomness, .noClock, .noTasksAndLocks, .noPrinting, .noFloatingPoint,
         .noProcessDependentHashes, .no128BitArithmetic, .noExistentials, .noKeyPaths, .noClasses, .noUnsafe,
@@ -57,7 +57,29 @@ enum LintRules {
                 rule: "no process-dependent hashes",
                 path: "Sources/Harness/HistoryCheckers/Orders/SequentialModel.swift",
                 reason: "hashes only find a user's equal states; no order, count or verdict depends on them"),
-        ] + injectedNondeterminism
+        ] + injectedNondeterminism + timingInRuntime
+
+    /// The files of the runtime that keep time themselves.
+    private static let timingInRuntime: [Exception] = [
+        ("Queries/TimedQueue", "it is the one timer on which procedures wait"),
+        ("Room/ControlHandler+Room", "it keeps an idle HTTP response alive"),
+        ("Room/RoomCredentials", "it validates an argument"),
+        ("Vault/VaultStore.Watch", "a watch repeats the application's read, and decides nothing"),
+        ("Channels/ChannelHost", "it copies the list of members to its thread once a second"),
+        ("Services/ServiceLoop", "it wakes the queue of requests, which decides about timeouts"),
+        ("DHT/DistributedHashTable", "it bounds the wait for a machine that has its own timeout"),
+        ("Transport/TCPTransport+Connecting", "it pauses the listener when descriptors run out"),
+        ("Transport/TCPTransport+TrustExchange", "it repeats a failed write of a file"),
+        ("Requests/RequestHandler", "it passes the time on to the trackers"),
+        ("CustomProtocols/EncodingMachine", "it passes each step on to the application's machine"),
+        ("Recording/NodeRestart", "it checks the log's folder, and spaces the restarts of a recording"),
+        ("Problems/SharedWarnings", "it compares gossip with the problems, which are behind a lock"),
+        ("Backup/OnlineBackup", "it waits for the node to be ready, within the caller's timeout"),
+        ("DHT/DHTData", "it waits for the machine to finish its hand-over"),
+        ("Durability/StoreData", "it names the quorum in an obstacle"),
+    ].map { name, reason in
+        Exception(rule: "no decisions in the runtime", path: "Sources/Node/MeshRuntime/\(name).swift", reason: reason)
+    }
 
     /// The exceptions for injected nondeterminism, which a test confines to the `Mutants` trait.
     private static let injectedNondeterminism: [Exception] = [
