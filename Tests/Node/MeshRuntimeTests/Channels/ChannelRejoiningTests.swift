@@ -108,6 +108,51 @@ struct ChannelRejoiningTests {
         await nodes.stop()
     }
 
+    /// Stops a node, and flips a bit of its membership of the channel "c".
+    private func damageMembership(_ nodes: StoringNodes, _ index: Int) async throws {
+        await nodes.stop(index)
+        let file = URL(fileURLWithPath: nodes.path(index, "channel-states/c.state"))
+        var content = try Data(contentsOf: file)
+        content[content.count / 2] ^= 1
+        try content.write(to: file)
+    }
+
+    @Test("A damaged membership does not bring back a channel that the node has left", arguments: [true, false])
+    func damagedLeave(isDeletedEverywhere: Bool) async throws {
+        let nodes = try await StoringNodes(2)
+        try await nodes[1].channel("c").join()
+        try await nodes.stream(0).append("first", until: .heldBy(1))
+        try await nodes[0].channel("c").sync()
+        for index in isDeletedEverywhere ? [0, 1] : [0] { #expect(try await nodes[index].channel("c").delete()) }
+        try await damageMembership(nodes, 0)
+        try await nodes.start(0)
+        #expect(try await nodes[0].channelNames.isEmpty)
+        #expect(nodes[0].problems.current.isEmpty)
+        // The node has forgotten its latest batch, and must not reuse its numbers.
+        try await nodes.stream(0).append("second", until: .heldBy(isDeletedEverywhere ? 0 : 1))
+        #expect(try await nodes.entries(0) == (isDeletedEverywhere ? ["second"] : ["first", "second"]))
+        #expect(try await nodes.health(0).equivocators.isEmpty)
+        await nodes.stop()
+    }
+
+    @Test("A log that is lost together with the membership is fetched again, or reported", arguments: [true, false])
+    func damagedMember(hasCopy: Bool) async throws {
+        let nodes = try await StoringNodes(2)
+        if hasCopy { try await nodes[1].channel("c").join() }
+        try await nodes.stream(0).append("first", until: .heldBy(hasCopy ? 1 : 0))
+        try await damageMembership(nodes, 0)
+        try await nodes.wipe(0, ["channels"])
+        try await nodes.start(0)
+        if hasCopy {
+            try await waitForChannels(["c"], nodes, 0)
+            #expect(try await nodes.health(0).entryCount == 1)
+        } else {
+            #expect(try await nodes[0].syncChannels().problems.map { $0.contains("accept-loss") } == [true])
+            #expect(nodes[0].problems.current.map(\.kind) == [.channelDamaged])
+        }
+        await nodes.stop()
+    }
+
     @Test("The loss of the only copy is a problem until it is accepted")
     func onlyCopy() async throws {
         let nodes = try await StoringNodes(2)

@@ -10,8 +10,13 @@ struct ClosedChannelTests {
         let nodes: LinkedNodes
         let keys: [PublicKey]
 
-        init(_ count: Int) async throws {
-            let nodes = try LinkedNodes(count, links: (0..<count).flatMap { high in (0..<high).map { ($0, high) } })
+        init(_ count: Int, folder: String? = nil) async throws {
+            let links = (0..<count).flatMap { high in (0..<high).map { ($0, high) } }
+            let nodes = try LinkedNodes(count, links: links) { configuration in
+                let id = configuration.node.id
+                configuration.folder = folder.map { "\($0)/\(id)" }
+                configuration.storage.segmentBytes = 1 << 16
+            }
             try await nodes.start()
             try await nodes.wait(forLinks: Array(repeating: count - 1, count: count))
             var keys: [PublicKey] = []
@@ -56,6 +61,29 @@ struct ClosedChannelTests {
         #expect(try await member.dependencies().isEmpty)
         #expect(try await group[0].leave())
         #expect(try await creator.dependencies().isEmpty)
+        await group.nodes.stop()
+    }
+
+    @Test("A channel that all members have deleted stays deleted if a membership is damaged", arguments: [0, 1])
+    func damagedAfterDeletion(index: Int) async throws {
+        let folder = try TemporaryFolder(inMemory: true)
+        let group = try await Group(2, folder: folder.path)
+        try await group.assign(.writer, to: 1)
+        try await group[1].stream("s").append("first", until: .heldBy(1))
+        for member in 0..<2 { #expect(try await group[member].delete()) }
+        let node = group.nodes[index]
+        await node.stop()
+        let closed = "\(folder.path)/\(node.id)/channels-closed"
+        let creator = try #require(try FileManager.default.contentsOfDirectory(atPath: closed).first)
+        let file = URL(fileURLWithPath: "\(closed)/\(creator)/channel-states/c.state")
+        var content = try Data(contentsOf: file)
+        content[content.count / 2] ^= 1
+        try content.write(to: file)
+        try await node.start()
+        try await group.nodes.wait(forLinks: [1, 1])
+        #expect(try await node.syncChannels().problems.isEmpty)
+        #expect(try await node.closedChannels.isEmpty)
+        #expect(node.problems.current.isEmpty)
         await group.nodes.stop()
     }
 

@@ -35,7 +35,9 @@ struct ChannelStore<Files: ChannelFiles> {
     // MARK: - Starting
 
     /// Reads the files, and replaces a damaged log by its intact records.
-    mutating func load() throws(Failure) -> ChannelDamage? {
+    ///
+    /// - Parameter leave: What replaces a damaged membership without a log, if the node is known to have left.
+    mutating func load(leave: ChannelMembership?) throws(Failure) -> ChannelDamage? {
         guard let path = files?.logPath else { return nil }
         let found = try read(.membership, ChannelMembership.decoded)
         membership = found.value
@@ -51,7 +53,12 @@ struct ChannelStore<Files: ChannelFiles> {
             withdrawn = edits.value ?? withdrawn
         }
         let expectsRecords = membership?.phase == .stored
-        switch try files?.openLog() {
+        let finding = try files?.openLog()
+        if case .missing? = finding, found.isDamaged, let leave {
+            try save(leave)
+            return nil
+        }
+        switch finding {
         case .missing? where expectsRecords || found.isDamaged: return try salvage(because: "\(path) is missing")
         case .damaged(let reason)?: return try salvage(because: reason)
         case .blank? where membership == nil || expectsRecords, .readable? where expectsRecords && !hasRecords:

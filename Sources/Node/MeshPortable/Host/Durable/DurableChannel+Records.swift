@@ -66,6 +66,17 @@ extension DurableChannel {
         }
     }
 
+    /// The membership according to the records, if the node's own says that it has left.
+    ///
+    /// Its latest batch is unknown, so a return must ask all that have had the channel. If the record is outdated, a
+    /// peer returns a later one, which starts the recovery.
+    var recordedLeave: ChannelMembership? {
+        let (table, id) = (memberships, machine.id)
+        guard table.hasLeft(id, name) else { return nil }
+        let members: [NodeID] = table.records.all(of: name).keys.filter { $0 != id }
+        return ChannelMembership(phase: .left, latestOwn: nil, members: members)
+    }
+
     /// Leaves the channel again, and returns `false` if it is too early for that.
     ///
     /// - Parameter peer: A peer that has returned the plain record of the leave.

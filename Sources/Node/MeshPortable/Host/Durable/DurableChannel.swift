@@ -157,7 +157,7 @@ package struct DurableChannel<Platform: ChannelPlatform> {
             // The roster still tells who may ask about a channel whose log is unreadable.
             if !isLoaded { restore(nil) }
         }
-        note(try storage.load())
+        note(try storage.load(leave: recordedLeave))
         restore(storage.stable)
         let (hasLog, hasData) = (storage.files?.stable != nil, storage.stable?.records.isEmpty == false)
         switch ChannelMembership.start(storage.membership, with: machine, hasLog: hasLog, hasData: hasData) {
