@@ -72,11 +72,8 @@ enum LintRules {
         ("Transport/TCPTransport+TrustExchange", "it repeats a failed write of a file"),
         ("Requests/RequestHandler", "it passes the time on to the trackers"),
         ("CustomProtocols/EncodingMachine", "it passes each step on to the application's machine"),
-        ("Recording/NodeRestart", "it checks the log's folder, and spaces the restarts of a recording"),
-        ("Problems/SharedWarnings", "it compares gossip with the problems, which are behind a lock"),
+        ("Recording/NodeRestart", "it checks once a second that the log's folder is in place"),
         ("Backup/OnlineBackup", "it waits for the node to be ready, within the caller's timeout"),
-        ("DHT/DHTData", "it waits for the machine to finish its hand-over"),
-        ("Durability/StoreData", "it names the quorum in an obstacle"),
     ].map { name, reason in
         Exception(rule: "no decisions in the runtime", path: "Sources/Node/MeshRuntime/\(name).swift", reason: reason)
     }

@@ -22,3 +22,16 @@ package struct BackupGossip {
         return records
     }
 }
+
+extension Gossip.Node {
+    /// Counts the application's writes that this node has, and another lacks.
+    package func countWrites(missingFrom other: Gossip.Node?) -> Int {
+        var count: Int = 0
+        forEachEntry { entry in
+            guard !SharedWarnings.isMarker(entry.key) else { return }
+            // The other may have compacted a deletion.
+            if other?.version(of: entry.key).map({ $0 < entry.version }) ?? !entry.isTombstone { count += 1 }
+        }
+        return count
+    }
+}

@@ -49,9 +49,12 @@ struct DHTData: ReplicatedData {
     func handOver() async throws(MeshError) -> [Obstacle] {
         guard let service = try service else { return [] }
         if let error = service.post(.leave(true)) { throw error }
-        return try await SystemClock.poll { () throws(MeshError) in
+        while true {
+            // An inspection follows the command, whereas a condition may be checked before it.
             guard let progress = try await service.inspect({ $0.handOver }) else { throw .cancelled }
-            return progress.isFinished ? Self.obstacles(after: progress) : nil
+            if progress.isFinished { return Self.obstacles(after: progress) }
+            // The next inspection reports a cancellation or a stop.
+            try? await service.wait(isLimited: false) { $0.handOver?.isFinished != false }
         }
     }
 
@@ -87,8 +90,7 @@ extension DHTData {
         let (own, now): (DHT.Store, Instant) = (try target.stable(of: .dht), SystemClock.now.wall)
         return try others.compactMap { other in
             let count: Int = DHT.Record.copies(in: try other.stable(of: .dht)).count { record in
-                now < record.retainedUntil
-                    && own[record.key.location].map { record.supersedes($0) } ?? record.isLive(at: now)
+                !record.isPreserved(by: own[record.key.location], at: now)
             }
             return other.gap(of: count, .dht)
         }

@@ -348,11 +348,8 @@ where Log.Stable == MeshNode.Stable {
 
     /// Why a peer may not make the membership change that it forwards; `nil` if it may.
     private func objection(to message: MeshNode.Message, from peer: NodeID) -> String? {
-        guard case .raft(.forward(let forward)) = message, case .change(let changes, _)? = forward.change else {
-            return nil
-        }
-        for change in changes where change.node != peer {
-            if let text = transport.objection(to: .shutOut(change.node), by: peer) { return text }
+        for change in TrustChange.implied(by: message, from: peer) {
+            if let text = transport.objection(to: change, by: peer) { return text }
         }
         return nil
     }

@@ -111,16 +111,6 @@ struct GossipData: ReplicatedData {
     }
 
     static func gaps(of target: StoppedNode, among others: [StoppedNode]) -> [String] {
-        others.compactMap { other in
-            var count: Int = 0
-            other.gossip?.forEachEntry { entry in
-                guard !SharedWarnings.isMarker(entry.key) else { return }
-                // The target may have compacted a deletion.
-                if target.gossip?.version(of: entry.key).map({ $0 < entry.version }) ?? !entry.isTombstone {
-                    count += 1
-                }
-            }
-            return other.gap(of: count, .gossip)
-        }
+        others.compactMap { $0.gap(of: $0.gossip?.countWrites(missingFrom: target.gossip) ?? 0, .gossip) }
     }
 }

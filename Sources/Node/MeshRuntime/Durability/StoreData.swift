@@ -1,6 +1,6 @@
 import MeshCore
 
-/// The replicated log as one holding, whose version is the last entry that the node knows to be committed.
+/// The replicated log's answers about its copies, which ``LogCopy`` decides.
 ///
 /// Consensus repairs it without being asked, and commits a departure only after all earlier entries.
 struct StoreData: ReplicatedData {
@@ -8,39 +8,13 @@ struct StoreData: ReplicatedData {
 
     init(_ mesh: Mesh) { self.mesh = mesh }
 
-    func holdings() async throws(MeshError) -> [Holding] {
-        try await mesh.inspect { inspection in
-            let raft: Raft.Node? = inspection.node.raft
-            guard let index = raft?.commitIndex ?? inspection.bft?.appliedIndex, index > .zero else { return [] }
-            let voters: [NodeID] = Self.voters(in: inspection)
-            var writer = WireWriter()
-            writer.number(index.rawValue)
-            writer.number(raft?.log.term(at: index)?.rawValue ?? 0)
-            return [Holding(id: Bytes(), version: Bytes(writer.take()), replicas: voters, wantedCopies: voters.count)]
-        }
-    }
+    func holdings() async throws(MeshError) -> [Holding] { try await mesh.inspect { LogCopy($0).holdings } }
 
     func confirm(_ holdings: [Holding], of asker: NodeID) async throws(MeshError) -> [Bool] {
-        try await mesh.inspect { inspection in
-            holdings.map { holding in
-                var reader = WireReader(holding.version)
-                guard let number = try? reader.number(), let term = try? reader.number() else { return false }
-                let index: Raft.LogIndex = Raft.LogIndex(number)
-                guard let raft = inspection.node.raft else { return inspection.bft?.appliedIndex ?? .zero >= index }
-                return !raft.isAmnesiac && (raft.commitIndex >= index || raft.log.term(at: index)?.rawValue == term)
-            }
-        }
+        try await mesh.inspect { holdings.map(LogCopy($0).confirms) }
     }
 
-    /// A voter that loses its disk is repaired by a quorum of the others.
-    func dependencies() async throws(MeshError) -> [Obstacle] {
-        try await mesh.inspect { inspection in
-            let voters: [NodeID] = Self.voters(in: inspection)
-            let quorum: Int = inspection.bft?.quorum ?? voters.count / 2 + 1
-            guard voters.contains(inspection.node.id), voters.count <= quorum else { return [] }
-            return [Obstacle(cause: "the other voters are no quorum without it", remedy: "add a voter first")]
-        }
-    }
+    func dependencies() async throws(MeshError) -> [Obstacle] { try await mesh.inspect { LogCopy($0).dependencies } }
 
     func handOver() async throws(MeshError) -> [Obstacle] { [] }
 
@@ -70,8 +44,11 @@ struct StoreData: ReplicatedData {
 
     /// A recovery continues with the survivor that has the latest log.
     static func gaps(of target: StoppedNode, among others: [StoppedNode]) -> [String] { [] }
+}
 
-    private static func voters(in inspection: NodeInspection) -> [NodeID] {
-        inspection.node.raft?.configuration.voters ?? inspection.bft?.voters ?? []
+extension LogCopy {
+    fileprivate init(_ inspection: NodeInspection) {
+        let bft: Byzantine? = inspection.bft.map { ($0.appliedIndex, $0.voters, $0.quorum) }
+        self.init(on: inspection.node.id, raft: inspection.node.raft, bft: bft)
     }
 }

@@ -65,19 +65,14 @@ package struct QuorumLossRecovery: ~Copyable {
     ///   and other nodes are known.
     package mutating func forceSingleVoter(trustFile: String, _ contacts: [Contact]) throws(MeshError) {
         let ownKey = identity.publicKey
-        let members = status.configuration.members.map(\.id)
-        guard !status.configuration.duties(of: ownKey.id).contains(.witness) else {
-            throw .configuration("this node is a witness and has no data; recover another one")
-        }
         let file = TrustFile(path: trustFile)
         var trust: Trust
         do { trust = try file.load(for: ownKey) } catch { throw .transport(error) }
-        guard status.lastIndex > .zero || (trust.contacts + contacts).allSatisfy({ $0.key == ownKey }) else {
-            throw .configuration(
-                "its log is empty, so the cluster would continue without any data; recover a node that has a log. If "
-                    + "none is left, use \"mesh restore\" or \"mesh init\"")
+        let plan: QuorumLossPlan
+        do { plan = try QuorumLossPlan(status, on: ownKey, knowing: trust.contacts + contacts) } catch {
+            throw .configuration(Self.text(of: error))
         }
-        for contact in trust.contacts + contacts where contact.key != ownKey && members.contains(contact.key.id) {
+        for contact in plan.excluded {
             if let address = contact.address, Self.acceptsConnections(address) {
                 throw .configuration(
                     "\(contact.key.id) still answers at \(address); stop it first, or start more voters instead")
@@ -97,15 +92,17 @@ package struct QuorumLossRecovery: ~Copyable {
         problems.raiseUntilAcknowledged(
             .writesMayBeLost, "this node was recovered with \"mesh recover\", so writes that its log lacked are gone")
         try IncarnationHistory.acceptLoss(in: log.folder.path, as: ownKey.id, after: status.lastIndex)
-        let (term, index) = (status.term.next, status.lastIndex.next)
-        let group = Raft.Configuration(voters: [ownKey.id])
-        let entry = Raft.Entry(term: term, index: index, payload: .configuration(group))
-        var records: [Raft.Stable.Record] = [
-            .hardState(term: term, votedFor: nil), .append(from: index, entries: Raft.Entries(entry)),
-        ]
-        if status.isAmnesiac { records.append(.amnesia(false)) }
-        for (number, record) in records.enumerated() { log.append(.raft(record), Ticket(UInt64(number + 1))) }
+        for (number, record) in plan.records.enumerated() { log.append(.raft(record), Ticket(UInt64(number + 1))) }
         do { try log.close() } catch { throw .storage(error) }
+    }
+
+    private static func text(of refusal: QuorumLossPlan.Refusal) -> String {
+        switch refusal {
+        case .witness: "this node is a witness and has no data; recover another one"
+        case .emptyLog:
+            "its log is empty, so the cluster would continue without any data; recover a node that has a log. If "
+                + "none is left, use \"mesh restore\" or \"mesh init\""
+        }
     }
 
     /// Whether a process accepts connections at an address within 500 ms.

@@ -16,12 +16,7 @@ extension ProblemRegistry {
         fileprivate var problems: [Mesh.Problem] = []
         /// `nil` if the node stores nothing.
         fileprivate var file: ProblemFile?
-        /// The warnings of departed nodes that this node shows in their place.
-        fileprivate var inherited: Set<SharedWarnings.Marker> = []
-        /// The warnings that were acknowledged since the last ``ProblemRegistry/reconcile(_:as:)``.
-        fileprivate var acknowledged: (own: Set<Mesh.Problem.Kind>, inherited: Set<SharedWarnings.Marker>) = ([], [])
-        /// Whether a warning was raised or acknowledged since then.
-        fileprivate(set) var hasChanged: Bool = false
+        fileprivate var shared: SharedWarnings = SharedWarnings()
     }
 
     /// Raises the warnings that an earlier run has left in a log folder, which this process must have locked.
@@ -52,7 +47,7 @@ extension ProblemRegistry {
             return report(kind, subject: subject, text)
         }
         state.problems.append(problem)
-        state.hasChanged = true
+        state.shared.checkSoon()
         raise(problem)
         do { try state.file?.write(state.problems) } catch {
             report(.problemFileFailed, "a restart will clear the warning \(kind), because \(error)")
@@ -63,33 +58,24 @@ extension ProblemRegistry {
         "\(text); to clear this warning, run \"mesh status FOLDER --acknowledge \(kind)\""
     }
 
-    /// Raises the warnings for which only a marker is left, and returns the markers to write and to delete.
-    ///
-    /// - Parameter markers: Those of this node and of departed nodes that the gossip state has.
-    func reconcile(_ markers: Set<SharedWarnings.Marker>, as id: NodeID)
-        -> (missing: [SharedWarnings.Marker], obsolete: [SharedWarnings.Marker])
-    {
+    /// Makes the next ``reconcileWarnings(with:revoked:at:)`` look at the markers.
+    func checkMarkersSoon() { unacknowledged.withLock { $0.shared.checkSoon() } }
+
+    /// Raises and clears what ``SharedWarnings`` decides, and returns its writes to the gossip state.
+    func reconcileWarnings(with node: borrowing MeshNode, revoked: Set<NodeID>, at now: Instant) -> [Gossip.Command] {
         unacknowledged.withLock { state in
-            let acknowledged = exchange(&state.acknowledged, with: ([], []))
-            var missing: [SharedWarnings.Marker] = []
-            var obsolete = Array(acknowledged.inherited.intersection(markers))
-            for kind in SharedWarnings.kinds {
-                let marker = SharedWarnings.Marker(owner: id, kind: kind)
-                switch (state.problems.contains { $0.kind == kind }, markers.contains(marker)) {
-                case (true, false): missing.append(marker)
-                case (false, true) where acknowledged.own.contains(kind): obsolete.append(marker)
-                case (false, true): keep(kind, subject: "", marker.text(on: id), in: &state)
-                case (true, true), (false, false): break
-                }
+            let (id, problems) = (node.id, state.problems)
+            let changes = state.shared.advance(node, revoked: revoked, at: now) { kind in
+                problems.contains { $0.kind == kind.problem }
             }
-            let inherited = markers.filter { $0.owner != id }.subtracting(obsolete)
-            for old in state.inherited.subtracting(inherited) { clear(old.kind, subject: "\(old.owner)") }
-            for new in inherited {
-                raise(
-                    new.kind, subject: "\(new.owner)", severity: .warning, Self.withAdvice(new.text(on: id), new.kind))
+            guard let changes else { return [] }
+            for own in changes.restored { keep(own.kind.problem, subject: "", own.text(on: id), in: &state) }
+            for old in changes.cleared { clear(old.kind.problem, subject: "\(old.owner)") }
+            for new in changes.shown {
+                let text: String = Self.withAdvice(new.text(on: id), new.kind.problem)
+                raise(new.kind.problem, subject: "\(new.owner)", severity: .warning, text)
             }
-            (state.inherited, state.hasChanged) = (inherited, false)
-            return (missing, obsolete)
+            return changes.writes
         }
     }
 
@@ -110,12 +96,12 @@ extension ProblemRegistry {
             if !cleared.isEmpty {
                 do throws(FileError) { try state.file?.write(rest) } catch { throw .storage(error) }
                 state.problems = rest
-                state.acknowledged.own.insert(kind)
             }
-            let inherited = state.inherited.filter { includesInherited && $0.kind == kind }
-            state.inherited.subtract(inherited)
-            state.acknowledged.inherited.formUnion(inherited)
-            state.hasChanged = true
+            var inherited: [SharedWarnings.Marker] = []
+            if let shared = SharedWarnings.Kind(kind) {
+                inherited = state.shared.acknowledge(
+                    shared, wasRaised: !cleared.isEmpty, includesInherited: includesInherited)
+            }
             for subject in cleared.map(\.subject) + inherited.map({ "\($0.owner)" }) { clear(kind, subject: subject) }
             return cleared.count + inherited.count
         }

@@ -7,7 +7,7 @@ extension Mesh {
     func answer(_ query: PeerQuery, of asker: NodeID, _ emit: QueryExchange.ItemSink) async throws {
         switch query {
         case .survey, .services, .divergence, .channel, .listing, .copies, .writes, .records:
-            if case .survey = query, problems.current.contains(where: { SharedWarnings.kinds.contains($0.kind) }) {
+            if case .survey = query, problems.current.contains(where: { SharedWarnings.Kind($0.kind) != nil }) {
                 try await emit(SurveyItem.unacknowledgedLoss.bytes)
             }
             for kind in DataKind.allCases { try await data(of: kind).answer(query, of: asker, emit) }

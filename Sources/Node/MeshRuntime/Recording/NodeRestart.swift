@@ -12,13 +12,7 @@ struct NodeRestart: Sendable {
     /// The folder of the log; `nil` if the node has none.
     var logFolder: FileDirectory?
     private var nextFolderCheck: Instant = .zero
-    /// The minimum duration of an incarnation, 5 s; if the recording fills up sooner, the rest is not recorded.
-    ///
-    /// Otherwise a flood of inputs would keep the node restarting.
-    private static let minimumIncarnationTime = Interval.seconds(5)
-    /// The times of the last leadership transfer, and of the start of this incarnation.
-    private var lastTransfer = Instant.zero
-    private var startTime = SystemClock.now.elapsed
+    private var schedule: RestartSchedule = RestartSchedule(at: SystemClock.now.elapsed)
 
     init(_ configuration: MeshNode.Configuration, _ recorder: Recorder?) {
         self.configuration = configuration
@@ -65,27 +59,8 @@ struct NodeRestart: Sendable {
         return action == .becomeAmnesiac
     }
 
-    /// The action that the state of the recording calls for.
-    enum Action {
-        case nothing
-        /// Transfer leadership first, so that the group is never without a leader.
-        case transferLeadership
-        case restart
-    }
-
-    /// Returns the next action, checking the recording's size first because `isLeader` is more expensive.
-    mutating func next(at now: Instant, isLeader: () -> Bool) -> Action {
-        guard let fullness = recorder?.fullness, fullness > 0, now - startTime >= Self.minimumIncarnationTime else {
-            return .nothing
-        }
-        guard fullness < 6, isLeader() else {
-            startTime = now
-            return .restart
-        }
-        // Followers restart first, so that the next leader does not restart soon after.
-        guard fullness > 4 else { return .nothing }
-        guard now - lastTransfer > .seconds(1) else { return .nothing }
-        lastTransfer = now
-        return .transferLeadership
+    /// Returns the action that the state of the recording calls for.
+    mutating func next(at now: Instant, isLeader: () -> Bool) -> RestartSchedule.Action {
+        schedule.next(fullness: recorder?.fullness ?? 0, at: now, isLeader: isLeader)
     }
 }

@@ -21,7 +21,6 @@ struct RequestHandler {
     private(set) var revoked: Set<NodeID> = []
     private let enabled: (raft: Bool, swim: Bool, heartbeat: Bool)
     private(set) var duplicateCommands = DuplicateCommandIndices()
-    private var sharedWarnings: SharedWarnings = SharedWarnings()
     private var secureInbox: SecureInbox
     var applyTimes: ApplyTimes = ApplyTimes()
     private let id: NodeID
@@ -63,13 +62,14 @@ struct RequestHandler {
     mutating func note(revoked nodes: [NodeID], at now: Instant) {
         revoked.formUnion(nodes)
         tracker.members.note(revoked: nodes, at: now)
-        sharedWarnings.checkSoon()
+        notifier.problems.checkMarkersSoon()
     }
 
     /// Notes a message that the node is about to process.
     mutating func note(_ message: Gossip.Message, from peer: NodeID, _ node: borrowing MeshNode, at now: ClockReading) {
         switch message {
-        case .push(let entries), .entries(let entries): for entry in entries { sharedWarnings.note(entry) }
+        case .push(let entries), .entries(let entries):
+            if entries.contains(where: { SharedWarnings.isMarker($0.key) }) { notifier.problems.checkMarkersSoon() }
         case .digest, .summary, .symbols, .more, .want: break
         }
         tracker.note(message, from: peer, node, at: now)
@@ -108,7 +108,7 @@ struct RequestHandler {
             commands.append(command)
             if enabled.heartbeat, case .swim(.leave) = command { commands.append(.heartbeat(.stop)) }
         }
-        for command in sharedWarnings.advance(node, revoked: revoked, notifier.problems, at: now) {
+        for command in notifier.problems.reconcileWarnings(with: node, revoked: revoked, at: now) {
             tracker.write(command)
         }
         if duplicateCommands.isFull, let log = node.raft?.log { duplicateCommands.compact(before: log.baseIndex) }

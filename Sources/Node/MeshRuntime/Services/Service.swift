@@ -51,28 +51,32 @@ final class Service<Machine: ServiceMachine>: AnyService {
         guard !host.isPaused else { return reply(.failure(.notRunning)) }
         let id = state.withLock { $0.queue.makeRequestID() }
         let made = command(id)
-        expect(id, within: timeout, { $0.queue.append(made) }) { result in
+        expect(id, within: timeout, isLimited: true, { $0.queue.append(made) }) { result in
             reply(result.flatMap { $0.map { .success($0) } ?? .failure(.outcomeUnknown) })
         }
     }
 
     /// Returns once a condition holds for the machine, whose records are then durable.
     ///
+    /// - Parameter isLimited: Whether it is refused while the service has too many operations.
     /// - Throws: ``MeshError/outcomeUnknown`` after the timeout, by default the node's operation timeout.
-    func wait(timeout: Interval? = nil, until isMet: @escaping @Sendable (Machine) -> Bool) async throws(MeshError) {
+    func wait(
+        timeout: Interval? = nil, isLimited: Bool = true, until isMet: @escaping @Sendable (Machine) -> Bool
+    ) async throws(MeshError) {
         let id = state.withLock { $0.queue.makeRequestID() }
         defer { state.withLock { $0.conditions[id] = nil } }
         _ = try await Mesh.awaitReply { (reply: @escaping Reply<Machine.Output?>) in
-            expect(id, within: timeout, { $0.conditions[id] = isMet }, reply: reply)
+            expect(id, within: timeout, isLimited: isLimited, { $0.conditions[id] = isMet }, reply: reply)
         }
     }
 
     private func expect(
-        _ id: UInt64, within timeout: Interval?, _ begin: (inout State) -> Void, reply: @escaping Reply<Machine.Output?>
+        _ id: UInt64, within timeout: Interval?, isLimited: Bool, _ begin: (inout State) -> Void,
+        reply: @escaping Reply<Machine.Output?>
     ) {
         let deadline = SystemClock.now.elapsed + (timeout ?? host.configuration.operationTimeout)
         let refusal = enqueue { state in
-            guard state.queue.requestCount < host.configuration.maxOperations else { return .busy }
+            guard !isLimited || state.queue.requestCount < host.configuration.maxOperations else { return .busy }
             state.queue.expect(id, until: deadline, reply)
             begin(&state)
             return nil

@@ -5,7 +5,7 @@ import MeshVault
 
 /// The vault's answers about its copies, which ``Vault/Node`` decides.
 struct VaultData: ReplicatedData {
-    /// The most objects that are handed over or described at a time, as in a batch of the application.
+    /// The most objects that are handed over at a time, as in a batch of the application.
     private static var batchSize: Int { 16 }
 
     private let mesh: Mesh
@@ -45,18 +45,19 @@ struct VaultData: ReplicatedData {
 
     func dependencies() async throws(MeshError) -> [Obstacle] {
         guard let service else { return [] }
-        let remaining = try await remainingMembers(of: service)
-        var found = try await service.inspect { $0.dependencies(remaining: remaining.map(\.node)) }
-        let doubtful = found.filter { !$0.isFollowed }.map(\.id).prefix(4 * Self.batchSize)
+        var found: Vault.Dependencies = try await makeDependencies(of: service)
+        let remaining: [NodeID] = found.remaining.map(\.node)
+        found.objects = try await service.inspect { $0.dependencies(remaining: remaining) }
+        let doubtful = found.doubtful
         for (id, reply) in zip(doubtful, await mesh.vault.send(.describe, for: doubtful, timeout: .seconds(1))) {
             switch reply {
-            case .success(let (success, _)) where !dependsOnThisNode(success, remaining): break
-            case .failure(let error) where error.reason == .notFound || error.reason == .accessDenied: break
-            case .success, .failure: continue
+            case .success(let (success, _)): found.review(id, latest: success.object?.record)
+            case .failure(let error) where error.reason == .notFound || error.reason == .accessDenied:
+                found.review(id, latest: nil)
+            case .failure: break
             }
-            found.removeAll { $0.id == id }
         }
-        return obstacles(owners: found.compactMap { PublicKey($0.owner) })
+        return obstacles(for: found)
     }
 
     /// Also finds the dependencies among the objects that this node does not store, or has lost with its disk.
@@ -66,8 +67,7 @@ struct VaultData: ReplicatedData {
         guard try await isInUse() else { return [] }
         let vault = mesh.vault
         let service = try mesh.services.service(VaultStore.service)
-        let remaining = try await remainingMembers(of: service)
-        var owners: [PublicKey] = []
+        var dependencies: Vault.Dependencies = try await makeDependencies(of: service)
         do throws(VaultError) {
             let ids = try await vault.send(Vault.Request(.inventory)).success.ids
             for start in stride(from: 0, to: ids.count, by: Self.batchSize) {
@@ -77,22 +77,18 @@ struct VaultData: ReplicatedData {
             }
             let found = try await vault.findObjects(of: nil, acceptingMinorities: true)
             _ = try await vault.forEachObject(in: found, of: nil, reading: .describe) { result in
-                if let result, dependsOnThisNode(result.success, remaining) { owners.append(result.info.owner) }
+                if let record = result?.success.object?.record { dependencies.add(record) }
             }
         } catch {
             let cause = "the remaining nodes have not confirmed that they store its vault objects (\(error))"
             return [Obstacle(cause: cause, remedy: "start them")]
         }
-        return obstacles(owners: owners)
+        return obstacles(for: dependencies)
     }
 
-    private func dependsOnThisNode(_ described: Vault.Success, _ remaining: [KeyedNode]) -> Bool {
-        guard let record = described.object?.record, let key = mesh.services.identity?.publicKey else { return false }
-        return record.isDecryptable(by: PeerKey(key), butNoneOf: remaining.map(\.key))
-    }
-
-    /// Explains that only this node can decrypt some objects, given the owner of each.
-    private func obstacles(owners: [PublicKey]) -> [Obstacle] {
+    /// Explains that only this node can decrypt some objects.
+    private func obstacles(for dependencies: Vault.Dependencies) -> [Obstacle] {
+        let owners: [PublicKey] = dependencies.objects.compactMap { PublicKey($0.owner) }
         guard !owners.isEmpty else { return [] }
         // Only an owner can grant.
         let inherited = owners.filter { $0.id != mesh.id }
@@ -116,11 +112,11 @@ struct VaultData: ReplicatedData {
         return await !mesh.peers(among: peers, answering: .services, with: .service(.vault), wantsAll: false).isEmpty
     }
 
-    /// The other members of the vault, without those that have gone since it was last told.
-    private func remainingMembers(of service: Service<Vault.Node>) async throws(MeshError) -> [KeyedNode] {
+    private func makeDependencies(of service: Service<Vault.Node>) async throws(MeshError) -> Vault.Dependencies {
         let (group, revoked) = try await mesh.inspect { ($0.node.groupMembers, $0.revoked) }
-        return try await service.inspect { $0.members }.filter { member in
-            member.node != mesh.id && !revoked.contains(member.node) && group?.contains(member.node) != false
+        return try await service.inspect { node in
+            Vault.Dependencies(
+                of: node.identity, among: node.members, group: group.map { Array($0) }, revoked: Array(revoked))
         }
     }
 }
@@ -145,8 +141,7 @@ extension VaultData {
         let own: Vault.Stable = try target.stable(of: .vault)
         return try others.compactMap { other in
             let count: Int = Vault.Object.copies(in: try other.stable(of: .vault)).map(\.record).count { record in
-                own.objects[record.id].map { !Vault.Version($0.record).includes(Vault.Version(record)) }
-                    ?? !record.value.isDeleted
+                !record.isPreserved(by: own.objects[record.id]?.record)
             }
             return other.gap(of: count, .vault)
         }

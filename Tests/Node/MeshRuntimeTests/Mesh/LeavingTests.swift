@@ -2,7 +2,7 @@ import MeshCore
 import MeshRuntime
 import Testing
 
-@Suite("A node leaves only once another has stored its gossip state")
+@Suite("A node leaves only once another has stored its data")
 struct LeavingTests {
     @Test("Writes from while the others were down are on a peer's disk afterwards, and so are deletions")
     func unsentWrites() async throws {
@@ -20,6 +20,27 @@ struct LeavingTests {
         try await nodes.start(1)
         for key in keys { try #require(try await nodes[1].get(key) == "v") }
         #expect(try await nodes[1].get("deleted") == nil)
+        await nodes.stop()
+    }
+
+    @Test("A node hands over its DHT records, and stays while only it can decrypt a vault object")
+    func services() async throws {
+        let folder = try TemporaryFolder(inMemory: true)
+        let nodes = try LinkedNodes(2, links: [(0, 1)]) { configuration in
+            configuration.folder = "\(folder.path)/\(configuration.node.id)"
+            (configuration.node.raft, configuration.storage.segmentBytes) = (Raft.Settings(), 1 << 16)
+        }
+        try await nodes.start()
+        try await nodes.wait(forLinks: [1, 1])
+        let heir = try #require(try await nodes.peer(1, of: 0)?.contact?.key)
+        let keys = (0..<12).map { Bytes("k\($0)") }
+        for key in keys { try await nodes[0].dht.put(.named(key), "v", replicas: 1, timeout: .seconds(60)) }
+        try await nodes[0].vault.put("secret", named: "diary")
+        let error = await #expect(throws: MeshError.self) { try await nodes[0].leaveGroup() }
+        #expect(error?.description.contains("no other node can decrypt 1 of its vault objects") == true)
+        try await nodes[0].vault.grant("diary", to: heir)
+        try await nodes[0].leaveGroup()
+        for key in keys { #expect(try await nodes[1].dht.get(.named(key), timeout: .seconds(60))?.value == "v") }
         await nodes.stop()
     }
 

@@ -15,6 +15,10 @@ extension Vault {
         package let owner: PeerKey
         /// Whether this node hears of every change, as the owner or a replica; a revoked writer's copy stays as it was.
         package let isFollowed: Bool
+
+        package init(id: Hash256, owner: PeerKey, isFollowed: Bool) {
+            (self.id, self.owner, self.isFollowed) = (id, owner, isFollowed)
+        }
     }
 }
 
