@@ -172,6 +172,21 @@ struct ClosedChannelTests {
         await group.nodes.stop()
     }
 
+    @Test("A writer that is removed right after a sync knows that its edits are kept, however many members there are")
+    func removalAfterSync() async throws {
+        let group = try await Group(9)
+        for index in 1..<9 { try await group.assign(.writer, to: index) }
+        for index in (5..<9).reversed() {
+            try await group[index].stream("s").append("last", until: .heldBy(1))
+            for member in [0, index] { try await group[member].sync() }
+            try await group[0].remove(group.keys[index])
+            try await LinkedNodes.wait { (try? await group.entries(index)) == nil }
+            #expect(try await group[index].health.warnings == [])
+        }
+        #expect(try await group.entries(0).count == 4)
+        await group.nodes.stop()
+    }
+
     @Test("The edits that a demotion withdraws are reported, and return with a promotion", arguments: [true, false])
     func demotion(isPromoted: Bool) async throws {
         let group = try await Group(3)

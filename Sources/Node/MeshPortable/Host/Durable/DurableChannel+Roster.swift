@@ -71,6 +71,22 @@ extension DurableChannel {
         emit(.report(.membersRemoved, subject: "\(name): \(names)", text))
     }
 
+    // MARK: - Changing roles
+
+    /// Changes a role; a writer that is removed first gets the creator's latest batch, which seals its edits.
+    ///
+    /// The machine pushes that batch to a few random members, and sends a removed one nothing. Without it, the writer
+    /// could never learn that its edits are kept.
+    mutating func assign(_ role: Channel.Role, to member: Channel.Identity, id: UInt64, at now: ClockReading) {
+        let (before, position) = (machine.roster, running.held.count)
+        take(.command(.assign(id: id, role, to: member)), maySeal: true, at: now)
+        guard let before, before.role(of: member) == .writer, machine.hasRemoved(member.id) else { return }
+        let latest: Channel.BatchHash = machine.latestOwnBatch.hash
+        guard let seal = storage.batches.last(where: { $0.hash == latest }) else { return }
+        let message: Channel.Message = .closed(before.hash, .push([Channel.SyncItem(seal)]))
+        running.held.insert(.send(.message(channel: name, message), to: member.id), at: position)
+    }
+
     // MARK: - After a loss
 
     /// Starts a recovery after a rollback of the node's folder, if that may have undone a removal.

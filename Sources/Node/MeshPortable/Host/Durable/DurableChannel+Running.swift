@@ -16,7 +16,7 @@ extension DurableChannel {
         /// The deadlines in elapsed time, in the order in which they were set.
         fileprivate var timers: [(timer: Channel.Timer, time: Instant)] = []
         /// The sends and outputs that wait for the next commit.
-        fileprivate var held: [Effect<ChannelHostMachine>] = []
+        var held: [Effect<ChannelHostMachine>] = []
         fileprivate var appends: SortedMap<UInt64, Append> = SortedMap()
         /// The appends that the machine has not seen yet, so that they can share a batch and its signature.
         fileprivate var queued: [Channel.Append] = []
@@ -125,7 +125,7 @@ extension DurableChannel {
         case .assignment(let role, to: let member):
             guard machine.roster?.role(of: member) != role else { return running.redundant.append(append.caller) }
             running.appends[id] = Append(caller: append.caller, deadline: append.deadline, changeCount: 1)
-            return take(.command(.assign(id: id, role, to: member)), maySeal: true, at: now)
+            return assign(role, to: member, id: id, at: now)
         case .checkpoint:
             running.appends[id] = append
             return take(.command(.checkpoint(id: id)), at: now)
