@@ -8,9 +8,12 @@ struct ChannelProgressTests {
     private func waitUntil(
         _ condition: SharedChannel.Health.Condition, _ nodes: StoringNodes, _ index: Int, entryCount: Int
     ) async throws {
+        var all: [SharedChannel.Health] = []
+        func isReached() -> Bool { all.map(\.condition) == [condition] && all.map(\.entryCount) == [entryCount] }
+        defer { #expect(isReached(), "\(all)") }
         try await nodes.wait {
-            let all = try await nodes[index].channelHealth
-            return all.map(\.condition) == [condition] && all.map(\.entryCount) == [entryCount]
+            all = try await nodes[index].channelHealth
+            return isReached()
         }
     }
 
@@ -51,6 +54,9 @@ struct ChannelProgressTests {
         let rollBack = try await nodes.snapshot(0)
         try await nodes.stream(1).append("lost")
         #expect(try await nodes[1].channel("c").leave())
+        // Both threads of the node send what they have queued, which would otherwise repair the next process.
+        #expect(try await nodes[1].channelHealth.isEmpty)
+        _ = try await nodes[1].inspect { $0.uptime }
         try await rollBack()
         try await waitUntil(.recovering, nodes, 0, entryCount: 1)
         await nodes.stop()

@@ -90,7 +90,8 @@ extension DurableChannel {
         hasCaughtUp = hasCaughtUp || !isEmpty
         // A digest does not tell whether the peer is leaving, so only peers that ignore probes are compared by it.
         guard peers.links.answersProbes[peer] != true else { return }
-        let ignoresProbes = peers.links.answersProbes[peer] == false
+        // A peer that keeps records answers probes however slow it is, and only then records what it has taken over.
+        let ignoresProbes = peers.links.answersProbes[peer] == false && memberships.record(of: name, by: peer) == nil
         for index in comparisons.indices where comparisons[index].goal != .handOver || ignoresProbes {
             comparisons[index].state.noteEqualDigest(of: peer, isEmpty: isEmpty)
         }
