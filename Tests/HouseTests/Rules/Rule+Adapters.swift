@@ -15,7 +15,7 @@ extension Rule {
         ].map { Snippet(runtime + "A.swift", $0) },
         accepts: [
             "public var timeout: Interval = .seconds(10)", "next = now + settings.interval",
-            "func advance(at now: Instant) { state.advance(at: now) }",
+            "let a = Instant.zero + .seconds(b)", "func advance(at now: Instant) { state.advance(at: now) }",
             "struct A: ~Copyable { mutating func advance(at now: Instant) {} }",
             "extension TCPTransport { mutating func advance(at now: Instant) {} }",
         ].map { Snippet(runtime + "A.swift", $0) }
@@ -23,7 +23,10 @@ extension Rule {
         let thresholds = ["+", ">", "<", "> =", "< ="].flatMap { ["\($0) . seconds (", "\($0) . milliseconds ("] }
         let patterns = ["Task . sleep", "SystemClock . poll", "/ 2 + 1"] + thresholds
         let found = patterns.flatMap { pattern in
-            file.indices(of: pattern).map { (file.tokens[$0].line, "`\(pattern.filter { $0 != " " })`") }
+            let length = pattern.split(separator: " ").count
+            return file.indices(of: pattern)
+                .filter { !thresholds.contains(pattern) || file.tokens[$0 + length].kind == .number }
+                .map { (file.tokens[$0].line, "`\(pattern.filter { $0 != " " })`") }
         }
         return found + timedSteps(in: file).map { (file.tokens[$0].line, "a value that changes with time") }
     }
