@@ -11,7 +11,7 @@ extension Mutant {
             .concurrentEditsDropped, .checkpointedBatchesKept, .restartNotMarked, .onlyIDCompared,
             .formerWriterAccepted, .unendorsedBatchKept, .endorsedBatchRefused, .removalNotSealed,
             .unsealedBatchCompacted, .unsealedSnapshotInstalled, .removedReaderServed, .rostersNotCompared,
-            .firstMembershipChangeWins, .forgottenPastIgnored, .forksAlwaysRanked,
+            .firstMembershipChangeWins, .forgottenPastIgnored, .forksAlwaysRanked, .longValuesSharePieces,
         ]
     }
 
@@ -101,5 +101,7 @@ extension Mutant {
     public static var firstMembershipChangeWins: Mutant { Mutant(169) }
     /// A reference selects a side of a fork by the order of hashes, even if a checkpoint may drop them.
     public static var forksAlwaysRanked: Mutant { Mutant(170) }
+    /// The long values that a node writes at one instant overwrite each other's pieces (commit 544575bd).
+    public static var longValuesSharePieces: Mutant { Mutant(250) }
 }
 #endif

@@ -176,6 +176,22 @@ struct ChannelNodeTests {
         #expect(cluster.nodes[1].content(of: "file")?.register.value == Bytes(noise + text))
     }
 
+    @Test("Long values of one instant keep their own contents, whatever their lengths")
+    func simultaneousLongValues() {
+        let values = [40_000, 40_000, 90_000, 40_000].enumerated().map {
+            Bytes([UInt8](repeating: UInt8($0), count: $1))
+        }
+        var cluster = ChannelCluster(2, seed: 1)
+        for value in values { cluster.append([Channel.EditRequest("log", .append(value))], at: 0) }
+        cluster.append([Channel.EditRequest("file", .write(values[0]))], at: 0)
+        cluster.append([Channel.EditRequest("file", .write(values[1]))], at: 0)
+        cluster.run(for: .seconds(5))
+        for node in cluster.nodes {
+            #expect(node.content(of: "log")?.log.entries.map(\.value) == values)
+            #expect(node.content(of: "file")?.register.value == values[1])
+        }
+    }
+
     @Test("Keystrokes in one call give the same text as one at a time, or are all rejected")
     func keystrokes() throws {
         var rng = RandomStream(seed: 1)

@@ -180,6 +180,7 @@ struct MutantSpec {
         MutantSpec(.missingBatchConfirmed, "", .channels, ["journal-holding", "journal-stability"]),
         MutantSpec(.requestsIgnored, "", .channel("released-members"), ["expectation"]),
         MutantSpec(.sharedAppendOmitted, "", .channels, ["journal-no-loss"]),
+        MutantSpec(.longValuesSharePieces, "commit 544575bd", .channel("long-values"), ["journal-no-loss"]),
         MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
         MutantSpec(
             .concurrentEditsDropped, "", .channels,

@@ -83,9 +83,7 @@ extension Channel.Replica {
         for request in requests {
             let edit = request.edit.withManifests { value in
                 guard value.count > limit / 2, value.count <= KeyValueStore.longValueByteLimit else { return nil }
-                let manifest = KeyValueStore.Manifest(
-                    milliseconds: UInt64(clamping: now.nanoseconds / 1_000_000), number: random(parts.count),
-                    valueByteCount: value.count)
+                let manifest = unusedManifest(for: value, number: random(parts.count), at: now)
                 for (number, (_, part)) in Self.pieces(of: value, limit).enumerated() {
                     let block = LZ4.compress(part)
                     var key = [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
@@ -97,6 +95,21 @@ extension Channel.Replica {
             last.append(Channel.EditRequest(request.stream, edit))
         }
         return parts.isEmpty ? nil : parts + [last]
+    }
+
+    /// Returns a manifest that names no existing stream; the random number repeats for the appends of one instant.
+    private func unusedManifest(for value: Bytes, number: UInt64, at now: Instant) -> KeyValueStore.Manifest {
+        var number = number
+        while true {
+            let manifest = KeyValueStore.Manifest(
+                milliseconds: UInt64(clamping: now.nanoseconds / 1_000_000), number: number,
+                valueByteCount: value.count)
+            #if MUTANTS
+            if Mutant.longValuesSharePieces.isEnabled { return manifest }
+            #endif
+            if !contents.contains(manifest.keyPrefix) { return manifest }
+            number &+= 1
+        }
     }
 
     /// - Parameter isText: Whether to split only at UTF-8 character boundaries.

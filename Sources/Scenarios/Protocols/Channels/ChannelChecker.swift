@@ -229,6 +229,9 @@ public struct ChannelChecker: Checker {
         if let fault {
             report(Self.causality, "\(batch) is applied \(fault)", [context.evidence("applied \(batch)")])
         }
+        if batch.author == context.node, batch.operations.contains(where: ChannelModel.overwritesPiece) {
+            report(Self.noLoss, "\(batch) overwrites a piece of a long value", [context.evidence("applied \(batch)")])
+        }
         model.apply(index, in: &nodeStates[context.node, default: ChannelModel.NodeState()])
     }
 

@@ -55,6 +55,12 @@ struct ChannelModel: Sendable {
             }
     }
 
+    /// Whether an operation changes a long value, whose pieces are written once and may then only be deleted.
+    static func overwritesPiece(_ operation: Channel.Operation) -> Bool {
+        guard case .at(_, .write(_?, over: let replaced)) = operation.change, !replaced.isEmpty else { return false }
+        return KeyValueStore.Manifest(Bytes(operation.stream.storage + [UInt8](repeating: 0, count: 8))) != nil
+    }
+
     /// Computes the model state of a node that has just restarted or installed a snapshot.
     func nodeState(of node: Channel.Node) -> NodeState {
         var nodeState = NodeState()
