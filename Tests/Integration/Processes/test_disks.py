@@ -105,6 +105,14 @@ class FaultTests(DiskTest):
                 expected = [error if position == index else "ok" for position in range(4)]
                 self.assertEqual(self.lines(), [*expected, str({"a": content})])
 
+    def test_what_a_failed_sync_has_dropped_is_read_until_it_leaves_the_page_cache(self):
+        first = (
+            'file = write("a", b"new"); attempt(os.fsync, file); print(open("a").read());'
+            'os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED); print(open("a").read())'
+        )
+        self.prepare(first, "at 0s failed fsync on n1")
+        self.assertEqual(self.lines(), ["Input/output error", "new", "old"])
+
     def test_a_disk_fills_up_and_stalls(self):
         first = (
             'os.close(write("b", bytes(1 << 20))); attempt(write, "c", b"x"); os.unlink("b"); attempt(write, "c", b"x")'

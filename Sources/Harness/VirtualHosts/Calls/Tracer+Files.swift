@@ -19,6 +19,12 @@ extension Tracer {
         case .truncate: return resize(Descriptor(opening: path(0), OpenFlag.path), to: thread[1], thread)
         case .ftruncate: return resize(thread.descriptor(thread[0]), to: thread[1], thread)
         case .fallocate: return allocate(thread)
+        case .fadvise64:
+            let dontNeed = 4
+            if thread[3].int32 == dontNeed, let status = thread.descriptor(thread[0])?.status {
+                disk?.evict(from: thread[1], count: thread[2], of: status)
+            }
+            return .pass
         case .mmap:
             let writable = 2
             if thread[2].has(writable), let file = thread.descriptor(thread[4]), let status = file.status {

@@ -194,6 +194,12 @@ final class Disk {
 
     func syncEverything() { apply(beginSync(of: nil), fails: false) }
 
+    /// Drops pages of a file from the page cache; a count of 0 reaches to its end.
+    func evict(from offset: Int, count: Int, of status: FileStatus) {
+        guard holds(status), (0..<status.size).contains(offset), count >= 0 else { return }
+        files[status.id.inode]?.evict(offset..<(count == 0 || count >= status.size - offset ? .max : offset + count))
+    }
+
     // MARK: Losses
 
     func losePower(tears: Bool) {

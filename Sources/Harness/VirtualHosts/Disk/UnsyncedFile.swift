@@ -65,6 +65,18 @@ final class UnsyncedFile {
         generations.removeFirst(covered.count)
     }
 
+    /// Lets reads see the durable content of the whole pages in a range that a failed sync has dropped.
+    func evict(_ range: Range<Int>) {
+        guard !dropped.isEmpty, let writable = Descriptor(opening: file.path, OpenFlag.readWrite) else { return }
+        for (page, content) in dropped {
+            let start = page * Self.pageSize
+            guard range.contains(start), range.contains(start + Self.pageSize - 1) else { continue }
+            let padded = content + [UInt8](zeros: Self.pageSize - content.count)
+            writable.write(Array(padded.prefix(max(0, size - start))), at: start)
+            dropped[page] = nil
+        }
+    }
+
     private func durableContent(of page: Int) -> [UInt8] {
         dropped[page] ?? generations.first { $0.isComplete || $0.pages[page] != nil }?.pages[page] ?? []
     }

@@ -9,6 +9,8 @@ final class ProcessorAffinity: Sendable {
         var hostCount: Int
         /// The processors that the thread could use before.
         var original: [UInt8]
+        /// A socket whose name tells other threads and processes that the processor is in use; negative if none.
+        var claim: Int
     }
 
     private static let uses: Mutex<[Int: Use]> = Mutex([:])
@@ -20,11 +22,11 @@ final class ProcessorAffinity: Sendable {
 
     private init(thread: Int, processor: Int) { (self.thread, self.processor) = (thread, processor) }
 
-    /// Binds the calling thread to its present processor, or to one that fewer threads are bound to.
+    /// Binds the calling thread to its present processor, or to one that fewer threads of any `mesh` are bound to.
     static func acquire() -> ProcessorAffinity {
         let thread = system(.gettid)
         let processor = uses.withLock { uses in
-            if uses[thread] == nil { uses[thread] = choose(besides: uses.values.map(\.processor)) }
+            if uses[thread] == nil { uses[thread] = choose() }
             uses[thread]?.hostCount += 1
             return uses[thread]?.processor ?? 0
         }
@@ -33,13 +35,23 @@ final class ProcessorAffinity: Sendable {
         return affinity
     }
 
-    private static func choose(besides taken: [Int]) -> Use {
+    private static func choose() -> Use {
         let (set, present) = (Buffer([UInt8](zeros: setSize)), Buffer([UInt8](zeros: 8)))
         system(.sched_getaffinity, 0, setSize, set)
         system(.getcpu, present)
         let allowed = (0..<setSize * 8).filter { set[$0 / 64] >> ($0 % 64) & 1 == 1 }
-        func load(_ processor: Int) -> Int { 2 * taken.count { $0 == processor } + (processor == present[0] ? 0 : 1) }
-        return Use(processor: allowed.min { load($0) < load($1) } ?? 0, hostCount: 0, original: set.prefix(setSize))
+        let candidates = allowed.filter { $0 == present[0] } + allowed.filter { $0 != present[0] }
+        let claim = system(.socket, SocketKind.unix, SocketKind.stream | OpenFlag.closeOnExec, 0)
+        var (processor, rank): (Int?, Int) = (candidates.isEmpty ? 0 : nil, 0)
+        while processor == nil {
+            processor = candidates.first { candidate in
+                // The kernel frees a name in the abstract namespace when its process ends.
+                let name: [UInt8] = [1, 0, 0] + Array("mesh-processor-\(candidate)-\(rank)".utf8)
+                return system(.bind, claim, name, name.count) != Errno.addressInUse
+            }
+            rank += 1
+        }
+        return Use(processor: processor ?? 0, hostCount: 0, original: set.prefix(setSize), claim: claim)
     }
 
     func apply(to thread: Int) {
@@ -53,6 +65,7 @@ final class ProcessorAffinity: Sendable {
             uses[thread]?.hostCount -= 1
             guard let use = uses[thread], use.hostCount == 0 else { return }
             uses[thread] = nil
+            system(.close, use.claim)
             system(.sched_setaffinity, thread, use.original.count, use.original)
         }
     }

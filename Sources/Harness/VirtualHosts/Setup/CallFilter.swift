@@ -16,7 +16,7 @@ enum CallFilter {
         .sched_getattr, .arch_prctl, .prctl, .set_tid_address, .set_robust_list, .get_robust_list, .membarrier, .mlock,
         .mlock2, .munlock, .mlockall, .munlockall, .mbind, .get_mempolicy, .set_mempolicy, .pkey_alloc, .pkey_free,
         .pkey_mprotect, .memfd_create, .shmget, .shmat, .shmdt, .shmctl, .semget, .semctl, .msgget, .msgctl,
-        .fadvise64, .readahead, .sync_file_range, .getxattr, .lgetxattr, .fgetxattr, .listxattr, .llistxattr,
+        .readahead, .sync_file_range, .getxattr, .lgetxattr, .fgetxattr, .listxattr, .llistxattr,
         .flistxattr, .setxattr, .lsetxattr, .fsetxattr, .removexattr, .lremovexattr, .fremovexattr, .inotify_init,
         .inotify_init1, .inotify_add_watch, .inotify_rm_watch, .personality, .seccomp, .exit_group,
     ]
