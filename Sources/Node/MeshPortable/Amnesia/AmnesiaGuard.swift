@@ -67,6 +67,8 @@ package struct AmnesiaGuard: Sendable {
     private var leader: NodeID?
     /// Since when an amnesiac has known no leader.
     private var leaderlessSince: Instant?
+    /// The voters that have been amnesiacs since this node last knew a leader.
+    private var lostPeers: SortedSet<NodeID> = []
     private var nextSave: Instant = .zero
 
     /// Creates a guard that only keeps the history, which must have the current start.
@@ -242,9 +244,11 @@ package struct AmnesiaGuard: Sendable {
         for id in hold.awaited where exchange.peers[id].map({ $0.starts == nil || $0.report != nil }) == true {
             hold.awaited.remove(id)
         }
+        if status.leader != nil { lostPeers = [] }
         for id in exchange.newReports {
             guard let report = exchange.peers[id]?.currentReport, status.configuration.isVoter(id) else { continue }
             if report.isAmnesiac {
+                lostPeers.insert(id)
                 notices.append(.peerLogLost(id))
             } else if hold.ahead[id]?.deadline != .distantFuture {
                 hold.ahead[id] = (report.end, now + settings.waitTime + settings.raft.electionTimeoutMax * 4)
@@ -326,14 +330,21 @@ package struct AmnesiaGuard: Sendable {
         // A log that was rolled back may list voters that have since left.
         let voters = status.configuration.voters.filter { !revoked.contains($0) }
         // Logs with different histories cannot be ranked.
-        let reports = voters.filter { !divergence.foreign.contains($0) }.compactMap { id in
-            id == status.id ? own : exchange.peers[id]?.currentReport
+        var (reports, lost): ([LogReport], [LogReport]) = ([], [])
+        var groups = [LogReport.checksum(of: voters)]
+        for id in voters where !divergence.foreign.contains(id) {
+            guard let report = id == status.id ? own : exchange.peers[id]?.currentReport else { continue }
+            reports.append(report)
+            guard report.isAmnesiac || lostPeers.contains(id) else { continue }
+            lost.append(report)
+            // The last leader may have begun to demote it, and then needs the votes of the other amnesiacs.
+            groups.append(LogReport.checksum(of: voters.filter { $0 != id }))
         }
-        let (lost, quorum) = (reports.filter { $0.isAmnesiac }, voters.count / 2 + 1)
+        let quorum = voters.count / 2 + 1
         let best = reports.map { $0.end }.max()
         guard voters.contains(status.id), !status.configuration.isJoint, reports.count == voters.count,
-            // Only the most up-to-date log can win, so its voters must be those that are present.
-            reports.allSatisfy({ $0.end != best || $0.voters == LogReport.checksum(of: voters) }),
+            // Only the most up-to-date log can win, so its voters must be present.
+            reports.allSatisfy({ $0.end != best || groups.contains($0.voters) }),
             (1..<quorum).contains(voters.count - lost.count),
             lost.count < quorum || lost.allSatisfy({ $0.end != LogEnd() }),
             // The node with the most up-to-date log goes first, because the others will vote only for such a log.

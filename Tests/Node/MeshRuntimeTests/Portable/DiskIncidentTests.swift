@@ -71,6 +71,24 @@ struct DiskIncidentTests {
         }
     }
 
+    @Test("If both followers are rolled back under a running leader, its log wins", arguments: 1...20)
+    func majority(seed: Int) throws {
+        var run = try Operator(seed: UInt64(seed))
+        let followers = GuardedGroup.nodes.filter { run.group.processes[$0]?.raft.status.role != .leader }
+        try #require(followers.count == 2)
+        let copies = run.group.disks
+        try run.write()
+        for node in followers { run.group.stop(node, isKilled: true) }
+        for node in followers {
+            run.group.disks[node] = copies[node]
+            try run.group.start(node)
+            var ticks = run.group.random(below: 4)
+            _ = run.group.run { _ in exchange(&ticks, with: ticks - 1) == 0 }
+        }
+        try run.write()
+        for node in GuardedGroup.nodes { #expect(run.group.commands(of: node) == run.written) }
+    }
+
     @Test("After any such incidents, a rollback that loses a write is reported", arguments: 1...15, [false, true])
     func careless(seed: Int, restarts: Bool) throws {
         var run = try Operator(seed: UInt64(seed))
