@@ -32,6 +32,14 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case dhtCopiesUncounted
     /// Readiness and the count of copies omit the channels.
     case channelCopiesUncounted
+    /// A backup omits the DHT and the vault.
+    case servicesNotBackedUp
+    /// All former members together have the quota of one writer in the DHT.
+    case formerWritersShareQuota
+    /// A write to the DHT that has missed a version because of a lost disk takes a lower sequence number than that.
+    case lostVersionWins
+    /// A node leaves before it has learned from its peers what it owns.
+    case departureBeforeRefill
     /// A voter of Byzantine consensus is removed without a check of what only it holds.
     case voterRemovalUnchecked
     /// A removed voter of Byzantine consensus goes on acknowledging writes.
@@ -57,15 +65,5 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     package nonisolated(unsafe) static var enabled: RuntimeMutant?
 
     package var isEnabled: Bool { unsafe RuntimeMutant.enabled == self }
-
-    /// Whether the enabled mutant omits a kind of data from readiness and from the count of copies.
-    static func omits(_ kind: DataKind) -> Bool {
-        switch kind {
-        case .vault: vaultCopiesUncounted.isEnabled
-        case .dht: dhtCopiesUncounted.isEnabled
-        case .channels: channelCopiesUncounted.isEnabled
-        case .store, .gossip: false
-        }
-    }
 }
 #endif

@@ -32,6 +32,20 @@ struct CopyTests {
         #expect(lacking(on: NodeID(3), of: NodeID(1), cluster).isEmpty)
     }
 
+    @Test("A put or a deletion wins over a version that a lost disk has hidden from it", arguments: ["new", nil])
+    func hiddenVersion(value: Bytes?) {
+        let key = DHT.Key.named("greeting")
+        var cluster = Cluster(3) { $0.republishInterval = .seconds(600) }
+        cluster.simulation.crash(NodeID(3), .losingUnsynced)
+        for _ in 0..<3 { cluster.write(DHT.Write(key, "old"), on: 1) }
+        cluster.simulation.crash(NodeID(1), .losingUnsynced)
+        cluster.simulation.crash(NodeID(2), .wiped)
+        for node in [NodeID(2), NodeID(3)] { cluster.simulation.start(node) }
+        cluster.write(DHT.Write(key, value), on: 3)
+        let records = [1, 3].compactMap { cluster.simulation.stable(of: NodeID($0))[key.location] }
+        #expect(records.map { $0.value } == ["old", value] && records[1].sequence > records[0].sequence)
+    }
+
     @Test("A header does not confirm a value, but a later version and the end of the retention do")
     func confirmation() throws {
         let key = DHT.Key.named("greeting")

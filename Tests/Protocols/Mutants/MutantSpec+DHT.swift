@@ -21,7 +21,7 @@ extension MutantSpec {
         MutantSpec(.dhtSilentNodesUnnamed, "", .dht, ["dht-query"]),
         MutantSpec(.dhtStandInsVote, "commit 544575bd", .dht, ["dht-fresh", "dht-swap"]),
         MutantSpec(.dhtHeadersNotHandedOver, "commit 544575bd", .dht, ["dht-hand-over"]),
-        MutantSpec(.dhtPromisesNotMerged, "commit 544575bd", .dht, ["dht-replicated"]),
+        MutantSpec(.dhtPromisesNotMerged, "commit 544575bd", .dht, ["dht-replicated", "dht-durable"]),
         MutantSpec(.dhtImmutableValueDiscarded, "commit 544575bd", .dht, ["dht-durable"]),
     ]
 }

@@ -21,10 +21,16 @@ struct DHTData: ReplicatedData {
     }
 
     func holdings() async throws(MeshError) -> [Holding] {
+        #if MUTANTS
+        if RuntimeMutant.dhtCopiesUncounted.isEnabled { return [] }
+        #endif
         guard let inventory = try await service?.inspect({ $0.inventory }) else { return [] }
-        return inventory.items(at: SystemClock.now.wall).map { item in
+        return inventory.items(at: SystemClock.now.wall).compactMap { item in
+            #if MUTANTS
+            if Mutant.dhtHeadersNotHandedOver.isEnabled, item.record.value == nil { return nil }
+            #endif
             // Keys cannot be listed, so the operator needs the name of a value that may be lost.
-            Holding(
+            return Holding(
                 id: item.id, version: item.version, label: item.isHeld ? "" : "DHT key \(item.record.key)",
                 replicas: item.replicas, wantedCopies: item.replicas.count, isHeld: item.isHeld)
         }
@@ -36,14 +42,11 @@ struct DHTData: ReplicatedData {
         return holdings.map { store.covers($0.id, version: $0.version, at: now) }
     }
 
-    func send(_ holdings: [Holding], to replica: NodeID) async { repair(holdings, with: replica) }
-
-    func fetch(_ holdings: [Holding], from peer: NodeID) async { repair(holdings, with: peer) }
-
-    private func repair(_ holdings: [Holding], with peer: NodeID) {
+    /// Repairs are only pushed, which waits for the replica's answer; a lookup would fetch every value from every peer.
+    func send(_ holdings: [Holding], to replica: NodeID) async {
         let locations = holdings.compactMap { DHT.Inventory.location(of: $0.id) }
         guard !locations.isEmpty, let service = try? host.service(DistributedHashTable.definition) else { return }
-        service.post(.repair(locations, peer: peer))
+        service.post(.repair(locations, peer: replica))
     }
 
     func handOver() async throws(MeshError) -> [Obstacle] {

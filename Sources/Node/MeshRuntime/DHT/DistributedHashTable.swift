@@ -22,7 +22,13 @@ public struct DistributedHashTable: Sendable {
     public static var defaultTimeout: Interval { .seconds(5) }
 
     static let definition: ServiceDefinition<DHT.Node> = ServiceDefinition(name: "dht", tag: UInt8(ascii: "D")) {
-        DHT.Node($0.node, random: Random(seed: $0.seed))
+        var settings: DHT.Settings = DHT.Settings()
+        settings.quota = $0.configuration.dhtQuota ?? settings.quota
+        #if MUTANTS
+        if RuntimeMutant.formerWritersShareQuota.isEnabled { settings.formerWriterLimit = 1 }
+        settings.usesClock = !RuntimeMutant.lostVersionWins.isEnabled
+        #endif
+        return DHT.Node($0.node, settings: settings, random: Random(seed: $0.seed))
     }
 
     let host: ServiceHost

@@ -39,7 +39,7 @@ extension DHT.Node {
                 .cryptography(Cryptography.Request(id: id, .sign(merged.signedBytes, context: DHT.Record.context))))
         }
         #if MUTANTS
-        if Mutant.dhtImmutableValueDiscarded.isEnabled { return later }
+        if Mutant.dhtImmutableValueDiscarded.isEnabled || Mutant.dhtPromisesNotMerged.isEnabled { return later }
         #endif
         later.value = later.value ?? earlier.value
         return later

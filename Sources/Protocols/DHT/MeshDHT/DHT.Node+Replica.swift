@@ -5,8 +5,6 @@ import MeshCryptography
 extension DHT.Node {
     /// The most reservations that may be unfulfilled.
     private static var reservationLimit: Int { 10_000 }
-    /// The number of full quotas of former members that a node holds; 4 GiB by default, since records are in memory.
-    private static var formerWriterLimit: Int { 16 }
 
     mutating func handleFind(_ find: DHT.Find, from node: NodeID, _ outbox: inout Effects) {
         var found = DHT.Found(call: find.call)
@@ -88,7 +86,7 @@ extension DHT.Node {
         var shared = store.byteCount - (store.usage[own.id] ?? 0)
         for member in members { shared -= store.usage[member.id] ?? 0 }
         let isCopy = sender == own.node || members.contains { $0.node == sender }
-        return (shared + growth) / (isCopy ? Self.formerWriterLimit : 1) <= settings.quota
+        return (shared + growth) / (isCopy ? settings.formerWriterLimit : 1) <= settings.quota
     }
 
     /// Applies a change to the store and writes it to disk.

@@ -37,6 +37,7 @@ extension DHT.Node {
             return backOff(&operation)
         }
         operation.sequence = 1 + (isReserved ? min(operation.reserved, current + Self.reservationLead) : current)
+        if write.expectedSequence == nil { operation.sequence = max(operation.sequence, lowestSequence(of: operation)) }
         operation.keepClosestSet(replicas: write.replicas ?? settings.replicas)
         guard isConditional else { return sign(&operation, &outbox) }
         operation.begin(.reserving)
@@ -45,6 +46,14 @@ extension DHT.Node {
             operation.peers[index].agrees = false
             ask(index, &operation, &outbox)
         }
+    }
+
+    /// Returns the clock in milliseconds if a voter is silent, and otherwise 0.
+    ///
+    /// Once a disk is lost, only the silent voters may have the latest version, which must not win when they return.
+    private func lowestSequence(of operation: DHT.Operation) -> UInt64 {
+        let isComplete = operation.peers.allSatisfy { !$0.isVoter || $0.state == .answered }
+        return isComplete || !hasFixedVoters || !settings.usesClock ? 0 : UInt64(clamping: now.nanoseconds / 1_000_000)
     }
 
     /// Returns whether the current version is the expected one, and otherwise ends the operation.

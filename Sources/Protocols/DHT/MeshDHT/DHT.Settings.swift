@@ -25,6 +25,10 @@ extension DHT {
         package var retention: Interval = .seconds(86_400)
         /// The most bytes that a node holds for one origin; 256 MiB.
         package var quota: Int = 256 << 20
+        /// The number of full quotas of former members that a node holds; 16, which is 4 GiB of memory by default.
+        package var formerWriterLimit: Int = 16
+        /// Whether a write takes its sequence number from the clock while a voter is silent; on.
+        package var usesClock: Bool = true
 
         package init() {}
 

@@ -47,7 +47,7 @@ extension Mutant {
     package static var dhtStandInsVote: Mutant { Mutant(246) }
     /// A leaving node hands over values and deletions, but not the tombstones of expired values (commit 544575bd).
     package static var dhtHeadersNotHandedOver: Mutant { Mutant(247) }
-    /// The put of an immutable value that expires last decides the number of replicas (commit 544575bd).
+    /// The put of an immutable value that expires last decides which nodes keep it (commit 544575bd).
     package static var dhtPromisesNotMerged: Mutant { Mutant(248) }
     /// A later header of an immutable value replaces a copy of the value (commit 544575bd).
     package static var dhtImmutableValueDiscarded: Mutant { Mutant(249) }

@@ -37,6 +37,7 @@ struct NodeSettings: Sendable {
     var recordingByteLimit = 256 << 20
     /// `nil` derives the segment size from the size of the disk.
     var segmentBytes: Int?
+    var dhtQuota: Int?
     var levels: [Mesh.Logging.Part: Mesh.Logging.Level] = [:]
     var isJSON = false
 }
@@ -145,6 +146,10 @@ struct NodeSetting: Sendable {
         NodeSetting(
             name: "record-limit", value: "MIB", summary: "the size limit of the recording in MiB (default: 256)",
             apply: { $0.recordingByteLimit = try OptionValueParser.count($1, of: "record-limit") << 20 }),
+        NodeSetting(
+            name: "dht-quota", value: "BYTES",
+            summary: "what the DHT holds for each writer, the same on all nodes (default: 268435456)",
+            apply: { $0.dhtQuota = try OptionValueParser.count($1, of: "dht-quota") }),
         NodeSetting(
             name: "segment", value: "BYTES",
             summary: "the size of a log segment (default: 67108864, and less on disks under 8 GiB)",
@@ -298,6 +303,7 @@ extension NodeSettings {
         let known = peers.map { $0.key.id } + (token.map { [$0.issuer.id] } ?? [])
         configuration.node.peers = Array(Set(voters + known + [id])).sorted()
         configuration.operationTimeout = requestTimeout
+        configuration.dhtQuota = dhtQuota
         configuration.recording = recording
         configuration.recordingByteLimit = recordingByteLimit
         configuration.storage.segmentBytes = segmentBytes ?? Self.segmentBytes(onDiskOf: folder.path)
