@@ -39,22 +39,9 @@ struct StatusTable {
             return part
         }
         while true {
-            if part != nil { try await waitForCounts(of: folders) }
             let status = try printOnce(folders, ids, isJSON: arguments.has("--json"), checking: part)
             guard arguments.has("--watch") else { return status }
             try await Task.sleep(for: .seconds(1))
-        }
-    }
-
-    /// Waits until the running nodes have counted their copies, which takes longer with much data or a silent replica.
-    private static func waitForCounts(of folders: [NodeFolder]) async throws {
-        func isCounting(_ response: Response) -> Bool {
-            guard case .status(let body) = response else { return false }
-            return (try? JSON(parsing: body))?["copies"]?["counted"]?.bool == false
-        }
-        let end = ContinuousClock.now + .seconds(30)
-        while responses(of: folders).contains(where: isCounting), ContinuousClock.now < end {
-            try await Task.sleep(for: .milliseconds(100))
         }
     }
 
@@ -66,7 +53,7 @@ struct StatusTable {
         var rows: [[String]] = []
         var problems: [String] = []
         var worst = ExitStatus.success
-        for (index, answer) in responses(of: folders).enumerated() {
+        for (index, answer) in responses(of: folders, recounts: part != nil).enumerated() {
             let (folder, id) = (folders[index].path, "\(ids[index])")
             switch answer {
             case .status(let body):
@@ -151,12 +138,12 @@ struct StatusTable {
     }
 
     /// Queries all nodes concurrently, one thread each, because a frozen node blocks for the whole timeout.
-    private static func responses(of folders: [NodeFolder]) -> [Response] {
+    private static func responses(of folders: [NodeFolder], recounts: Bool) -> [Response] {
         let responses = Mutex([Response](repeating: .unresponsive, count: folders.count))
         let group = DispatchGroup()
         for (index, folder) in folders.enumerated() {
             DispatchQueue(label: "mesh.status.\(index)").async(group: group) {
-                let answer = query(folder)
+                let answer = query(folder, recounts: recounts)
                 responses.withLock { $0[index] = answer }
             }
         }
@@ -164,12 +151,16 @@ struct StatusTable {
         return responses.withLock { $0 }
     }
 
-    private static func query(_ folder: NodeFolder) -> Response {
+    private static func query(_ folder: NodeFolder, recounts: Bool) -> Response {
         let end = ContinuousClock.now + .seconds(1)
         while true {
             do {
                 var client = try ControlClient(folder: folder.path, timeout: timeout)
-                return .status(try client.request("GET", "/status").body)
+                let status = try client.request("GET", "/status").body
+                // Releases that do not count copies do not know the request.
+                guard recounts, (try? JSON(parsing: status))?["copies"] != nil else { return .status(status) }
+                var patient = try ControlClient(folder: folder.path)
+                return .status(try patient.request("GET", "/status?recount").body)
             } catch {
                 if case FileError.permission = error { return .forbidden }
                 guard case FileError.missing = error else { return .unresponsive }

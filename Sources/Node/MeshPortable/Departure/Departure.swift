@@ -2,7 +2,8 @@ package import MeshCore
 
 /// Decides whether a node that has stopped accepting writes may leave its cluster.
 ///
-/// It hands over all kinds of data at once. A forced departure then hands over a warning of whatever may be lost.
+/// The node first refills, because one that has lost files does not know what depends on it. It then hands over all
+/// kinds of data at once. A forced departure finally hands over a warning of whatever may be lost.
 package struct Departure: Procedure {
     /// How a departure ends.
     package enum Outcome: Equatable, Sendable {
@@ -15,6 +16,7 @@ package struct Departure: Procedure {
 
     private let isForced: Bool
     private var hasStarted: Bool = false
+    private var refillObstacles: [Obstacle] = []
     /// By the raw value of their kind; `nil` until its hand-over ends.
     private var obstacles: [[Obstacle]?] = DataKind.allCases.map { _ in nil }
     /// What the remaining nodes are being warned of.
@@ -28,12 +30,19 @@ package struct Departure: Procedure {
     package var isFinished: Bool { outcome != nil }
 
     package mutating func advance(at now: Instant) -> [DataAction] {
-        exchange(&hasStarted, with: true) ? [] : DataKind.allCases.map { .handOver($0, isForced: isForced) }
+        guard !exchange(&hasStarted, with: true) else { return [] }
+        #if MUTANTS
+        if RuntimeMutant.departureBeforeRefill.isEnabled { return handle(.done, of: .awaitRefill, at: now) }
+        #endif
+        return [.awaitRefill]
     }
 
     package mutating func handle(_ result: DataResult, of action: DataAction, at now: Instant) -> [DataAction] {
         var found: [Obstacle] = if case .obstacles(let list) = result { list } else { [] }
         switch action {
+        case .awaitRefill:
+            refillObstacles = found
+            return DataKind.allCases.map { .handOver($0, isForced: isForced) }
         case .handOver where !warnings.isEmpty:
             let doubt: String = "no remaining node has confirmed that it will warn of this"
             outcome = .cleared(warnings: warnings + (found.isEmpty ? [] : [doubt]))
@@ -45,7 +54,7 @@ package struct Departure: Procedure {
             // A hand-over may itself find damage.
             if obstacles.allSatisfy({ $0 != nil }) { return [.listDamage] }
         case .listDamage:
-            let all: [Obstacle] = obstacles.flatMap { $0 ?? [] }
+            let all: [Obstacle] = obstacles.flatMap { $0 ?? [] } + refillObstacles
             if all.isEmpty, found.isEmpty {
                 outcome = .cleared(warnings: [])
             } else if isForced {

@@ -46,9 +46,6 @@ package struct CopyCount: Sendable {
 
     package init(_ kind: DataKind, holdings: [Holding], replicas: [ReplicaCount]) {
         self.kind = kind
-        #if MUTANTS
-        if RuntimeMutant.omits(kind) { return }
-        #endif
         var lasting: [Int] = Array(repeating: 0, count: holdings.count)
         var possible: [Int] = lasting
         for replica in replicas {
@@ -85,7 +82,9 @@ package struct CopyCount: Sendable {
                 Obstacle(
                     cause: "no other node has confirmed \(onlyHere.describe(as: kind))",
                     remedy: kind == .channels
-                        ? "join each on another node" : "start the other nodes, or use \"mesh leave\""))
+                        ? "join each on another node"
+                        : "\(silent.isEmpty ? "give it more replicas" : "start the other nodes"), or use \"mesh leave\""
+                ))
         }
         if !lacking.isEmpty {
             all.append(Obstacle(cause: "copies are missing on \(Self.list(lacking))", remedy: "wait for the repair"))

@@ -70,6 +70,9 @@ package struct Keeper: Procedure {
     /// The kinds of which the node still lacks something; `nil` once the refill has finished.
     package var refilling: [DataKind]? { refill.flatMap { $0.isFinished ? nil : $0.kinds } }
 
+    /// The kinds of which something has no known copy, but not for long enough to be reported as lost.
+    package var doubtful: [DataKind] { DataKind.allCases.filter { lost[Int($0.rawValue)].isInDoubt } }
+
     /// Returns the findings if they may have changed since the last call.
     package mutating func takeFindings() -> Findings? {
         guard exchange(&hasNewFindings, with: false) else { return nil }

@@ -13,6 +13,9 @@ package struct LastingFault: Sendable {
     /// Whether the last count had any faulty item.
     package var isSuspected: Bool { !items.isEmpty }
 
+    /// Whether only later counts can tell whether there is a fault.
+    package var isInDoubt: Bool { isSuspected && !isEstablished }
+
     package mutating func note(_ keys: [UInt32], at now: Instant) {
         let old: [(key: UInt32, since: Instant)] = items
         var next: Int = 0

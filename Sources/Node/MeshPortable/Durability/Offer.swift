@@ -1,6 +1,6 @@
 package import MeshCore
 
-/// A peer's holdings that name the asking node as a replica.
+/// A peer's holdings that name the asking node as a replica; one that is no member gets an empty answer.
 package struct Offer: Sendable {
     /// See ``Confirmation/run``.
     let run: UInt64

@@ -32,6 +32,8 @@ package enum DataAction: Sendable {
     case audit(Audit)
     /// Has the other nodes keep the summary of an audit.
     case publish(Audit.Summary)
+    /// Yields no `obstacles` once the node has what its peers hold for it, and one if that takes too long.
+    case awaitRefill
     /// Yields the `obstacles` after a hand-over; unless it is forced, an error ends the procedure.
     case handOver(DataKind, isForced: Bool)
     /// Yields as `obstacles` the problems that would end with this node's departure, although their cause remains.

@@ -25,6 +25,7 @@ extension Refill {
             openCount -= 1
             var actions: [DataAction] = []
             switch action {
+            case .ask(let peer, .offers) where result.items?.isEmpty == true: refill.noteRefusal(by: peer, at: now)
             case .ask(let peer, .offers): take(Offer(items: result.items), of: peer, &refill, at: now)
             case .check(let kind, let holdings, _):
                 let flags: [Bool] = if case .flags(let flags) = result { flags } else { holdings.map { _ in false } }

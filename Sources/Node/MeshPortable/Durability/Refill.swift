@@ -37,9 +37,14 @@ package struct Refill: Sendable {
     /// failed probes of Kubernetes.
     package static var stallTimeout: Interval { .seconds(30) }
 
+    /// How long a peer may take to learn that this node is a member; five of the rounds in which gossip spreads that.
+    private static var introductionTimeout: Interval { .seconds(5) }
+
     /// The batches of each kind, by its raw value; the last one is the current one.
     private var queues: [[Batch]] = Array(repeating: [], count: DataKind.allCases.count)
     private var asked: SortedSet<NodeID> = SortedSet()
+    /// When each peer has first answered that it does not know this node as a member.
+    private var refusalTimes: SortedMap<NodeID, Instant> = SortedMap()
     private var lastProgress: Instant
     private var lastReview: Instant
     package private(set) var isFinished: Bool = false
@@ -65,11 +70,15 @@ package struct Refill: Sendable {
     /// Notes that a peer has made all its offers, or has not answered; it then pushes its copies when it returns.
     package mutating func noteAsked(_ peer: NodeID) { asked.insert(peer) }
 
+    /// Notes that a peer does not know this node as a member, and so cannot tell yet what it holds for it.
+    mutating func noteRefusal(by peer: NodeID, at now: Instant) {
+        let first: Instant = refusalTimes[peer] ?? now
+        refusalTimes[peer] = first
+        if now - first >= Self.introductionTimeout { noteAsked(peer) }
+    }
+
     package mutating func add(_ holdings: [Holding], of kind: DataKind, from peer: NodeID, run: UInt64, at now: Instant)
     {
-        #if MUTANTS
-        if RuntimeMutant.omits(kind) { return }
-        #endif
         for start in stride(from: 0, to: holdings.count, by: Self.batchSize) {
             let part: [Holding] = Array(holdings[start...].prefix(Self.batchSize))
             queues[Int(kind.rawValue)].append(Batch(kind: kind, peer: peer, run: run, holdings: part))

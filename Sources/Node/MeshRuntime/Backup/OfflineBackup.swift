@@ -76,7 +76,7 @@ package struct OfflineBackup {
     }
 
     /// The number of keys after all entries; `nil` if the snapshot is that of a custom state machine.
-    private static func storeKeyCount(_ raft: Raft.Node) -> Int? {
+    static func storeKeyCount(_ raft: Raft.Node) -> Int? {
         let log = raft.log
         guard var store = log.snapshotIndex == .zero ? KeyValueStore() : try? .init(snapshot: raft.snapshotState) else {
             return nil

@@ -13,6 +13,8 @@ struct OnlineBackup: Sendable {
         /// The state of this node after the survey.
         let node: MeshNode
         let bft: BFTBackup?
+        /// Whether the node has applied every committed entry.
+        let isLogConfirmed: Bool
         /// The nodes that have stopped answering, each of which would cost another timeout.
         var silent: [NodeID] = []
     }
@@ -49,10 +51,13 @@ struct OnlineBackup: Sendable {
         if let own = trust?.own, let path = transport?.trustFile { trust = try TrustFile(path: path).load(for: own) }
         try await sink(.origin(of: node, at: time, trust, transport?.peers ?? []))
         for gap in gaps { try await sink(.gap(gap)) }
-        var progress = Progress(timeout: timeout, survey: survey, node: node, bft: bft)
+        var progress = Progress(timeout: timeout, survey: survey, node: node, bft: bft, isLogConfirmed: logGaps.isEmpty)
         for kind in DataKind.allCases { try await mesh.data(of: kind).save(&progress, to: sink) }
         let gossipKeyCount = node.gossip.map { ChunkedGossipValue.keyCount($0) } ?? 0
-        try await sink(.end(storeKeyCount: node.store?.count ?? bft?.keyCount, gossipKeyCount: gossipKeyCount))
+        let keyCount: Int? = node.store.flatMap {
+            logGaps.isEmpty ? $0.count : node.raft.flatMap(OfflineBackup.storeKeyCount)
+        }
+        try await sink(.end(storeKeyCount: keyCount ?? bft?.keyCount, gossipKeyCount: gossipKeyCount))
     }
 
     private var hasLog: Bool { mesh.configuration.node.raft != nil || mesh.configuration.bft != nil }

@@ -108,6 +108,9 @@ extension SavedRecord {
 
     /// Emits the latest version of every record, and a gap for each node that may have a later one.
     static func save(_ backup: inout OnlineBackup.Progress, on mesh: Mesh, to sink: BackupItem.Sink) async throws {
+        #if MUTANTS
+        if RuntimeMutant.servicesNotBackedUp.isEnabled { return }
+        #endif
         let (kind, timeout, foreign) = (log.kind, backup.timeout, backup.node.separateLogMembers)
         let nodes: [NodeID] = backup.survey.nodes.filter { !foreign.contains($0) }
         let users: [NodeID] = backup.survey.users(of: kind).filter(nodes.contains)

@@ -17,6 +17,9 @@ package struct ChannelData: ReplicatedData {
     package init(_ mesh: Mesh) { self.mesh = mesh }
 
     package func holdings() async throws(MeshError) -> [Holding] {
+        #if MUTANTS
+        if RuntimeMutant.channelCopiesUncounted.isEnabled { return [] }
+        #endif
         var holdings: [Holding] = try await ask(unlessUnused: []) { .holdings($0) }
         for index in holdings.indices {
             holdings[index].isSecret = ClosedChannelName(qualified: holdings[index].id) != nil

@@ -181,6 +181,8 @@ final class ChannelHost: Sendable {
         if isNew { wakeup.signal() }
     }
 
+    func invalidateCluster() { state.withLock { $0.clusterRefreshTime = .zero } }
+
     /// Records nodes whose keys were revoked.
     func update(revoked: [NodeID]) {
         memberships.withTable { $0.forget(revoked) }

@@ -8,13 +8,14 @@ extension ControlHandler {
         },
         Route("GET /health", access: .probe) { handler, _ in handler.health() },
         Route("GET /metrics", access: .metrics) { handler, _ in handler.metrics() },
-        Route("GET /status", access: .monitor) { handler, _ in handler.status() },
+        Route("GET /status", access: .monitor) { handler, _ in handler.status(recounts: false) },
+        Route("GET /status?recount") { handler, _ in handler.status(recounts: true) },
     ]
 
-    private func status() {
+    private func status(recounts: Bool) {
         respond { [build, mesh] in
             // The count may wait, and must not make the rest out of date.
-            let copies = try await mesh.copiesJSON()
+            let copies = try await mesh.copiesJSON(recounts: recounts)
             let status = try await mesh.status
             var json = status.json(
                 uptime: status.uptime, build: build, channels: mesh.channels.usage,

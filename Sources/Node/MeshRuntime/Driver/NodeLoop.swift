@@ -117,6 +117,8 @@ where Log.Stable == MeshNode.Stable {
         room.unwrap(&envelopes) { transport.overview.connections[$0] != nil }
         if room.host != nil { serveGuests(&envelopes, at: now) }
         services.take(from: &envelopes)
+        // A refresh that was asked for before a request must precede it.
+        mailbox.take(&requests, doneCount: handler.takeDoneCount())
         services.refreshMembers(at: now.elapsed, node: driver.machine) {
             transport.overview.connections.values.map(\.contact.key)
         }
@@ -124,7 +126,6 @@ where Log.Stable == MeshNode.Stable {
         if !envelopes.isEmpty {
             channels.receive(envelopes) { transport.overview.connections.mapValues(\.contact.key) }
         }
-        mailbox.take(&requests, doneCount: handler.takeDoneCount())
         // A lease that serves a read must be valid after the read was requested, however long this thread was stalled.
         if !requests.isEmpty { now = SystemClock.now }
         takeRequests(at: now)

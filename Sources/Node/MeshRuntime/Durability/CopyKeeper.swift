@@ -20,6 +20,8 @@ final class CopyKeeper: Sendable {
 
     var refilling: [DataKind]? { runner?.read(\.refilling) }
 
+    var doubtful: [DataKind] { runner?.read(\.doubtful) ?? [] }
+
     /// Makes the node unready; it must not have started yet.
     func prepare(_ mesh: Mesh) {
         // Only a node with a disk and a key has copies to lose, and peers to get them from.

@@ -33,13 +33,17 @@ extension Mesh {
             return ["the node is still fetching data\(names) that its peers hold for it"]
         }
         _ = try await copies.audit(isThorough: true, timeout: configuration.operationTimeout)
-        return []
+        try await copies.wait(atMost: configuration.operationTimeout) { $0.doubtful.isEmpty }
+        return copies.doubtful.map { "some data (\($0.name)) has no known copy, and may be lost" }
     }
 
     /// Whether the node can be taken out without a loss, as `GET /status` reports it.
-    func copiesJSON() async throws(MeshError) -> JSON {
+    ///
+    /// - Parameter recounts: Whether to wait for an audit that covers the latest writes.
+    func copiesJSON(recounts: Bool) async throws(MeshError) -> JSON {
         let refilling: [DataKind]? = copies.refilling
-        let audit: Audit.Result? = try await copies.audit(isThorough: false, timeout: Self.reportPatience)
+        let timeout: Interval = recounts ? configuration.operationTimeout : Self.reportPatience
+        let audit: Audit.Result? = try await copies.audit(isThorough: recounts, timeout: timeout)
         var obstacles: [Obstacle] = audit?.obstacles ?? [Obstacle(cause: "it is counting copies", remedy: "ask again")]
         if audit?.view.isInCluster == false {
             obstacles.append(Obstacle(cause: "it is cut off from its cluster", remedy: "see its problems"))

@@ -1,8 +1,11 @@
 import MeshCore
 
 extension Mesh {
+    /// The node's view, whose members every kind of data knows before it is asked anything else.
     var view: ClusterView {
         get async throws(MeshError) {
+            services.invalidateMembers()
+            channels.invalidateCluster()
             var view: ClusterView = try await inspect { ClusterView($0) }
             view.isDeparting = mailbox.isDeparting
             return view
@@ -39,6 +42,11 @@ extension Mesh {
         case .publish(let summary):
             guard let old = try await lastAudit(of: id), old != summary else { break }
             post(.command(.gossip(.set(key: SharedWarnings.auditKey(of: id), value: summary.encoded))))
+        case .awaitRefill:
+            copies.noteChange()
+            try await copies.wait(atMost: configuration.operationTimeout) { $0.isReady }
+            let cause: String = "it has not yet learned from its peers what it holds and owns"
+            return .obstacles(copies.isReady ? [] : [Obstacle(cause: cause, remedy: "wait for \"mesh sync\"")])
         case .handOver(let kind, let isForced):
             do { return .obstacles(try await data(of: kind).handOver()) } catch {
                 guard isForced, error != .notRunning, error != .cancelled else { throw error }

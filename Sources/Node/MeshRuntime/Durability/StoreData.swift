@@ -27,8 +27,11 @@ struct StoreData: ReplicatedData {
     }
 
     func save(_ backup: inout OnlineBackup.Progress, to sink: BackupItem.Sink) async throws {
-        if let raft = backup.node.raft {
+        if let raft = backup.node.raft, backup.isLogConfirmed {
             try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, backup.node.store, to: sink)
+        } else if let raft = backup.node.raft {
+            // Without a leader, a node that has restarted has applied nothing.
+            try await BackupItem.emitLog(raft, upTo: raft.log.lastIndex, nil, to: sink)
         }
         try await backup.bft?.emit(to: sink)
     }

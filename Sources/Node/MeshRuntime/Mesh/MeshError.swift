@@ -33,7 +33,7 @@ extension MeshError {
     static func copied(by peer: NodeID) -> MeshError {
         .configuration(
             "\(peer) refused this node as a copy: another process runs, or has run, with the same key and a newer log; "
-                + "join with a new folder instead")
+                + "join with a new folder instead. Writes that this copy has acknowledged are only in its folder")
     }
 
     /// Whether the operation certainly had no effect, so that it is safe to retry.

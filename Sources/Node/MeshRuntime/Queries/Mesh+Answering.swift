@@ -10,6 +10,8 @@ extension Mesh {
             if case .survey = query, problems.current.contains(where: { SharedWarnings.Kind($0.kind) != nil }) {
                 try await emit(SurveyItem.unacknowledgedLoss.bytes)
             }
+            // A service answers only its members.
+            if case .listing = query { _ = try await view }
             for kind in DataKind.allCases { try await data(of: kind).answer(query, of: asker, emit) }
         case .confirm(let kind, let holdings):
             try await emit(confirm(holdings, of: kind, to: asker) { try await $0.confirm(holdings, of: asker) })
@@ -24,8 +26,9 @@ extension Mesh {
             try await emit(
                 confirm(holdings, of: kind, to: asker) { try await $0.confirm(holdings, announcedBy: node, to: asker) })
         case .offers:
+            guard try await isMember(asker) else { return }
             var offer = Offer(run: copies.run)
-            for kind in try await isMember(asker) ? DataKind.allCases : [] {
+            for kind in DataKind.allCases {
                 // A kind that has failed is a problem of its own, and must not hide the others.
                 offer.add((try? await data(of: kind).holdings()) ?? [], of: kind, for: asker)
             }

@@ -15,6 +15,9 @@ struct VaultData: ReplicatedData {
     private var service: Service<Vault.Node>? { mesh.services.existingService(VaultStore.service) }
 
     func holdings() async throws(MeshError) -> [Holding] {
+        #if MUTANTS
+        if RuntimeMutant.vaultCopiesUncounted.isEnabled { return [] }
+        #endif
         guard let service else { return [] }
         return try await service.inspectDurably { $0.copies }.map { copy in
             Holding(

@@ -124,6 +124,13 @@ struct BackupTests {
         #expect(alone.path == path + ".unconfirmed" && alone.storeKeyCount == 1)
         #expect(try Backup.verify(alone.path) == alone)
         #expect(try Backup.verify(path) == whole)
+        // A node that has restarted without a majority has applied nothing.
+        try await nodes[0].start()
+        let restarted = try await nodes[0].backUp(to: folder.path + "/restarted", timeout: .milliseconds(200))
+        await stop(nodes)
+        let restored = try await start([9], in: folder.path, from: restarted.path)
+        #expect(try await restored[0].read("k") == "v")
+        await stop(restored)
     }
 
     @Test("Every truncation, flipped bit and addition is damage, a newer version is not, and nothing is overwritten")

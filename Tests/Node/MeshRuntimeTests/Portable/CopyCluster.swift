@@ -203,6 +203,9 @@ final class CopyCluster {
         case .publish(let summary):
             summaries[node] = Audit.Summary(decoding: summary.encoded)
             done(.done)
+        case .awaitRefill:
+            guard keeper(of: node)?.isReady == false else { return done(.obstacles([])) }
+            soon { [unowned self] in perform(action, on: node, done) }
         case .handOver(let kind, _): handOver(kind, on: node) { done(.obstacles($0)) }
         case .listDamage: done(.obstacles([]))
         case .warn:
@@ -323,7 +326,7 @@ final class CopyCluster {
                 run: state.run, problemCount: state.problemCount, isTransient: state.isDeparting,
                 isRefilling: keeper(of: node)?.isReady != true, flags: flags(holdings, of: kind, on: node))
             done([answer.item])
-        case .offers:
+        case .offers where members.contains(asker):
             var offer = Offer(run: state.run)
             for kind in DataKind.allCases { offer.add(holdings(of: kind, in: state.disk), of: kind, for: asker) }
             done(offer.items)

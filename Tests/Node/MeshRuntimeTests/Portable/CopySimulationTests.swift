@@ -148,6 +148,39 @@ struct CopySimulationTests {
         #expect(min(outcomes.left, outcomes.refused, outcomes.warned) > 2, "\(outcomes)")
     }
 
+    @Test("A node that has lost its disk hands nothing over before it has refilled")
+    func departureAfterLoss() throws {
+        let cluster = try ready(seed: 1, size: 3)
+        let (node, item) = (cluster.members[0], Item(kind: .vault, id: "object"))
+        cluster.write(item, version: 1, on: cluster.members)
+        cluster.crash(node, emptying: true)
+        cluster.start(node)
+        let departure = cluster.complete(Departure(isForced: false), on: node)
+        #expect(departure?.outcome == .cleared(warnings: []) && cluster[node].disk[item] == 1)
+    }
+
+    @Test("A new node is not ready while its peers do not know it yet, unless that lasts", arguments: [false, true])
+    func joining(staysUnknown: Bool) throws {
+        let cluster = try ready(seed: 1, size: 2)
+        let (node, item) = (NodeID(3), Item(kind: .vault, id: "object"))
+        cluster.write(item, version: 1, on: cluster.members)
+        cluster.start(node)
+        #expect(!cluster.run(for: .seconds(2)) { cluster.keeper(of: node)?.isReady == true })
+        if !staysUnknown { cluster.members.append(node) }
+        #expect(cluster.run(for: .seconds(10)) { cluster.keeper(of: node)?.isReady == true })
+        #expect(cluster[node].disk[item] == (staysUnknown ? nil : 1))
+    }
+
+    @Test("A loss is in doubt from the first audit that sees it until it is reported")
+    func doubt() {
+        var fault = LastingFault(patience: .seconds(15))
+        #expect(!fault.isInDoubt)
+        fault.note([1], at: .zero)
+        #expect(fault.isInDoubt)
+        fault.note([1], at: .zero + .seconds(15))
+        #expect(fault.isEstablished && !fault.isInDoubt)
+    }
+
     @Test("A removal reports a loss exactly if only that node has something, whether it runs or not")
     func removals() throws {
         var outcomes = (clean: 0, named: 0, hidden: 0, counted: 0)
