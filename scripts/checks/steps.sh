@@ -21,7 +21,6 @@ steps=(
     "conformance|main|beside|the data-driven tests pass, and etcd's quorum tests too if they are in ../shared"
     "purity|main|beside|the pure targets reference no clock, system randomness, task or file"
     "docs|main|beside|the links in documentation comments resolve, and the Swift blocks of the manual compile"
-    "nodes|main|beside|real nodes keep every property on simulated sockets, files and clocks"
     "clusters|integration|turn|nodes as processes join, leave, lose disks, back up and share every kind of data"
     "attach|integration|turn|attached databases verify and report on themselves, and Django and SQLAlchemy migrate and write to them"
     "hub|integration|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
@@ -92,11 +91,14 @@ needs_wasm() { wait_for wasm && step_wasm; }
 
 step_docs() { MESH_MODULES=".build/$configuration/Modules" scripts/checks/check-docs; }
 
+# The command that runs the test executable, if any.
+host=()
+
 # Runs the test executable directly, because `swift test` would lock the build folder against the other steps.
 run_tests() {
     local said status=0
     said="$(mktemp)"
-    NO_COLOR=1 ".build/$configuration/meshPackageTests.xctest" --testing-library swift-testing "$@" 2>&1 |
+    NO_COLOR=1 "${host[@]}" ".build/$configuration/meshPackageTests.xctest" --testing-library swift-testing "$@" 2>&1 |
         tee "$said" || status=$?
     # Failures are repeated at the end, because thousands of lines can follow the first.
     [ "$status" -eq 0 ] || grep -F '✘' "$said" | grep -vF 'known issue at' | cut -c1-600 | tail -n 40
@@ -111,13 +113,25 @@ cluster_tests='^ClusterTests\.'
 
 # Nodes inside the test process need its thread pool, which other tests would block for minutes. If all of them started
 # at once, each would wait for the pool as long as all take, and could time out.
-run_node_tests() { SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=6 run_tests --filter "$1"; }
+run_node_tests() { SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=6 run_tests --filter "$@"; }
 
-step_runtime() { run_node_tests "$runtime_tests"; }
+# These change users, trace processes, use multicast, measure the page cache, or block a thread of the pool.
+real_machine_tests='HostileDiskTests|NodeFailureTests/permission|RenamedFileTests|DiscoveryTests|SearchTests'
+real_machine_tests+='|FileDirectoryTests|ControlGuardTests/tokens'
+
+# Runs tests of nodes on a virtual host, where no load makes a timer expire. MESH_TEST_SEEDS=1..20 tries more schedules.
+run_on_virtual_time() {
+    [ "$configuration" = release ] || { run_node_tests "$1"; return; }
+    run_node_tests "($1).*($real_machine_tests)" || return
+    local host=(.build/release/mesh run --seed "${MESH_TEST_SEEDS:-1}" --)
+    run_node_tests "$1" --skip "$real_machine_tests"
+}
+
+step_runtime() { run_on_virtual_time '^MeshRuntimeTests\.' && run_node_tests '^AsyncRuntimeTests\.'; }
 
 step_commands() { run_tests --filter "$command_tests"; }
 
-step_clusters() { run_tests --filter "$cluster_tests"; }
+step_clusters() { run_on_virtual_time "$cluster_tests"; }
 
 step_libraries() {
     run_tests --skip "$runtime_tests" --skip "$webrtc_tests" --skip "$command_tests" --skip "$cluster_tests"
@@ -206,17 +220,9 @@ step_first() {
         MESH_DEBUG=.build/first/quick/release/mesh-sim MESH_DEBUG_UNTIL="${MESH_DEBUG_UNTIL:-2s}" scripts/checks/check-digests
 }
 
-step_mutants() {
-    scripts/campaigns/mutants --quick && scripts/campaigns/leaks && scripts/campaigns/fuzz-nodes --plants
-}
+step_mutants() { scripts/campaigns/mutants --quick && scripts/campaigns/leaks && scripts/campaigns/node-mutants; }
 
 step_real() { scripts/checks/real; }
-
-# Outside of the top folder a campaign does not begin with the scenarios of known bugs.
-step_nodes() {
-    .build/release/fuzz-nodes replay Tests/Node/FuzzNodes/scenarios --seed 1..2 --verify &&
-        (cd .build && release/fuzz-nodes fuzz --seeds 1..16)
-}
 
 step_recorded-bug() { scripts/campaigns/recorded-bug; }
 

@@ -43,7 +43,7 @@ static void *original(const char *name) { return required(RTLD_NEXT, name); }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
     static int (*real)(clockid_t, struct timespec *);
-    if (!present.kernel && !present.process) {
+    if (!present.kernel) {
         if (!real) real = original("clock_gettime");
         return real(clock, time);
     }
@@ -60,14 +60,6 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 
 // Random bytes: `Int.random(in:)`, `shuffled()` and `UUID()` come from here.
 
-// Source: Steele, Lea, Flood, "Fast Splittable Pseudorandom Number Generators", 2014.
-static uint64_t next_chance(void) {
-    uint64_t bits = present.chance += 0x9e3779b97f4a7c15;
-    bits = (bits ^ bits >> 30) * 0xbf58476d1ce4e5b9;
-    bits = (bits ^ bits >> 27) * 0x94d049bb133111eb;
-    return bits ^ bits >> 31;
-}
-
 long syscall(long number, ...) {
     static long (*real)(long, ...);
     long a[6];
@@ -75,10 +67,10 @@ long syscall(long number, ...) {
     va_start(list, number);
     for (int i = 0; i < 6; i++) a[i] = va_arg(list, long);
     va_end(list);
-    if (number == SYS_getrandom && (present.kernel || present.process)) {
+    if (number == SYS_getrandom && present.kernel) {
         char *buffer = (char *)a[0];
         for (long done = 0; done < a[1]; done += 8) {
-            uint64_t bits = present.kernel ? calls.draw(present.kernel) : next_chance();
+            uint64_t bits = calls.draw(present.kernel);
             memcpy(buffer + done, &bits, a[1] - done < 8 ? a[1] - done : 8);
         }
         return a[1];
@@ -94,7 +86,7 @@ long syscall(long number, ...) {
 static _Thread_local int is_dispatching;
 
 static void leave(const char *deed) {
-    if (present.kernel && !present.process && !is_dispatching) calls.leave(deed);
+    if (present.kernel && !is_dispatching) calls.leave(deed);
 }
 
 int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*body)(void *), void *argument) {

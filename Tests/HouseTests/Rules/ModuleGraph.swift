@@ -120,8 +120,6 @@ enum ModuleGraph {
         "MeshPages": ["MeshCore", "Scenarios", "CPages"],
         "CPages": [],
         "torture": ["MeshCore", "Simulator", "MeshRuntime", "MeshTestKit"],
-        "fuzz-nodes": ["MeshCore", "MeshRuntime", "AsyncSimulation", "MeshHarness", "CNodeThread", "CSystemCalls"],
-        "CSystemCalls": ["CNodeThread", "COpenSSL"],
         "mutants": [
             "MeshCore", "Simulator", "Scenarios", "MeshTestKit", "MeshCryptography", "MeshOverlay", "MeshDHT",
             "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",

@@ -35,6 +35,7 @@ class Oracle:
         careless = [event for event in self.all("discard", "haste") if not event.get("careful")]
         self.careless_from = careless[0]["at"] if careless else self.end
         beyond_tolerance = careless[1:] if careless and self.is_tolerated(careless[0]) else careless
+        self.second_accident = careless[1]["at"] if len(careless) > 1 else self.end
         self.store_at_risk_from = beyond_tolerance[0]["at"] if beyond_tolerance else self.end
         self.restored_from = min((event["at"] for event in self.all("restore")), default=self.end)
         self.writes: dict[tuple[str, str], list[Event]] = defaultdict(list)
@@ -104,12 +105,18 @@ class Oracle:
         is_answer_of_store = read["kind"] == "store" and "error" not in read
         if moment > (self.store_at_risk_from if is_answer_of_store else self.careless_from):
             # While disks are being harmed a read may be stale; only what stays missing is a loss.
-            if audit is None or self.is_excused(last, moment, audit):
+            if audit is None or any(self.is_excused(each, moment, audit) for each in [last, *self.grant_of(read)]):
                 return []
             return [Violation("backup-incomplete" if is_restored else "unreported-loss", text)]
         is_deleted = last["value"] is None or "expires" in last
         rule = "resurrected" if is_deleted else "lost" if audit else "unavailable" if "error" in read else "stale-read"
         return [Violation("backup-incomplete" if is_restored else rule, text)]
+
+    def grant_of(self, read: Event) -> list[Event]:
+        """Returns the grant that a refused reader of the vault has lost, as a write."""
+        grants = self.all("grant", before=read["at"]) if read.get("error") == "the status 403" else []
+        own = [grant for grant in grants if (grant["scope"], grant["node"]) == (read["key"], read["node"])]
+        return [grant | {"kind": "vault"} for grant in own[-1:]]
 
     def is_excused(self, write: Event, moment: int, audit: Event) -> bool:
         if self.is_reported(write, audit):
@@ -143,11 +150,11 @@ class Oracle:
             if event["event"] == "settled":
                 discarded, has_spread = set(), True
                 continue
+            discarded.add(event["node"])
             # 1. One node acknowledges such a write, and its disk was carelessly given up before any sync.
-            if not has_spread and event["node"] == write["node"] and not event["careful"]:
+            if not has_spread and event["node"] == write["node"] and not event["careful"] and not event["can_answer"]:
                 return True
             # 2. Every node that knew of the item lost its disk, without a sync in between.
-            discarded.add(event["node"])
             if not event["careful"] and len(discarded) >= min(event["members"], WITNESSES.get(write["kind"], 99)):
                 return True
         return False
@@ -222,6 +229,9 @@ class Oracle:
             for problem in self.all("problem", before=self.careless_from)
             if problem["kind"] in reports.LOSSES
         ]
+        for problem in self.all("problem", before=self.second_accident):
+            if problem["kind"] == "channel-checkpoint-rejected" and "lacks part of" in problem["text"]:
+                found.append(Violation("split", f"{problem['node']}: {problem['text']}"))
         for event in self.all("unconfirmed", before=self.careless_from):
             found.append(Violation("false-warning", f"backup of a healthy cluster: {event['text']}"))
         for audit in self.all("audited", before=min(self.careless_from, self.restored_from)):

@@ -19,6 +19,10 @@ OPTIONS = {
     "large": 0.3,
     "checkpoints": 0.7,
     "commands": 0.3,
+    "lifetimes": 0.5,
+    "own-channels": 0.3,
+    "learners": 0.3,
+    "interruptions": 0.3,
 }
 # The weights of the steps. The harmless ones discard no disk and take no node out.
 HARMLESS = {"stop": 3, "start": 2, "restart": 2, "pause": 3, "sync": 2, "move": 1, "join": 1, "backup": 2}
@@ -31,16 +35,17 @@ SECONDS_PER_STEP = 1.5
 def generate(seed: int, has_old: bool = False) -> Plan:
     """With an old release, the cluster begins with some or all nodes on it, and is upgraded one node at a time."""
     rng = random.Random(seed)
-    theme = rng.choices([mixed, maintenance, incidents, crowd], [26, 36, 33, 0 if has_old else 5])[0]
-    is_bft = theme is not crowd and rng.random() < 0.18
-    size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75, 11, 10, 4 * (theme is mixed)])[0]
+    themes = {mixed: 24, maintenance: 30, incidents: 32, relocation: 5, haste: 5, crowd: 0 if has_old else 4}
+    theme = rng.choices(list(themes), list(themes.values()))[0]
+    is_bft = theme not in (crowd, haste) and rng.random() < 0.18
+    size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
     plan: Plan = {
         "seed": seed,
         "size": size,
         "bft": is_bft,
         "max_peers": rng.randint(4, 6) if not is_bft and rng.random() < (0.5 if size > 4 else 0.15) else 0,
-        "careful": rng.random() < {incidents: 0.25, maintenance: 0.55}.get(theme, 0.7),
+        "careful": rng.random() < {incidents: 0.25, maintenance: 0.55, haste: 0}.get(theme, 0.7),
         "kinds": list(KINDS) if has_old else subset(rng, KINDS),
         "options": subset(rng, OPTIONS),
         "old": rng.choice([size, rng.randint(1, size)]) if has_old else 0,
@@ -53,6 +58,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         # In milliseconds, and in KiB/s or 0 for no limit.
         "latency": rng.choices([1, 8, 40], [6, 3, 1])[0],
         "bandwidth": rng.choice([0, 0, 0, 1024]),
+        # The DHT's quota in bytes, or 0 for the default.
+        "quota": 0,
         "short_transfers": [rng.randint(1, size)] if rng.random() < 0.25 else [],
     }
     steps = theme(rng, plan)
@@ -103,6 +110,9 @@ def maintenance(rng: random.Random, plan: Plan) -> list[Step]:
         if "dht" in plan["kinds"] and not plan["old"] and rng.random() < 0.5:
             # More keys than the nodes can republish between two steps.
             plan |= {"load": 24, "kinds": ["dht"], "options": [name for name in plan["options"] if name != "large"]}
+    elif action in ("leave", "remove") and "dht" in plan["kinds"] and not plan["old"] and rng.random() < 0.3:
+        plan |= {"quota": 1 << 20, "options": [name for name in plan["options"] if name != "large"]}
+        actions.insert(0, "fill")
     rolling = [make_step(rng, action, plan["careful"], is_rolling=True) for action in actions]
     return draw(rng, plan, HARMLESS | {"write": 8}, rng.randint(0, 1)) + rolling
 
@@ -110,6 +120,17 @@ def maintenance(rng: random.Random, plan: Plan) -> list[Step]:
 def incidents(rng: random.Random, plan: Plan) -> list[Step]:
     """A few accidents with disks."""
     return draw(rng, plan, {"empty": 6, "roll-back": 6, "corrupt": 1, "sync": 1, "backup": 1}, rng.randint(1, 3))
+
+
+def relocation(rng: random.Random, plan: Plan) -> list[Step]:
+    """Nodes join and move, so that no settings name all addresses."""
+    return draw(rng, plan, {"join": 1}, 1) + draw(rng, plan, {"move": 4, "restart": 3, "join": 2, "stop": 1}, 3)
+
+
+def haste(rng: random.Random, plan: Plan) -> list[Step]:
+    """A command for a node that has lost data, before it has met its peers over a slow network."""
+    plan["latency"] = 40
+    return [make_step(rng, "sync", True), make_step(rng, "hurry", False)]
 
 
 def crowd(rng: random.Random, plan: Plan) -> list[Step]:

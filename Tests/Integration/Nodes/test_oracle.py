@@ -32,8 +32,8 @@ def channel(kind="channel", **copies):
     return event("channel", kind=kind, scope="c", copies=copies)
 
 
-def discard(node="a", careful=False, way="roll-back"):
-    return event("discard", node=node, way=way, careful=careful, members=3)
+def discard(node="a", careful=False, way="roll-back", can_answer=False):
+    return event("discard", node=node, way=way, careful=careful, members=3, can_answer=can_answer)
 
 
 def problem(kind, subject=""):
@@ -64,6 +64,24 @@ class OracleTests(unittest.TestCase):
         self.check("lost", write("1"), *audit(read(None, error="busy")))
         self.check("lost", append("1"), *audit(channel()))
         self.check("stale-read", write("1"), write("2"), read("1"), discard())
+
+    def test_a_node_that_runs_while_it_is_taken_out_can_tell_what_only_it_has(self):
+        self.check("", write("1", "gossip"), discard(way="remove"), *audit(read(None, "gossip")))
+        running = discard(way="remove", can_answer=True)
+        self.check("unreported-loss", write("1", "gossip"), running, *audit(read(None, "gossip")))
+
+    def test_one_accident_does_not_split_a_channel(self):
+        conflict = problem("channel-checkpoint-rejected") | {"text": "its checkpoint lacks part of another"}
+        self.check("split", discard(), conflict)
+        self.check("", discard(), discard("b"), conflict)
+        self.check("", discard(), problem("channel-checkpoint-rejected"))
+
+    def test_a_grant_can_be_lost_like_a_write(self):
+        grant, refused = event("grant", scope="k", node="b"), read(None, "vault", error="the status 403")
+        wipes = [discard(node) for node in "abc"]
+        self.check("", grant, *wipes, write("1", "vault"), *audit(refused))
+        self.check("unreported-loss", *wipes, grant, write("1", "vault"), *audit(refused))
+        self.check("unreported-loss", grant, *wipes, write("1", "vault"), *audit(read(None, "vault")))
 
     def test_a_write_without_an_answer_may_take_effect_at_any_time(self):
         self.check("", write("1", status=504), write("2"), read("1"), read("2"))

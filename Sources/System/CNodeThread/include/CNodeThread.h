@@ -7,16 +7,12 @@
 struct node_thread {
     /// The executor of the node that is running on this thread; null if there is none.
     const void *_Nullable kernel;
-    /// The simulated process that is running on this thread and uses the same clocks; null if there is none.
-    const void *_Nullable process;
     /// The monotonic clock, in nanoseconds.
     int64_t elapsed;
     /// The node's wall clock, in nanoseconds.
     int64_t wall;
     /// The clock reads left to a crashed node's tasks before the thread is abandoned; 0 means no limit.
     int64_t patience;
-    /// The state of the random number generator of `process`.
-    uint64_t chance;
 };
 
 /// The callbacks from the hooks into the Swift executor.

@@ -46,13 +46,22 @@ def stop_all() -> None:
         stop(folder, SIGKILL)
 
 
-def run(executable: str, arguments: list[str]) -> tuple[int, str]:
+def run(executable: str, arguments: list[str], victim: str = "", delay: float = 0) -> tuple[int, str]:
+    """Runs a command, and kills the node in the folder `victim` so many seconds after its start."""
     reader, writer = os.pipe()
     process = spawn(executable, arguments, [(os.POSIX_SPAWN_DUP2, writer, 1), (os.POSIX_SPAWN_DUP2, writer, 2)])
     os.close(writer)
+    if victim:
+        time.sleep(delay)
+        stop(victim, SIGKILL)
     with open(reader, errors="replace") as output:
         text = output.read()
     return os.waitstatus_to_exitcode(os.waitpid(process, 0)[1]), text
+
+
+def start_and_run(folder: str, executable: str, arguments: list[str]) -> tuple[int, str]:
+    start(folder, executable)
+    return run("mesh", arguments)
 
 
 def read(paths: list[str]) -> dict[str, str]:
@@ -91,7 +100,7 @@ def corrupt(folder: str, choice: int) -> str:
 
 
 def serve() -> None:
-    actions = {action.__name__: action for action in (start, stop, stop_all, run, read, write, corrupt)}
+    actions = {action.__name__: action for action in (start, stop, stop_all, run, start_and_run, read, write, corrupt)}
     server = socket.create_server(("0.0.0.0", PORT))
     while True:
         connection, _ = server.accept()

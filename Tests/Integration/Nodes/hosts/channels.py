@@ -16,6 +16,8 @@ from wire import Response, record
 class Channel:
     name: str
     creator: Node | None = None
+    # Of an open channel: the only node that writes to it.
+    author: Node | None = None
     entries: list[str] = field(default_factory=list)
     # Of a closed channel: the nodes that are certainly members, and those that were certainly removed.
     members: list[Node] = field(default_factory=list)
@@ -44,15 +46,24 @@ class Channels:
         return f"{channel.path}/log"
 
     def write(self, node: Node, rng: random.Random) -> bool:
-        usable = [channel for channel in self.channels if not channel.creator or node in channel.members]
+        wants_own = self.kind == "channel" and "own-channels" in self.cluster.plan["options"]
+        if wants_own and not any(channel.author is node for channel in self.channels):
+            self.channels.append(Channel(f"own{node.number:02}", author=node))
+        usable = [
+            channel
+            for channel in self.channels
+            if (node in channel.members if channel.creator else channel.author in (None, node))
+        ]
         if not usable:
             return False
         channel = rng.choice(usable)
-        value = new_value(40_000 if "large" in self.cluster.plan["options"] and rng.random() < 0.1 else 0)
+        value = new_value(40_000 if "large" in self.cluster.plan["options"] and rng.random() < 0.25 else 0)
         channel.entries.append(value)
         response = node.call("POST", self.log(channel), encode(value), 6)
         is_acknowledged = record_write(self.kind, f"{channel.name}/{value}", value, node, response, scope=channel.name)
-        if node.key == self.cluster.checkpoint_author and rng.random() < 0.4:
+        # Whoever asks for a checkpoint answers for the members that are out of reach.
+        reaches_all = self.cluster.running == self.cluster.members and self.cluster.is_calm(4)
+        if node.key == self.cluster.checkpoint_author and rng.random() < 0.4 and reaches_all:
             node.call("POST", f"{channel.path}?checkpoint", timeout=3.5)
         return is_acknowledged
 

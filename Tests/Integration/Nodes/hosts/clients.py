@@ -78,6 +78,10 @@ class Clients:
         time.sleep(max(0, start - now() - 0.03 - 0.01 * plan["latency"]))
         self.write(rng, rng.randint(4, 8), until=start)
 
+    def fill(self) -> None:
+        tables = [kind for kind in self.kinds if isinstance(kind, Registers) and kind.kind == "dht"]
+        together([partial(table.fill, node) for table in tables for node in self.cluster.running])
+
     def read(self, rng: random.Random, nodes: list[Node] | None = None) -> None:
         """Reads what was written last, through these nodes or all that run."""
         nodes = [node for node in nodes or self.cluster.running if not node.is_paused]

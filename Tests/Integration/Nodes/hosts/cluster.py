@@ -29,6 +29,7 @@ class Node:
     moves: int = 0
     should_run: bool = False
     is_paused: bool = False
+    starts_with_next_command: bool = False
     has_snapshot: bool = False
     was_rolled_back: bool = False
     # How often it has exited by itself since it last answered.
@@ -136,10 +137,15 @@ class Cluster:
                 record("problem", node=node.name, **{name: problem[name] for name in ("kind", "subject", "text")})
         return True
 
-    def command(self, node: Node, *arguments: str) -> tuple[int | None, str]:
+    def command(self, node: Node, *arguments: str, kill_after: float = 0) -> tuple[int | None, str]:
         """Runs mesh on a node's host. The status is None if the host failed meanwhile."""
         try:
-            status, output = ask_once(node.host, "run", "mesh", list(arguments))
+            if node.starts_with_next_command:
+                node.starts_with_next_command, node.should_run = False, True
+                status, output = ask_once(node.host, "start_and_run", node.name, node.executable, list(arguments))
+            else:
+                victim = node.name if kill_after else ""
+                status, output = ask_once(node.host, "run", "mesh", list(arguments), victim, kill_after)
         except ConnectionError:
             status, output = None, ""
         record("command", words=list(arguments), status=status, text=output[:2000])

@@ -33,7 +33,7 @@ class Documents(Channels):
 
     def manage(self, node: Node, rng: random.Random) -> None:
         documents = [channel for channel in self.channels if channel.entries and self.can_grow(channel)]
-        if documents and "deletes" in self.cluster.plan["options"] and rng.random() < 0.3 and self.is_settled():
+        if documents and "deletes" in self.cluster.plan["options"] and rng.random() < 0.5 and self.is_settled():
             self.delete(rng.choice(documents))
         super().manage(node, rng)
 
@@ -60,7 +60,8 @@ class Documents(Channels):
             return "" if response.status in (200, 404) else unsettled(self.cluster) or reason
 
         def remainder() -> str:
-            kept = [node.name for node in self.cluster.members if node.call("DELETE", channel.path).status != 200]
+            others = [node for node in self.cluster.members if node is not owner]
+            kept = [node.name for node in others if node.call("DELETE", channel.path).status != 200]
             return (unsettled(self.cluster) or f"{kept} cannot delete {channel.name}") if kept else ""
 
         insist(self.cluster, refusal)

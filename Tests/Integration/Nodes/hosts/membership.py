@@ -5,7 +5,7 @@ import re
 import time
 
 from cluster import Cluster, Node, Stuck
-from waiting import insist, unhealthy, wait
+from waiting import insist, unhealthy, unready, wait
 from wire import ask, record, shell
 
 SETTINGS = "http off\npatience 3s\nsegment {segment}\n"
@@ -32,6 +32,7 @@ def configure(cluster: Cluster, nodes: list[Node], host: int) -> None:
         text = re.sub(r"^http .*\n", "", text, flags=re.M) + SETTINGS.format(**cluster.plan)
         text += f"clients 0.0.0.0:{8000 + node.number}\n"
         text += SLOW_TIMERS if cluster.plan["has_slow_timers"] else ""
+        text += f"dht-quota {cluster.plan['quota']}\n" if cluster.plan["quota"] else ""
         if "checkpoints" in cluster.plan["options"]:
             cluster.checkpoint_author = cluster.checkpoint_author or node.key
             text += f"channel-checkpoints {cluster.checkpoint_author}\nchannel-compaction-delay 2s\n"
@@ -62,6 +63,8 @@ def join(cluster: Cluster, rng: random.Random) -> None:
     words = ["voters", sponsor.name, "--invite"] if is_bft else ["token", sponsor.name]
     status, invitation = cluster.command(sponsor, *words)
     words = ["init" if is_bft else "join", node.name, *invitation.split(), "--host", f"10.0.0.{node.host}"]
+    if "learners" in cluster.plan["options"] and not is_bft and rng.random() < 0.7:
+        words += ["--role", "learner"]
     if status != 0 or cluster.command(node, *words)[0] != 0:
         return
     configure(cluster, [node], node.host)
@@ -124,11 +127,12 @@ def remove(cluster: Cluster, node: Node, rng: random.Random, revokes: bool = Fal
         raise Stuck(reason)
 
 
-def leave(cluster: Cluster, node: Node, is_forced: bool) -> str:
+def leave(cluster: Cluster, node: Node, is_forced: bool, kill_after: float = 0) -> str:
     """Returns why the node has stayed, or nothing if it has left."""
     if not node.id:
         cluster.observe(node, fully=True)
-    status, output = cluster.command(node, "leave", node.name, *(["--force"] if is_forced else []))
+    words = ["leave", node.name, *(["--force"] if is_forced else [])]
+    status, output = cluster.command(node, *words, kill_after=kill_after)
     if status == 0:
         record("left", id=node.id)
         time.sleep(0.1)
@@ -136,8 +140,8 @@ def leave(cluster: Cluster, node: Node, is_forced: bool) -> str:
     # A fault may have interrupted the command after its effect. Then the node exits whenever it is started,
     # as it does while its disk fails.
     cluster.await_calm(1.5)
-    node.exits = 0
-    wait(cluster, lambda: "" if cluster.observe(node) and node.status["healthy"] or node.exits > 2 else "unknown", 20)
+    node.exits, node.is_corrupted = 0, False
+    wait(cluster, lambda: "" if not unready(cluster) or node.status.get("healthy") or node.exits > 2 else "unknown", 20)
     return "" if node.exits > 2 else f"{node.name} does not leave: {output}"
 
 
@@ -151,15 +155,16 @@ def promote(cluster: Cluster) -> None:
             return
 
 
-def move(cluster: Cluster, node: Node) -> None:
-    """Gives a node another port, and corrects the settings that name it."""
-    cluster.stop([node])
-    before = node.address
-    node.moves += 1
-    for other in cluster.members:
-        if before in (text := settings(other)):
-            ask(other.host, "write", {f"{other.name}/settings": text.replace(before, node.address)})
-    cluster.start([node])
+def move(cluster: Cluster, nodes: list[Node]) -> None:
+    """Gives nodes other ports, and corrects the settings that name them."""
+    cluster.stop(nodes)
+    for node in nodes:
+        before = node.address
+        node.moves += 1
+        for other in cluster.members:
+            if before in (text := settings(other)):
+                ask(other.host, "write", {f"{other.name}/settings": text.replace(before, node.address)})
+    cluster.start(nodes)
 
 
 def recover(cluster: Cluster, survivor: Node, rng: random.Random) -> bool:

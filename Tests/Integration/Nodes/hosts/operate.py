@@ -96,9 +96,11 @@ class Operator:
             record("note", text=f"the operator keeps {node.name}: {reason}")
         return not reason
 
-    def discard(self, node: Node, way: str) -> None:
+    def discard(self, node: Node, way: str, can_answer: bool = False) -> None:
+        """A node can answer if it runs during the command that takes it out."""
         self.cluster.was_careless |= not self.is_careful
-        record("discard", node=node.name, way=way, careful=self.is_careful, members=len(self.cluster.members))
+        count = len(self.cluster.members)
+        record("discard", node=node.name, way=way, careful=self.is_careful, members=count, can_answer=can_answer)
 
     def harm_disks(self, action: str, nodes: list[Node]) -> None:
         cluster = self.cluster
@@ -144,16 +146,18 @@ class Operator:
         others = [node for node in self.cluster.running if node not in victims]
         early = self.rng.sample(others, len(others) // 2) if self.rng.random() < 0.5 else []
         self.cluster.stop(early)
-        self.clients.write(self.rng, 3)
+        self.clients.write(self.rng, 6)
         self.cluster.stop(others, kills=self.rng.random() < 0.3)
         return early, [node for node in others if node not in early]
 
-    def harm(self, node: Node, action: str) -> None:
+    def harm(self, node: Node, action: str, partial_share: float = 0.25) -> None:
         self.discard(node, "fault" if node.was_rolled_back else action)
         if action == "corrupt":
             node.is_corrupted = True
             place = ask(node.host, "corrupt", f"{node.name}/log", self.rng.getrandbits(40))
             record("note", text=f"corrupted {place}")
+        elif action == "empty" and self.rng.random() < partial_share:
+            shell(node.host, f"rm -rf {node.name}/log/vault {node.name}/log/dht")
         else:
             copy = f"; cp -a {node.name}-snapshot {node.name}/log" if action == "roll-back" else ""
             shell(node.host, f"rm -rf {node.name}/log{copy}")
@@ -163,14 +167,17 @@ class Operator:
         smallest = 4 if cluster.plan["bft"] else 3
         if len(cluster.members) <= smallest or self.rng.random() < 0.6:
             self.join_step()
-        if len(cluster.members) <= smallest or not self.may_discard(node, departs=True):
-            return
+        if len(cluster.members) > smallest and self.may_discard(node, departs=True):
+            self.give_up(node, way)
+
+    def give_up(self, node: Node, way: str) -> None:
+        cluster = self.cluster
         if way == "leave" and not self.leaves(node):
             return
         keeps_running = way == "remove" and cluster.plan["bft"] or way != "lose" and self.rng.random() < 0.2
         if not keeps_running:
             cluster.stop([node])
-        self.discard(node, way)
+        self.discard(node, way, can_answer=way == "leave" or node.should_run)
         cluster.members.remove(node)
         try:
             if way != "leave":
@@ -185,6 +192,12 @@ class Operator:
         if not self.is_careful:
             self.cluster.was_careless = True
             record("haste", node=node.name)
+        if "interruptions" in self.cluster.plan["options"] and node.status.get("healthy"):
+            # A departure takes about ten round trips, and half a second of waits.
+            duration = 0.5 + 0.02 * self.cluster.plan["latency"]
+            if any(not membership.leave(self.cluster, node, False, self.rng.uniform(0.01, duration)) for _ in range(3)):
+                return True
+        if not self.is_careful:
             reason = membership.leave(self.cluster, node, is_forced=self.rng.random() < 0.2)
             if reason:
                 self.clients.add_copies(reason)
@@ -213,6 +226,19 @@ class Operator:
         self.clients.manage(self.rng)
         self.clients.write_into_fault(self.rng, within=2)
         self.clients.manage(self.rng)
+
+    def fill_step(self) -> None:
+        self.clients.fill()
+
+    def hurry_step(self) -> None:
+        node = self.pick(self.cluster.members)
+        self.cluster.stop([node])
+        self.harm(node, "empty", partial_share=0.6)
+        node.starts_with_next_command = True
+        if self.rng.random() < 0.6:
+            self.give_up(node, "leave")
+        elif audit.back_up(self.cluster, node, "hasty.backup"):
+            self.backup = node, "hasty.backup"
 
     def sync_step(self) -> None:
         insist(self.cluster, lambda: unsettled(self.cluster))
@@ -256,7 +282,11 @@ class Operator:
     def move_step(self) -> None:
         if self.is_careful:
             insist(self.cluster, lambda: unhealthy(self.cluster))
-        membership.move(self.cluster, self.pick(self.cluster.members))
+        members = self.cluster.members
+        nodes = [self.pick(members)]
+        if len(members) > 3 and nodes[0] is not members[-1] and self.rng.random() < 0.6:
+            nodes.append(members[-1])
+        membership.move(self.cluster, nodes)
 
     def join_step(self) -> None:
         if self.is_careful or self.cluster.plan["bft"]:

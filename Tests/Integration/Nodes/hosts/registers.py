@@ -71,6 +71,12 @@ class Registers:
                 self.read(key, reader)
         return is_acknowledged
 
+    def fill(self, node: Node) -> None:
+        """Uses more than half of the node's quota in the DHT."""
+        for number in range(self.cluster.plan["quota"] * 6 // 10 // LARGE):
+            key, value = f"{node.name}-{number}", new_value(LARGE)
+            self.finish(key, value, node, node.call("PUT", self.path(key), encode(value)))
+
     def write_immutable(self, node: Node, rng: random.Random) -> bool:
         """Puts a new value, or an earlier one with options that cannot take back what that put was promised."""
         # A released node lets the last put decide.
@@ -82,7 +88,9 @@ class Registers:
         is_brief = "life" in option
         if option == "&replicas=1":
             self.single.add(key)
-        response = node.call("POST", f"/dht?immutable&timeout=2000{option}", encode(value), TIMEOUT)
+        # Then each put expires after the earlier ones, but not within the run.
+        life = "&life=86400000" if "lifetimes" in self.options and not is_brief else ""
+        response = node.call("POST", f"/dht?immutable&timeout=2000{option}{life}", encode(value), TIMEOUT)
         if is_brief and key in self.permanent:
             return response.status == 200
         if response.status == 200 and not is_brief:

@@ -30,7 +30,10 @@ def unready(cluster: Cluster) -> str:
     for node in cluster.running:
         if not cluster.observe(node):
             reasons.append(f"{node.name} does not answer")
-            if node.is_corrupted and node.exits and not cluster.plan["bft"]:
+            # A node also exits while its disk fails.
+            if node.is_corrupted and not cluster.is_calm(0):
+                node.exits = 0
+            if node.is_corrupted and node.exits > 1 and not cluster.plan["bft"]:
                 cluster.stop([node])
                 shell(node.host, f"rm -rf {node.name}/log")
                 node.is_corrupted = False
