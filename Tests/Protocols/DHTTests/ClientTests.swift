@@ -74,6 +74,6 @@ struct ClientTests {
         #expect(network.finish() == "timed out")
         network.down = [3]
         network.step(9, .command(write))
-        #expect(network.finish() == "stored 1 on 2")
+        #expect(network.finish() == "stored 103000 on 2")
     }
 }

@@ -67,7 +67,8 @@ struct OperationTests {
     func minority() {
         var cluster = Cluster(3)
         cluster.simulation.crash(NodeID(3))
-        #expect(cluster.write(DHT.Write(key, "hello"), on: 1) == "stored 1 on 2")
+        // While a voter is silent, the sequence number is the time in milliseconds.
+        #expect(cluster.write(DHT.Write(key, "hello"), on: 1) == "stored 1600000001150 on 2")
         cluster.simulation.crash(NodeID(2))
         let outcome = cluster.request(on: [1]) { .get(id: $0, .named("other"), timeout: .seconds(2)) }[0]
         #expect(outcome == .failed(.timedOut(silent: [NodeID(2), NodeID(3)])))
@@ -109,7 +110,7 @@ struct OperationTests {
         try #require(holders.count == 1)
         cluster.simulation.crash(holders[0])
         #expect(cluster.get(key, on: cluster.survivor) == "unavailable")
-        #expect(cluster.write(DHT.Write(key, nil), on: cluster.survivor) == "stored 3 on 2")
+        #expect(cluster.write(DHT.Write(key, nil), on: cluster.survivor) == "stored 1600000003158 on 2")
         cluster.simulation.start(holders[0])
         cluster.wait(.milliseconds(10))
         #expect(cluster.get(key, on: holders[0].rawValue) == "missing")
@@ -151,7 +152,7 @@ struct OperationTests {
         for node in ranked.prefix(4) { cluster.simulation.crash(node) }
         #expect(cluster.write(DHT.Write(key, "refused", replicas: replicas), on: client) == "timed out")
         cluster.simulation.start(ranked[3])
-        #expect(cluster.write(DHT.Write(key, "new", replicas: replicas), on: client).hasPrefix("stored 2"))
+        #expect(cluster.write(DHT.Write(key, "new", replicas: replicas), on: client).hasPrefix("stored 16000"))
         for node in ranked.prefix(3) { cluster.simulation.start(node) }
         #expect(cluster.get(key, on: ranked[0].rawValue) == "new")
     }

@@ -41,6 +41,11 @@ package struct RestoredChannelsFile {
         return review.present.count == listed.count ? nil : review
     }
 
+    /// Stops listing the channels that a stopped node has left or deleted, so that its disk can be replaced.
+    package func dropDeleted(from folder: String) throws(FileError) {
+        if let review = try review(folder) { try write(review.present + review.lost) }
+    }
+
     /// Makes a running node warn of the lost channels, and then stops listing them.
     package func report(_ review: Review, on mesh: Mesh) async {
         if !review.lost.isEmpty {
