@@ -54,7 +54,7 @@ steps=(
     "nat|long|turn|nodes join, restart and are revoked over WebRTC; they and Chromium link through NATs in network namespaces, with STUN and TURN, or the doctor says why not"
     "bft|long|turn|Byzantine consensus holds in all 262,144 cases of one twin and four views, in 1,000 generated scenarios, and on real nodes with a twin and 50 rounds of kills"
     "hpke|long|turn|an independent implementation of HPKE opens what a node seals, and the reverse; the published vectors of HPKE and Ed25519 pass"
-    "sanitize|long|turn|no use after free, overflow or leak where unsafe code is, and in the simulator on top of it"
+    "sanitize|long|turn|no use after free, overflow or leak where unsafe code is, and in the simulator on top of it; no data race in the runtime"
     "editors|long|turn|Vim, Neovim and Emacs highlight a scenario, and Neovim shows an error and its correction"
     "slurm|long|turn|a real Slurm job array with one shard killed gives the digest of a single run"
 )
@@ -137,7 +137,11 @@ step_libraries() {
     run_tests --skip "$runtime_tests" --skip "$webrtc_tests" --skip "$command_tests" --skip "$cluster_tests"
 }
 
-step_sanitize() { scripts/build/run-suite --sanitize address OutboxTests RingTests BytesTests SimulationTests; }
+# The thread sanitizer itself crashes under a file size limit, and on an empty `inout` value in the simulator.
+step_sanitize() {
+    scripts/build/run-suite --sanitize address OutboxTests RingTests BytesTests SimulationTests &&
+        scripts/build/run-suite --sanitize thread --skip 'HostileDiskTests|ConformanceTests' MeshRuntimeTests
+}
 
 step_examples() { Examples/try --built; }
 
