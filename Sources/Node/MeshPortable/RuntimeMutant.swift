@@ -61,6 +61,17 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     /// Arguments that are not UTF-8 are altered.
     case argumentsAltered
 
+    // Faults that the campaign has found.
+
+    /// An author that has found its log lost makes a checkpoint without hearing from every node.
+    case checkpointIgnoresLoss
+    /// A new node takes it for an empty offer if a peer does not know it yet, and is ready too early.
+    case refusalCountsAsOffer
+    /// A refill also looks up each value of the DHT, which floods a slow link.
+    case dhtRefillPulls
+    /// No leader is elected if the last one had begun to demote a voter whose log was lost.
+    case demotionBlocksElection
+
     /// The mutant that is enabled for the whole process.
     package nonisolated(unsafe) static var enabled: RuntimeMutant?
 

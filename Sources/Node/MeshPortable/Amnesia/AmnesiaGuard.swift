@@ -249,6 +249,9 @@ package struct AmnesiaGuard: Sendable {
             guard let report = exchange.peers[id]?.currentReport, status.configuration.isVoter(id) else { continue }
             if report.isAmnesiac {
                 lostPeers.insert(id)
+                #if MUTANTS
+                if RuntimeMutant.demotionBlocksElection.isEnabled { lostPeers = [] }
+                #endif
                 notices.append(.peerLogLost(id))
             } else if hold.ahead[id]?.deadline != .distantFuture {
                 hold.ahead[id] = (report.end, now + settings.waitTime + settings.raft.electionTimeoutMax * 4)
@@ -338,6 +341,9 @@ package struct AmnesiaGuard: Sendable {
             guard report.isAmnesiac || lostPeers.contains(id) else { continue }
             lost.append(report)
             // The last leader may have begun to demote it, and then needs the votes of the other amnesiacs.
+            #if MUTANTS
+            if RuntimeMutant.demotionBlocksElection.isEnabled { continue }
+            #endif
             groups.append(LogReport.checksum(of: voters.filter { $0 != id }))
         }
         let quorum = voters.count / 2 + 1

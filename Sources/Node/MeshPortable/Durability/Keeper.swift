@@ -29,7 +29,7 @@ package struct Keeper: Procedure {
     private static var busyInterval: Interval { .seconds(1) }
     private static var busyCost: Interval { .microseconds(100) }
     /// How long a node may lack something before that is a problem; catching up after a restart takes less.
-    private static var refillPatience: Interval { .seconds(1) }
+    private static var refillGracePeriod: Interval { .seconds(1) }
 
     /// `nil` if the node has no copies to lose, and audits only on request.
     private var refill: Refill?
@@ -50,8 +50,8 @@ package struct Keeper: Procedure {
     /// Each by the raw value of its kind.
     ///
     /// A repair takes an audit or two, and moving a copy to a new replica several.
-    private var short: [LastingFault] = DataKind.allCases.map { _ in LastingFault(patience: .seconds(2)) }
-    private var lost: [LastingFault] = DataKind.allCases.map { _ in LastingFault(patience: .seconds(15)) }
+    private var short: [LastingFault] = DataKind.allCases.map { _ in LastingFault(gracePeriod: .seconds(2)) }
+    private var lost: [LastingFault] = DataKind.allCases.map { _ in LastingFault(gracePeriod: .seconds(15)) }
     private var findings: Findings = Findings()
     private var hasNewFindings: Bool = false
 
@@ -148,7 +148,7 @@ package struct Keeper: Procedure {
             findings.abandoned += refill.advance(
                 members: view.members, running: view.isInCluster ? view.running : nil, at: now)
             lackingSince = refill.kinds.isEmpty ? nil : lackingSince ?? now
-            findings.lacking = now - (lackingSince ?? now) >= Self.refillPatience ? refill : nil
+            findings.lacking = now - (lackingSince ?? now) >= Self.refillGracePeriod ? refill : nil
             hasNewFindings = true
             // What has just been requested arrives within a round trip.
             if round.hasRequested { backoff = Backoff() }

@@ -72,6 +72,9 @@ package struct Refill: Sendable {
 
     /// Notes that a peer does not know this node as a member, and so cannot tell yet what it holds for it.
     mutating func noteRefusal(by peer: NodeID, at now: Instant) {
+        #if MUTANTS
+        if RuntimeMutant.refusalCountsAsOffer.isEnabled { noteAsked(peer) }
+        #endif
         let first: Instant = refusalTimes[peer] ?? now
         refusalTimes[peer] = first
         if now - first >= Self.introductionTimeout { noteAsked(peer) }
@@ -120,8 +123,8 @@ package struct Refill: Sendable {
 
     /// Whether to ask the ``sources`` again, because nothing has arrived for twice as long as at the last time.
     package mutating func beginReview(at now: Instant) -> Bool {
-        let patience: Interval = max(Self.batchTimeout, (lastReview - lastProgress) * 2)
-        guard now - lastProgress >= patience else { return false }
+        let pause: Interval = max(Self.batchTimeout, (lastReview - lastProgress) * 2)
+        guard now - lastProgress >= pause else { return false }
         lastReview = now
         return true
     }

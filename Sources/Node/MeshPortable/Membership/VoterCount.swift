@@ -15,14 +15,14 @@ package struct VoterCount: Sendable {
         package init(highest: Int? = nil, chosen: Int? = nil) { (self.highest, self.chosen) = (highest, chosen) }
     }
 
-    /// A lack of voters that has outlasted ``VoterCount/patience``.
+    /// A lack of voters that has outlasted ``VoterCount/gracePeriod``.
     package struct Shortage: Equatable, Sendable {
         package let voters: Int
         package let wanted: Int
     }
 
     /// How long a lack may last without a warning: 10 s, many times as long as a promotion or a short repair takes.
-    package static var patience: Interval { .seconds(10) }
+    package static var gracePeriod: Interval { .seconds(10) }
     /// The time between attempts to promote, 200 ms, and between checks of a group that lacks nothing, 1 s.
     private static var intervals: (attempts: Interval, checks: Interval) { (.milliseconds(200), .seconds(1)) }
 
@@ -71,7 +71,7 @@ package struct VoterCount: Sendable {
         }
         let wanted = min(record.chosen ?? max(record.highest ?? 0, highest), members.count)
         lackingSince = voters < wanted ? lackingSince ?? now : nil
-        let isOverdue = lackingSince.map { now - $0 >= Self.patience } ?? false
+        let isOverdue = lackingSince.map { now - $0 >= Self.gracePeriod } ?? false
         shortage = isOverdue ? Shortage(voters: voters, wanted: wanted) : nil
         var commands: [Raft.Command] = []
         // Raft itself promotes a joining voter, and one that is being repaired.

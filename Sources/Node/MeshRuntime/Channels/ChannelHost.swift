@@ -202,6 +202,9 @@ final class ChannelHost: Sendable {
         wakeup.signal()
     }
 
+    /// Records that a node is running, which the next step learns.
+    func noteContact(with peer: NodeID) { state.withLock { _ = $0.input.news.contacted.insert(peer) } }
+
     /// Queues envelopes from peers, or drops them if the node has no channels and need not answer.
     ///
     /// - Parameter trusted: Returns the keys of all trusted peers, which include some that have never had a link.

@@ -49,6 +49,12 @@ struct DHTData: ReplicatedData {
         service.post(.repair(locations, peer: replica))
     }
 
+    #if MUTANTS
+    func fetch(_ holdings: [Holding], from peer: NodeID) async {
+        if RuntimeMutant.dhtRefillPulls.isEnabled { await send(holdings, to: peer) }
+    }
+    #endif
+
     func handOver() async throws(MeshError) -> [Obstacle] {
         guard let service = try service else { return [] }
         if let error = service.post(.leave(true)) { throw error }

@@ -4,7 +4,7 @@ extension Mesh {
     /// How long a report on the node waits for a refill, and again for an audit.
     ///
     /// Together they stay below the second after which `mesh status` calls a node silent.
-    private static let reportPatience: Interval = .milliseconds(300)
+    private static let reportTimeout: Interval = .milliseconds(300)
 
     func data(of kind: DataKind) -> any ReplicatedData { kind.implementation.init(self) }
 
@@ -19,7 +19,7 @@ extension Mesh {
         }
         if let value { return value }
         copies.noteChange()
-        try await copies.wait(atMost: Self.reportPatience) { $0.isReady }
+        try await copies.wait(atMost: Self.reportTimeout) { $0.isReady }
         return try await inspect(body)
     }
 
@@ -42,7 +42,7 @@ extension Mesh {
     /// - Parameter recounts: Whether to wait for an audit that covers the latest writes.
     func copiesJSON(recounts: Bool) async throws(MeshError) -> JSON {
         let refilling: [DataKind]? = copies.refilling
-        let timeout: Interval = recounts ? configuration.operationTimeout : Self.reportPatience
+        let timeout: Interval = recounts ? configuration.operationTimeout : Self.reportTimeout
         let audit: Audit.Result? = try await copies.audit(isThorough: recounts, timeout: timeout)
         var obstacles: [Obstacle] = audit?.obstacles ?? [Obstacle(cause: "it is counting copies", remedy: "ask again")]
         if audit?.view.isInCluster == false {

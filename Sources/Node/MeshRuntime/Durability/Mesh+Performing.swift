@@ -34,7 +34,10 @@ extension Mesh {
             }
         case .check(let kind, let holdings, offeredBy: let peer):
             return (try? await data(of: kind).confirm(holdings, of: peer)).map { .flags($0) } ?? .failure("")
-        case .ask(let node, let query): return await queries.items(of: node, query).map { .items($0) } ?? .failure("")
+        case .ask(let node, let query):
+            guard let items = await queries.items(of: node, query) else { return .failure("") }
+            channels.noteContact(with: node)
+            return .items(items)
         case .send(let kind, let holdings, to: let peer): await data(of: kind).send(holdings, to: peer)
         case .fetch(let kind, let holdings, from: let peer): await data(of: kind).fetch(holdings, from: peer)
         case .syncGossip(let peer): return (try? await syncGossip(with: peer)) == [peer] ? .done : .failure("")

@@ -5,6 +5,7 @@ extension Mesh {
 
     /// Answers the question of a peer, or of this node, from the answers of its kinds of data.
     func answer(_ query: PeerQuery, of asker: NodeID, _ emit: QueryExchange.ItemSink) async throws {
+        channels.noteContact(with: asker)
         switch query {
         case .survey, .services, .divergence, .channel, .listing, .copies, .writes, .records:
             if case .survey = query, problems.current.contains(where: { SharedWarnings.Kind($0.kind) != nil }) {

@@ -29,7 +29,7 @@ struct ChannelCopyTargetTests {
 
     @Test("A vacancy is reported even if the channel is edited between any two counts")
     func busyChannel() {
-        var fault = LastingFault(patience: .seconds(2))
+        var fault = LastingFault(gracePeriod: .seconds(2))
         for second in 0..<3 as Range<Int64> {
             let holding = Holding(id: "c", version: Bytes("\(second)"), replicas: [NodeID(1)], wantedCopies: 3)
             fault.note(CopyCount(.channels, holdings: [holding], replicas: []).short.keys, at: .zero + .seconds(second))

@@ -6,11 +6,14 @@ import Testing
 @Suite("When an author may make its first checkpoint after a start")
 struct CheckpointClearanceTests {
     /// Returns what the first member concludes from probing the linked ones, at once and after some hours.
-    private func clearance(in cluster: ChannelCluster, linked: [Int], hours: Int64 = 0) -> CheckpointClearance {
+    private func clearance(
+        in cluster: ChannelCluster, linked: [Int], hours: Int64 = 0, change: (inout ChannelLinks) -> Void = { _ in }
+    ) -> CheckpointClearance {
         let (machine, ids) = (cluster.nodes[0], cluster.members)
         var links = ChannelLinks(of: ids[0], configured: ids, startTime: .zero)
         links.cluster = SortedSet(ids)
         links.update(linked: linked.map { ids[$0] }, changedAt: .zero, at: .zero)
+        change(&links)
         var records = SortedMap<NodeID, MembershipRecord>()
         for id in ids { records[id] = MembershipRecord(.stored, in: "c", after: nil, keys: TrustingKeys()) }
         var comparison = ChannelComparison(.observe, of: machine, ticket: 1, at: .zero, timeout: .zero)
@@ -61,5 +64,23 @@ struct CheckpointClearanceTests {
         let early = clearance(in: lagging(), linked: [2], hours: 23)
         #expect(early.absent == [NodeID(2)] && early.allowsRequest && !early.isComplete)
         #expect(clearance(in: lagging(), linked: [2], hours: 24).isComplete)
+    }
+
+    @Test("After a loss, any silent node may be a member", arguments: [false, true], [false, true])
+    func forgotten(hasFoundLoss: Bool, isRunning: Bool) {
+        var cluster = ChannelCluster(3, seed: 1)
+        cluster.append([Channel.EditRequest("s", .append("entry"))], at: 1)
+        cluster.run(for: .seconds(5))
+        func clearance(after hours: Int64) -> CheckpointClearance {
+            self.clearance(in: cluster, linked: [1, 2], hours: hours) { links in
+                links.cluster.insert(NodeID(9))
+                (links.hasFoundLoss, links.contacted) = (hasFoundLoss, isRunning ? [NodeID(9)] : [])
+            }
+        }
+        let (early, late) = (clearance(after: 0), clearance(after: 1))
+        #expect(early.isComplete == !hasFoundLoss && early.allowsRequest == !hasFoundLoss)
+        let waits = hasFoundLoss && !isRunning
+        #expect(late.absent == (waits ? [NodeID(9)] : []))
+        #expect(late.isComplete == !waits && late.allowsRequest == !waits)
     }
 }

@@ -173,7 +173,7 @@ struct CopySimulationTests {
 
     @Test("A loss is in doubt from the first audit that sees it until it is reported")
     func doubt() {
-        var fault = LastingFault(patience: .seconds(15))
+        var fault = LastingFault(gracePeriod: .seconds(15))
         #expect(!fault.isInDoubt)
         fault.note([1], at: .zero)
         #expect(fault.isInDoubt)

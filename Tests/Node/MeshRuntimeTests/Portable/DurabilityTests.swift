@@ -69,7 +69,7 @@ struct DurabilityTests {
 
     @Test("Only an item that stays faulty is a lasting fault")
     func lastingFault() {
-        var fault = LastingFault(patience: .seconds(2))
+        var fault = LastingFault(gracePeriod: .seconds(2))
         for second in 0..<10 {
             fault.note([UInt32(second), UInt32(second + 1)], at: .zero + .seconds(Int64(second)))
             #expect(fault.isSuspected && !fault.isEstablished)

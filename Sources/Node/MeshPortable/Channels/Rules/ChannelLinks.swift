@@ -22,6 +22,10 @@ package struct ChannelLinks: Sendable {
     package var identities: [Channel.Identity] = []
     /// Whether a linked peer answers probes, which earlier releases do not; no entry until that is known.
     package var answersProbes: SortedMap<NodeID, Bool> = SortedMap()
+    /// Whether the node has found, since it started, that its log folder was emptied or rolled back.
+    package var hasFoundLoss: Bool = false
+    /// The nodes that have shown since this one started that they run, with a link or through others.
+    package var contacted: SortedSet<NodeID> = []
 
     package init(of id: NodeID, configured: [NodeID], startTime: Instant) {
         (self.id, self.configured, linkTime) = (id, configured, startTime)

@@ -3,31 +3,39 @@ package import MeshCore
 /// Keeps a node from signing a checkpoint or a seal before it knows that its disk was not emptied or set back.
 ///
 /// A checkpoint that lacks part of an earlier one splits the channel, and a seal would reuse the number of a lost
-/// batch. The node's own files cannot reveal a rollback, so it starts again at each start and after each recovery.
+/// batch. The node's own files cannot reveal a rollback, so it starts again at each start and after each loss.
 package struct CheckpointClearance: Sendable {
+    /// The rounds in which the checkpoint of a node without a link arrives: one for each of two hops, and a spare one.
+    private static var relayRounds: Int64 { 3 }
+
     private var startTime: Instant?
     /// The peers that had no batch and no checkpoint that this node lacks.
     private var compared: SortedSet<NodeID> = []
+    /// Since when no node has been awaited or absent.
+    private var allPresentSince: Instant?
+    private var hasFoundLoss: Bool = false
     /// Whether a member with data or a majority of the cluster has had its say, after which seals are allowed.
     package private(set) var hasWitness: Bool = false
     /// The linked peers that may have more than this node.
     package private(set) var awaited: [NodeID] = []
-    /// The members out of reach that may have more than this node.
+    /// The nodes out of reach that may have more than this node.
     package private(set) var absent: [NodeID] = []
     /// Whether the node may make checkpoints of its own accord.
     package private(set) var isComplete: Bool = false
 
     package init() {}
 
-    /// Whether an operator may ask for a checkpoint, who thereby answers for the members that are out of reach.
-    package var allowsRequest: Bool { isComplete || hasWitness && awaited.isEmpty }
+    /// Whether an operator may ask for a checkpoint, which overrides the absent nodes unless a loss is certain.
+    package var allowsRequest: Bool { isComplete || hasWitness && awaited.isEmpty && !hasFoundLoss }
 
     /// Takes the answers of the linked peers into account; a silent or lying member counts until it times out.
     package mutating func review(_ situation: ChannelSituation, _ answers: ChannelComparison.Answers, at now: Instant) {
+        let (machine, links) = (situation.machine, situation.links)
+        hasFoundLoss = links.hasFoundLoss
         #if MUTANTS
         if RuntimeMutant.checkpointBeforeComparison.isEnabled { (hasWitness, isComplete) = (true, true) }
+        if RuntimeMutant.checkpointIgnoresLoss.isEnabled { hasFoundLoss = false }
         #endif
-        let (machine, links) = (situation.machine, situation.links)
         guard !links.cluster.isEmpty else { return }
         for (peer, known) in answers
         where known.answer == .absent || known.isFetched && known.checkpoint <= machine.checkpointNumber {
@@ -42,11 +50,21 @@ package struct CheckpointClearance: Sendable {
         awaited = situation.askedPeers.filter {
             !compared.contains($0) && (links.answersProbes[$0] != false || situation.isStored(by: $0) == true)
         }
+        // After a loss, the record that a node has joined may be among the lost data.
+        let uncompared = others.filter {
+            !compared.contains($0) && (hasFoundLoss || situation.isStored(by: $0) == true)
+        }
         // A member that is online without a link syncs with the linked ones.
-        absent = others.filter { !compared.contains($0) && situation.isStored(by: $0) == true && !online.contains($0) }
+        absent = uncompared.filter { node in
+            let isRunning = heard.contains(node) || links.contacted.contains(node)
+            return !online.contains(node) && (!isRunning || situation.isStored(by: node) == true)
+        }
+        allPresentSince = awaited.isEmpty && absent.isEmpty ? allPresentSince ?? now : nil
+        let relayTime: Interval = uncompared.isEmpty ? .zero : machine.settings.interval * Self.relayRounds
         let start = startTime ?? now
         startTime = start
         let hasTimedOut = now - start >= machine.settings.memberTimeout
-        if hasWitness, awaited.isEmpty && absent.isEmpty || hasTimedOut { isComplete = true }
+        let hasHeardAll = allPresentSince.map { now - $0 >= relayTime } ?? false
+        if hasWitness, hasHeardAll || hasTimedOut { isComplete = true }
     }
 }

@@ -19,6 +19,8 @@ package struct ChannelPeers: Sendable {
         package var cluster: SortedSet<NodeID>?
         /// Whether the node has just found that its log folder was emptied or rolled back.
         package var hasFoundLoss: Bool = false
+        /// The nodes that have just asked or answered a question about copies.
+        package var contacted: SortedSet<NodeID> = []
 
         package init() {}
     }
@@ -44,6 +46,8 @@ package struct ChannelPeers: Sendable {
     /// Returns whether the channels must be told.
     mutating func take(_ news: News, on id: NodeID, key: PublicKey?, at now: Instant) -> Bool {
         for peer in news.greeted { links.answersProbes[peer] = nil }
+        for peer in news.contacted { links.contacted.insert(peer) }
+        if news.hasFoundLoss { links.hasFoundLoss = true }
         guard
             news.linked != nil || news.revoked != nil || news.isPaused != nil || news.keys != nil || news.guests != nil
                 || news.cluster != nil

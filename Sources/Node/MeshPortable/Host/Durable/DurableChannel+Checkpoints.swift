@@ -66,7 +66,7 @@ extension DurableChannel {
         if author == machine.id {
             let advice = "\"mesh channel checkpoint\" makes one, or says why it cannot"
             guard !clearance.isComplete, let member = clearance.absent.first else { return advice }
-            return "this node has not heard from the member \(member) since it started, so start that; \(advice)"
+            return "this node has not heard from \(member) since it started, so start that; \(advice)"
         }
         let replacement = "name another member in the setting \"channel-checkpoints\" of all nodes"
         if peers.revoked.contains(author) { return "its author \(author) has left the cluster, so \(replacement)" }
@@ -104,6 +104,8 @@ extension DurableChannel {
     /// Whether the machine may sign checkpoints and seals when its timers fire.
     private var isCleared: Bool { isCheckpointAuthor ? clearance.isComplete : clearance.hasWitness }
 
+    mutating func resetClearance() { (clearance, running.isCleared) = (CheckpointClearance(), false) }
+
     /// Compares the replica of a checkpoint author or a creator with those of the linked peers until it is cleared.
     mutating func advanceClearance(at now: ClockReading) {
         defer { running.isCleared = isCleared }
@@ -121,7 +123,9 @@ extension DurableChannel {
         guard isCheckpointAuthor, !clearance.allowsRequest else { return nil }
         let reason = "this node has yet to find out whether it has lost part of channel \(name)"
         guard let peer = clearance.awaited.first else {
-            return "\(reason); start another member, or most nodes of the cluster"
+            guard clearance.hasWitness else { return "\(reason); start another member, or most nodes of the cluster" }
+            guard let node = clearance.absent.first else { return "\(reason); try again in a few seconds" }
+            return "\(reason), because its log was lost and \(node) is out of reach; start that node, or remove it"
         }
         return "\(reason), because it has not caught up with \(peer); see \"mesh channel status\" on both nodes"
     }

@@ -64,7 +64,8 @@ extension DurableChannel {
         let new = ChannelMembership(phase: storage.hasRecords ? .stored : .empty, latestOwn: machine.latestOwnBatch)
         try storage.save(new)
         (recovery, recoveryRejection) = (ChannelRecovery(), nil)
-        (lastDeclaration, clearance, running.isCleared) = (nil, CheckpointClearance(), false)
+        lastDeclaration = nil
+        resetClearance()
         publishCondition()
         emit(.changed(name, stream: nil))
         try reviewWithdrawals(at: context.platform.now.elapsed)

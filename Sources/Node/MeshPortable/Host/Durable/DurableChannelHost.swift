@@ -78,7 +78,12 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
             if news.cluster != nil || news.revoked != nil { copies.needsReview = true }
             for name in names { use(name) { $0.updatePeers(at: now) } }
         }
-        if news.hasFoundLoss { for name in names { use(name) { $0.doubtRoster() } } }
+        for name in news.hasFoundLoss ? names : [] {
+            use(name) { channel in
+                channel.resetClearance()
+                channel.doubtRoster()
+            }
+        }
         followReminders(at: now)
         for envelope in news.envelopes { receive(envelope, at: now) }
         for call in exchange(&context.readmitted, with: []) { handle(call, at: now) }
