@@ -63,8 +63,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
 
     // Faults that the campaign has found.
 
-    /// An author that has found its log lost makes a checkpoint without hearing from every node.
-    case checkpointIgnoresLoss
+    /// A rolled-back author makes a checkpoint without the nodes whose joining it has forgotten.
+    case checkpointWithoutNewMembers
     /// A new node takes it for an empty offer if a peer does not know it yet, and is ready too early.
     case refusalCountsAsOffer
     /// A refill also looks up each value of the DHT, which floods a slow link.

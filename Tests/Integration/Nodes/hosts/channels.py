@@ -62,10 +62,16 @@ class Channels:
         response = node.call("POST", self.log(channel), encode(value), 6)
         is_acknowledged = record_write(self.kind, f"{channel.name}/{value}", value, node, response, scope=channel.name)
         # Whoever asks for a checkpoint answers for the members that are out of reach.
-        reaches_all = self.cluster.running == self.cluster.members and self.cluster.is_calm(4)
-        if node.key == self.cluster.checkpoint_author and rng.random() < 0.4 and reaches_all:
+        if node.key == self.cluster.checkpoint_author and rng.random() < 0.4 and self.reaches_all(node):
             node.call("POST", f"{channel.path}?checkpoint", timeout=3.5)
         return is_acknowledged
+
+    def reaches_all(self, node: Node) -> bool:
+        """A node that has just been started has no links yet."""
+        if self.cluster.running != self.cluster.members or not self.cluster.is_calm(4):
+            return False
+        links = (node.call("GET", "/status").json() or {}).get("links") or {}
+        return bool(links.get("connected", 0) >= len(self.cluster.members) - 1)
 
     def manage(self, node: Node, rng: random.Random) -> None:
         if self.kind == "channel":

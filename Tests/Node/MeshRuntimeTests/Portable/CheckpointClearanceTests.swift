@@ -66,7 +66,9 @@ struct CheckpointClearanceTests {
         #expect(clearance(in: lagging(), linked: [2], hours: 24).isComplete)
     }
 
-    @Test("After a loss, any silent node may be a member", arguments: [false, true], [false, true])
+    @Test(
+        "Any silent node may be a member, and after a loss not even a request overrides it", arguments: [false, true],
+        [false, true])
     func forgotten(hasFoundLoss: Bool, isRunning: Bool) {
         var cluster = ChannelCluster(3, seed: 1)
         cluster.append([Channel.EditRequest("s", .append("entry"))], at: 1)
@@ -78,9 +80,8 @@ struct CheckpointClearanceTests {
             }
         }
         let (early, late) = (clearance(after: 0), clearance(after: 1))
-        #expect(early.isComplete == !hasFoundLoss && early.allowsRequest == !hasFoundLoss)
-        let waits = hasFoundLoss && !isRunning
-        #expect(late.absent == (waits ? [NodeID(9)] : []))
-        #expect(late.isComplete == !waits && late.allowsRequest == !waits)
+        #expect(!early.isComplete && early.allowsRequest == !hasFoundLoss)
+        #expect(late.absent == (isRunning ? [] : [NodeID(9)]))
+        #expect(late.isComplete == isRunning && late.allowsRequest == (isRunning || !hasFoundLoss))
     }
 }

@@ -34,7 +34,6 @@ package struct CheckpointClearance: Sendable {
         hasFoundLoss = links.hasFoundLoss
         #if MUTANTS
         if RuntimeMutant.checkpointBeforeComparison.isEnabled { (hasWitness, isComplete) = (true, true) }
-        if RuntimeMutant.checkpointIgnoresLoss.isEnabled { hasFoundLoss = false }
         #endif
         guard !links.cluster.isEmpty else { return }
         for (peer, known) in answers
@@ -50,9 +49,14 @@ package struct CheckpointClearance: Sendable {
         awaited = situation.askedPeers.filter {
             !compared.contains($0) && (links.answersProbes[$0] != false || situation.isStored(by: $0) == true)
         }
-        // After a loss, the record that a node has joined may be among the lost data.
-        let uncompared = others.filter {
-            !compared.contains($0) && (hasFoundLoss || situation.isStored(by: $0) == true)
+        // Every node counts, because the record that it has joined may be among the lost data.
+        let uncompared = others.filter { node in
+            #if MUTANTS
+            if RuntimeMutant.checkpointWithoutNewMembers.isEnabled, situation.isStored(by: node) != true {
+                return false
+            }
+            #endif
+            return !compared.contains(node)
         }
         // A member that is online without a link syncs with the linked ones.
         absent = uncompared.filter { node in
