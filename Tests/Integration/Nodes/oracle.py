@@ -145,10 +145,11 @@ class Oracle:
     def is_unnoticeable(self, write: Event, moment: int) -> bool:
         """There are two losses of which no node can know."""
         discarded: set[str] = set()
+        rolled_back: set[str] = set()
         has_spread = write["kind"] not in reports.CHANNELS | {"gossip"}
         for event in self.all("settled", "discard", after=write["at"], before=moment):
             if event["event"] == "settled":
-                discarded, has_spread = set(), True
+                discarded, rolled_back, has_spread = set(), set(), True
                 continue
             discarded.add(event["node"])
             # 1. One node acknowledges such a write, and its disk was carelessly given up before any sync.
@@ -157,6 +158,12 @@ class Oracle:
             # 2. Every node that knew of the item lost its disk, without a sync in between.
             if not event["careful"] and len(discarded) >= min(event["members"], WITNESSES.get(write["kind"], 99)):
                 return True
+            # A node that has been down since before the snapshots never knew of the item, and cannot tell the last of
+            # the rollbacks from a node that was switched off when its snapshot was taken.
+            if event["way"] == "roll-back":
+                rolled_back.add(event["node"])
+                if not event["careful"] and len(rolled_back.union(event.get("unaware", []))) >= event["members"]:
+                    return True
         return False
 
     def check_channel(self, channel: Event) -> list[Violation]:

@@ -155,6 +155,14 @@ class OracleTests(unittest.TestCase):
         self.check("", write("1"), *map(discard, "abc"), *audit(read(None)))
         self.check("unreported-loss", write("1"), *map(discard, "ab"), SETTLED, discard("c"), *audit(read(None)))
 
+    def test_a_node_that_was_down_notices_no_rollback_of_all_others(self):
+        lost, last = audit(read(None)), discard("b") | {"unaware": ["c"]}
+        self.check("", write("1"), discard("a"), last, *lost)
+        self.check("unreported-loss", write("1"), discard("a"), discard("b"), *lost)
+        self.check("unreported-loss", write("1"), last, *lost)
+        self.check("unreported-loss", write("1"), discard("a", way="corrupt"), last, *lost)
+        self.check("unreported-loss", write("1"), discard("a"), SETTLED, last, *lost)
+
     def test_ready_replicas_agree_even_after_a_reported_loss(self):
         loss = [append("1"), discard(), problem("data-lost")]
         self.check("disagreement", *loss, *audit(channel(a=["1"], b=[])))

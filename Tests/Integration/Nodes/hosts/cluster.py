@@ -31,6 +31,9 @@ class Node:
     is_paused: bool = False
     starts_with_next_command: bool = False
     has_snapshot: bool = False
+    # The times of its snapshot, and at which it last ran.
+    snapshot_time: float = 0
+    stop_time: float = 0
     was_rolled_back: bool = False
     # How often it has exited by itself since it last answered.
     exits: int = 0
@@ -104,6 +107,7 @@ class Cluster:
                 self.observe(node)
             if not ask(node.host, "stop", node.name, int(signal.SIGKILL if kills else signal.SIGTERM)):
                 record("hang", text=f"{node.name} ignored SIGTERM for half a minute")
+            node.stop_time = now() if node.should_run else node.stop_time
             node.should_run, node.is_paused, node.status = False, False, {}
 
     def revive(self) -> None:

@@ -99,8 +99,13 @@ class Operator:
     def discard(self, node: Node, way: str, can_answer: bool = False) -> None:
         """A node can answer if it runs during the command that takes it out."""
         self.cluster.was_careless |= not self.is_careful
-        count = len(self.cluster.members)
-        record("discard", node=node.name, way=way, careful=self.is_careful, members=count, can_answer=can_answer)
+        members = self.cluster.members
+        fields: dict[str, object] = {"careful": self.is_careful, "members": len(members), "can_answer": can_answer}
+        # The nodes that have been down since before the snapshot, and so know nothing of what it lacks.
+        unaware = [other.name for other in members if not other.should_run and other.stop_time < node.snapshot_time]
+        if way == "roll-back" and (unaware := [name for name in unaware if name != node.name]):
+            fields["unaware"] = unaware
+        record("discard", node=node.name, way=way, **fields)
 
     def harm_disks(self, action: str, nodes: list[Node]) -> None:
         cluster = self.cluster
@@ -306,7 +311,7 @@ class Operator:
             self.cluster.stop([node])
             log, copy = f"{node.name}/log", f"{node.name}-snapshot"
             shell(node.host, f"rm -rf {copy}; mkdir -p {log}; cp -a {log} {copy}")
-            node.has_snapshot = True
+            node.has_snapshot, node.snapshot_time = True, now()
             self.cluster.start([node] if was_running else [])
         wait(self.cluster, lambda: unready(self.cluster), 3)
         self.clients.write(self.rng, 4)
