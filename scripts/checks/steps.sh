@@ -22,7 +22,7 @@ steps=(
     "purity|main|beside|the pure targets reference no clock, system randomness, task or file"
     "docs|main|beside|the links in documentation comments resolve, and the Swift blocks of the manual compile"
     "clusters|integration|turn|nodes as processes join, leave, lose disks, back up and share every kind of data"
-    "attach|integration|turn|attached databases verify and report on themselves, and Django and SQLAlchemy migrate and write to them"
+    "attach|integration|turn|attached databases verify and report on themselves and survive simulated faults, and Django and SQLAlchemy migrate and write to them"
     "hub|integration|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
     "webrtc|integration|turn|native nodes exchange data over WebRTC with aiortc, Chromium and each other"
     "browser|integration|turn|the pages work in a headless browser: content, keyboard and frame rate"
@@ -149,7 +149,7 @@ step_released() { Tests/Released/run; }
 
 step_released-library() { needs_wasm && Tests/Released/run --library; }
 
-step_attach() { Tests/Integration/Attach/run; }
+step_attach() { Tests/Integration/Attach/run && Tests/Integration/Tables/run; }
 
 step_processes() { Tests/Integration/Processes/run; }
 

@@ -50,6 +50,11 @@ enum Attach {
         case "--unshare":
             let database = try SharedDatabase(options.path)
             for name in options.list("--unshare") { try database.unshare(name) }
+        case "--merge-duplicates":
+            let database = try SharedDatabase(options.path)
+            let count = try database.mergeDuplicates(in: options.list("--merge-duplicates"))
+            Console.print("merged \(Console.count(count, "row")); now \(try RowCounts(database).summary)")
+        case "--revert-to": try revert(options)
         default:
             let syncLoop = try attach(options.tables, options)
             Console.print("\(options.path) is attached: \(try syncLoop.database.sharedTables.joined(separator: ", "))")
@@ -64,37 +69,82 @@ enum Attach {
         let errors = try SharedDatabase.validationErrors(for: tables, in: options.path)
         for error in errors { Console.print(error) }
         guard errors.isEmpty else { return false }
+        // Starting on a copy finds whatever else the start would refuse.
+        let copy = try SharedDatabase(copyOf: options.path)
+        do {
+            _ = (try options.group(remembered: copy.group), try options.verifyInterval)
+            try share(tables, in: copy)
+        } catch {
+            Console.print((error as? UsageError)?.reason ?? "\(error)")
+            return false
+        }
         Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")
-        for warning in try SharedDatabase.warnings(for: tables, in: options.path) { Console.print("note: \(warning)") }
-        return true
+        let verdicts = try TableVerdict.all(of: copy.sharedTables, in: options.path)
+        report(verdicts)
+        return options["--strict"] == nil || verdicts.allSatisfy { $0.risks.isEmpty }
+    }
+
+    private static func report(_ verdicts: [TableVerdict]) {
+        for verdict in verdicts {
+            if verdict.risks.isEmpty { Console.print("\(verdict.table) is safe") }
+            for risk in verdict.risks { Console.print("\(verdict.table) is at risk: \(risk)") }
+        }
+    }
+
+    private static func share(_ tables: [SharedTable], in database: SharedDatabase) throws {
+        // A service keeps its command line when a migration renames or drops one of the tables.
+        let gone = try tables.filter { try database.wasShared($0.name) }
+        for table in gone { Console.print("--tables names \(table.name), which was renamed or dropped") }
+        let present = tables.filter { !gone.contains($0) }
+        try database.checkKeyCollations(of: present)
+        try database.share(present)
     }
 
     /// Shares tables, and returns the loop that syncs the database.
     private static func attach(_ tables: [SharedTable], _ options: AttachOptions) throws -> SyncLoop {
-        let (name, verifyInterval, path) = (try options.name, try options.verifyInterval, options.path)
+        let (verifyInterval, path) = (try options.verifyInterval, options.path)
         let database = try SharedDatabase.deferring(path)
         // The lock is lost if somebody deletes the sidecar file.
         guard lock(path), !ControlSocket.isListening(node: options.folder, database: path) else {
             throw UsageError("\(path): another \"mesh attach\" is running for this database")
         }
-        // A service keeps its command line when a migration renames or drops one of the tables.
-        let gone = try tables.filter { try database.wasShared($0.name) }
-        for table in gone { Console.print("--tables names \(table.name), which was renamed or dropped") }
-        let (present, known) = (tables.filter { !gone.contains($0) }, try database.sharedTables)
-        try database.checkKeyCollations(of: present)
-        try database.share(present)
+        let former = try database.group
+        let group = try options.group(remembered: former)
+        if options.action == nil {
+            let names = try tables.map { $0.name } + database.sharedTables
+            let risky = try TableVerdict.all(of: names, in: path).filter { !$0.risks.isEmpty }
+            report(risky)
+            guard options["--strict"] == nil || risky.isEmpty else {
+                throw UsageError("--strict refuses \(risky.map { $0.table }.joined(separator: ", "))")
+            }
+        }
+        try share(tables, in: database)
+        try database.renameFormerJournal()
         // Taking the write lock now spares the application's first commit.
         try database.flushBookkeeping()
-        let new = present.filter { table in !known.contains { $0.folded == table.name.folded } }
-        if !new.isEmpty {
-            for warning in try SharedDatabase.warnings(for: new, in: path) { Console.print("note: \(warning)") }
-        }
         if try database.sharedTables.isEmpty {
             let advice = options.action == nil ? "name some with --tables" : "attach it once without --verify"
             throw UsageError("no table is shared yet: \(advice)")
         }
-        let channel = SyncChannel(folder: options.folder, name: name)
-        return SyncLoop(database, path: path, channel: channel, verifyInterval: verifyInterval)
+        try database.join(group)
+        if let former, former.name != group.name {
+            Console.print("\(path) now syncs as \(group.name), not \(former.name)")
+        }
+        let channel = SyncChannel(folder: options.folder, name: group.name)
+        return SyncLoop(database, path: path, group: group, channel: channel, verifyInterval: verifyInterval)
+    }
+
+    private static func revert(_ options: AttachOptions) throws {
+        let backup = options["--revert-to"] ?? ""
+        guard FileManager.default.fileExists(atPath: backup) else {
+            throw UsageError("\(backup): there is no such file")
+        }
+        let database = try SharedDatabase(options.path)
+        guard try !database.sharedTables.isEmpty else { throw UsageError("no table is shared yet") }
+        let (count, skipped) = try database.revert(to: backup)
+        for table in skipped { Console.print("\(table) stays as it is, because its rows can only be added") }
+        Console.print(
+            "went back to \(backup) with \(Console.count(count, "write")), which the attachment sends to all machines")
     }
 
     /// Takes a lock that prevents a second process from writing the same keys, and holds it until the process exits.

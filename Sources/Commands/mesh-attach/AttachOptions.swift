@@ -13,6 +13,7 @@ struct AttachOptions {
     /// The options that replace the default action, which is to sync until stopped.
     private static let actions: [String] = [
         "--dry-run", "--status", "--metrics", "--verify", "--conflicts", "--restore", "--dismiss", "--unshare",
+        "--merge-duplicates", "--revert-to",
     ]
 
     /// The options, and whether each takes a value.
@@ -20,6 +21,7 @@ struct AttachOptions {
         "--tables": true, "--counters": true, "--sets": true, "--merges": true, "--append-only": true, "--name": true,
         "--verify-interval": true, "--dry-run": false, "--status": false, "--json": false, "--metrics": false,
         "--verify": false, "--conflicts": false, "--restore": true, "--dismiss": true, "--unshare": true,
+        "--strict": false, "--merge-duplicates": true, "--revert-to": true,
     ]
 
     /// The folder of the node.
@@ -58,16 +60,21 @@ struct AttachOptions {
 
     func list(_ option: String) -> [String] { values[option]?.split(separator: ",").map { String($0) } ?? [] }
 
-    /// The name of the database on all nodes.
-    var name: String {
-        get throws(UsageError) {
-            let name = values["--name"] ?? URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
-            let limit = SyncChannel.nameLimit
-            guard (1...limit).contains(name.utf8.count) else {
-                throw UsageError("a database name must be 1 to \(limit) bytes long: choose one with --name")
-            }
-            return name
+    /// Returns the group that the database is to be in, given the one that it remembers.
+    func group(remembered: DatabaseGroup?) throws(UsageError) -> DatabaseGroup {
+        let fileName = URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
+        if let remembered, values["--name"] == nil {
+            guard remembered.fileName != fileName else { return remembered }
+            // A copy may be meant as another machine's replica, or as a test database.
+            throw UsageError(
+                "\(path) is a copy of a database that syncs as \"\(remembered.name)\", or was renamed: "
+                    + "add --name \(remembered.name) to sync with the same databases, or another name to keep it apart")
         }
+        let (name, limit) = (values["--name"] ?? fileName, SyncChannel.nameLimit)
+        guard (1...limit).contains(name.utf8.count) else {
+            throw UsageError("a database name must be 1 to \(limit) bytes long: choose one with --name")
+        }
+        return DatabaseGroup(name: name, fileName: fileName)
     }
 
     /// The seconds between periodic comparisons with the peers; zero turns them off.

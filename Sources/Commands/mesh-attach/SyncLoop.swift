@@ -15,6 +15,7 @@ final class SyncLoop {
     /// The file to which the path led when the database was opened, and all such files, whose locks are still held.
     private var target: String
     private var lockedTargets: Set<String>
+    private let group: DatabaseGroup
     private let channel: SyncChannel
     private var exchange: Exchange
     private let verifier: Verifier
@@ -31,12 +32,12 @@ final class SyncLoop {
     private var hasCommits: Bool = false
     private var progress: SyncProgress = SyncProgress()
 
-    init(_ database: SharedDatabase, path: String, channel: SyncChannel, verifyInterval: Double) {
+    init(_ database: SharedDatabase, path: String, group: DatabaseGroup, channel: SyncChannel, verifyInterval: Double) {
         self.database = database
         self.path = URL(fileURLWithPath: path).standardizedFileURL.path
         self.target = Self.target(of: path) ?? path
         self.lockedTargets = [target]
-        self.channel = channel
+        (self.group, self.channel) = (group, channel)
         self.exchange = Exchange(database, path: self.path, channel: channel)
         self.verifier = Verifier(interval: verifyInterval)
     }
@@ -122,6 +123,9 @@ final class SyncLoop {
 
     private func step() throws {
         defer { for notice in database.takeNotices() { Console.print(notice) } }
+        // The file may have been replaced by one of another group.
+        if let name = try database.group?.name, name != group.name { throw OtherGroup(own: group.name, other: name) }
+        try database.join(group)
         try exchange.detectRestore()
         // Local changes are sent even if remote ones cannot be applied.
         let application = Result { try exchange.applyReceived() }
@@ -142,12 +146,22 @@ final class SyncLoop {
             try exchange.compactIfDue()
         }
         try log.update(database)
+        log.update(exchange.peers)
         if try database.sharedTables.isEmpty { throw NoSharedTable() }
     }
 
     private struct AlreadyAttached: Error, CustomStringConvertible {
         let path: String
         var description: String { "another \"mesh attach\" is running for \(path)" }
+    }
+
+    private struct OtherGroup: Error, CustomStringConvertible {
+        let own: String
+        let other: String
+        var description: String {
+            "the file now belongs to \(other) instead of \(own), and is not synced; "
+                + "restart with the --name that you mean"
+        }
     }
 
     private struct NoSharedTable: Error, CustomStringConvertible {
@@ -209,7 +223,8 @@ final class SyncLoop {
             record.isEqual = record.isEqual && isReadable && record.equalTables.isSuperset(of: tables)
             return AttachmentStatus.Peer(
                 id: id, location: "\(peer.location)", batches: backlog.batches, lag: max(0, age),
-                incompatibility: peer.incompatibility, verification: record)
+                incompatibility: peer.incompatibility, clockLead: exchange.peers.clockLead(of: id), verification: record
+            )
         }
         return status
     }

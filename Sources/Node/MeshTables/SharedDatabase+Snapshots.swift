@@ -23,7 +23,7 @@ extension SharedDatabase {
         }
     }
 
-    /// Returns the freed rows to which orphans refer under a new id, each with an entry for that id.
+    /// Returns the renumbered rows that an earlier release has freed and to which orphans refer, with their new ids.
     @_optimize(none)
     private func freedRenumberedParents() throws(TablesError) -> [Row] {
         guard try hasNumbers else { return [] }

@@ -33,85 +33,6 @@ extension SharedDatabase {
             }
         }
     }
-
-    /// Returns what the application should know about tables that can be shared, without changing the file.
-    @_optimize(none)
-    package static func warnings(for tables: [SharedTable], in path: String) throws(TablesError) -> [String] {
-        let connection = try Connection(path, isReadOnly: true)
-        let keys = try ForeignKey.all(connection)
-        var all: [TableDefinition] = []
-        for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name") {
-            if !name.hasPrefix("mesh_"), let definition = try TableDefinition(name, connection) {
-                all.append(definition)
-            }
-        }
-        let shared = all.filter { table in tables.contains { $0.name.folded == table.name.folded } && !table.key.isEmpty
-        }
-        var (warnings, hasRows): ([String], Bool) = ([], false)
-        for table in shared where try table.readError(connection) == nil {
-            let name = "main.\(quoted(table.name))"
-            if keys.hasAutomaticIDs(table) {
-                warnings += renumberingWarnings(table, all, keys)
-                if try connection.hasRows("SELECT 1 FROM \(name) LIMIT 1") { hasRows = true }
-            }
-            for (column, collation) in zip(table.keyNames, table.keyCollations) where collation != .binary {
-                warnings.append(
-                    "\(table.name).\(column): keys that are equal only under \(collation.rawValue.uppercased()) do not "
-                        + "merge; if two computers insert such rows, one is parked")
-            }
-            let count = try table.nullKeyCount(connection)
-            if count > 0 {
-                warnings.append("\(table.name): rows with NULL in their key are not shared; it has \(count)")
-            }
-            for key in keys
-            where key.child == table.name.folded && !shared.contains(where: { $0.name.folded == key.parent }) {
-                warnings.append(
-                    "\(table.name).\(key.childColumns.joined(separator: ", ")) refers to \(key.parent), "
-                        + "which is not shared: on another computer it may refer to another row, or to none")
-            }
-        }
-        guard hasRows else { return warnings }
-        return warnings + [
-            "rows with equal ids from before the sharing count once if their values are equal, or else their UNIQUE "
-                + "text; otherwise both are kept and one is renumbered, so do not edit copies of a file before sharing"
-        ]
-    }
-
-    @_optimize(none)
-    private static func renumberingWarnings(_ table: TableDefinition, _ all: [TableDefinition], _ keys: [ForeignKey])
-        -> [String]
-    {
-        let id = (table: table.name.folded, column: table.keyNames[0].folded)
-        let word = id.table.split(separator: "_").last.map(String.init) ?? id.table
-        let stems = [id.table, word].flatMap { [$0, $0.hasSuffix("s") ? String($0.dropLast()) : $0] }
-        var (followers, suspects): ([String], [String]) = ([], [])
-        for other in all {
-            for column in other.columns where (other.name.folded, column.name.folded) != id {
-                let (source, name) = (keys.source(of: column.name, in: other.name), column.name.folded)
-                if source == id {
-                    followers.append("\(other.name).\(column.name)")
-                } else if source == (other.name.folded, name),
-                    stems.contains(where: { name == $0 + "_id" || name == $0 + "id" })
-                {
-                    suspects.append("\(other.name).\(column.name)")
-                }
-            }
-        }
-        let generated = all.flatMap { other in
-            other.generatedColumns.filter { keys.source(of: $0, in: other.name) == id }.map { "\(other.name).\($0)" }
-        }
-        let none = generated.isEmpty ? "no foreign key refers to it" : "no foreign key follows it"
-        let outcome =
-            followers.isEmpty ? none : "these follow: \(followers.joined(separator: ", "))"
-        return [
-            "\(table.name): if SQLite chooses the same \(table.keyNames[0]) on two computers, "
-                + "one row is renumbered; \(outcome)"
-        ]
-            + generated.map { "\($0) is a generated column, so it does not follow a renumbered row of \(table.name)" }
-            + suspects.map {
-                "\($0) is not declared as a foreign key, so it does not follow a renumbered row of \(table.name)"
-            }
-    }
 }
 
 extension Connection {
@@ -140,6 +61,9 @@ extension Connection {
             return [.unsupported(table: table.name, "the internal data of a virtual table")]
         }
         guard !definition.key.isEmpty else { return [.noKey(table: table.name)] }
+        if let name = try definition.ambiguousName(self) {
+            return [.unsupported(table: table.name, "the name \(name) in two Unicode spellings")]
+        }
         var errors: [TablesError] = []
         let readError = try definition.readError(self)
         if let error = readError == nil ? try definition.writeError(self) : readError {

@@ -19,6 +19,8 @@ public final class SharedDatabase {
     let connection: Connection
     let hooks: ConnectionHooks
     let wallClock: () -> Instant
+    /// Translates the time of a note, which the system clock gave it, to the ``wallClock``, whose time is `now`.
+    package var timeOfWrite: (_ note: Instant, _ now: Instant) -> Instant = SharedDatabase.timeOfWrite
     let randomNumber: () -> UInt64
     var sidecar: Sidecar
     /// The author ID of this file's batches; a copied or restored file gets a new one, even while it is open.
@@ -51,10 +53,23 @@ public final class SharedDatabase {
     }
 
     /// Opens a database whose author IDs come from the given source.
-    package init(_ path: String, clock: @escaping () -> Instant, randomNumber: @escaping () -> UInt64)
+    package convenience init(_ path: String, clock: @escaping () -> Instant, randomNumber: @escaping () -> UInt64)
         throws(TablesError)
     {
-        self.connection = try Connection(path)
+        try self.init(try Connection(path), clock: clock, randomNumber: randomNumber)
+    }
+
+    /// Opens a temporary copy of a database, on which something can be tried.
+    package convenience init(copyOf path: String) throws(TablesError) {
+        let copy = try Connection("")
+        try Connection(path, isReadOnly: true).backUp(to: copy)
+        try self.init(copy, clock: Self.systemTime, randomNumber: { UInt64.random(in: .min ... .max) })
+    }
+
+    private init(_ connection: Connection, clock: @escaping () -> Instant, randomNumber: @escaping () -> UInt64)
+        throws(TablesError)
+    {
+        self.connection = connection
         self.hooks = try ConnectionHooks(connection)
         self.wallClock = clock
         self.randomNumber = randomNumber
@@ -105,14 +120,18 @@ public final class SharedDatabase {
     }
 
     /// Runs a statement, in its own transaction unless it is called within ``write(_:)``.
+    ///
+    /// It throws unless there is one value for each parameter.
     public func run(_ statement: String, _ values: SQLValue...) throws {
-        try write { database in try database.connection.run(statement, values) }
+        try write { database in try database.connection.rows(statement, values, checksCount: true) { _ in } }
     }
 
     /// Returns the rows of a query, or of a statement with a `RETURNING` clause.
     public func rows(_ query: String, _ values: SQLValue...) throws(TablesError) -> [[SQLValue]] {
         connection.enableTriggers(true)
-        return try connection.all(query, values)
+        var all: [[SQLValue]] = []
+        try connection.rows(query, values, checksCount: true) { all.append($0.row) }
+        return all
     }
 
     /// Whether another connection, in this process or another, has written to the file since the last call.

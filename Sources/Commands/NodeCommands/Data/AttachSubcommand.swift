@@ -24,12 +24,13 @@ enum AttachSubcommand {
             Option(name: "--append-only", value: "NAME,...", summary: "tables whose rows can only be added"),
             Option(
                 name: "--name", value: "NAME",
-                summary: "the database's name on all nodes (default: file name without .db)"
+                summary: "the database's name on all nodes (default: the last one, or the file name without .db)"
             ),
             Option(
                 name: "--verify-interval", value: "SECONDS",
                 summary: "the time between automatic comparisons, or 0 for none (default: 600)"),
-            Option(name: "--dry-run", value: nil, summary: "only check whether the tables can be shared, and how"),
+            Option(name: "--dry-run", value: nil, summary: "only say of each table whether it is safe to share"),
+            Option(name: "--strict", value: nil, summary: "refuse tables that are at risk, instead of warning"),
             Option(name: "--status", value: nil, summary: "show the peers, their lag, and what needs attention"),
             Option(name: "--json", value: nil, summary: "with --status: print JSON"),
             Option(name: "--metrics", value: nil, summary: "print the status in the text format of Prometheus"),
@@ -40,6 +41,12 @@ enum AttachSubcommand {
                 summary: "list values that lost a conflict, parked rows, orphans and waiting changes"),
             Option(name: "--restore", value: "N", summary: "replace the winner of conflict N with the losing value"),
             Option(name: "--dismiss", value: "N", summary: "discard the losing value of conflict N"),
+            Option(
+                name: "--merge-duplicates", value: "NAME,...",
+                summary: "merge the parked rows of tables, with their children, into those with the same unique value"),
+            Option(
+                name: "--revert-to", value: "BACKUP",
+                summary: "give the shared tables the rows of a backup, on all machines"),
             Option(name: "--unshare", value: "NAME,...", summary: "stop sharing tables; their rows stay"),
         ],
         details: """
@@ -49,7 +56,8 @@ enum AttachSubcommand {
             """,
         exitStatuses: [
             .success: "success; after --verify, the tables are equal",
-            .failure: "--dry-run: cannot be shared; --verify: different or not compared; --status: not attached",
+            .failure:
+                "--dry-run: cannot be shared; --verify: different, withheld or not compared; --status: not attached",
             .usage: "invalid arguments, mesh-attach is missing, or the database cannot be used",
         ],
         examples: [

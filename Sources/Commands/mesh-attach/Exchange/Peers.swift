@@ -1,4 +1,5 @@
 import MeshCore
+import MeshTables
 
 /// The other databases in a ``SyncChannel``, and the keys that they have written to it.
 struct Peers {
@@ -24,6 +25,14 @@ struct Peers {
         guard let status, status.time != lastSeen[author]?.written else { return }
         // Use the peer's clock only for its first report, and the local clock after that.
         lastSeen[author] = (lastSeen[author] == nil ? min(status.time, now) : now, status.time)
+    }
+
+    /// Returns by how many seconds a peer's clock was ahead of this machine's at its last report, if that is too much.
+    ///
+    /// A clock that is behind looks like a delay, so only that machine itself can report it.
+    func clockLead(of peer: NodeID) -> UInt64? {
+        let (now, tolerance) = (Clocks.unixTime, UInt64(SharedDatabase.clockTolerance.nanoseconds / 1_000_000_000))
+        return statuses[peer].flatMap { $0.time > now + tolerance ? $0.time - now : nil }
     }
 
     /// Records the batches that a key offers; `nil` means that it was deleted.

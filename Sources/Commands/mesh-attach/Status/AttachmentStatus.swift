@@ -16,6 +16,8 @@ struct AttachmentStatus {
         let batches: Int
         let lag: Int
         let incompatibility: String?
+        /// The seconds by which its clock is ahead, if that is too much.
+        let clockLead: UInt64?
         let verification: VerificationRecord
     }
 
@@ -73,12 +75,14 @@ struct AttachmentStatus {
             }
             lines.append("\(peer.location): \(lag), \(verdict ?? "not verified yet")")
             if let reason = peer.incompatibility { lines.append("  \(reason)") }
+            if let lead = peer.clockLead { lines.append("  \(StatusLog.clockNotice(of: peer.location, lead: lead))") }
             lines += peer.verification.differentTables.map { "  \($0) differs, and cannot be repaired" }
             lines += peer.verification.uncomparedTables.map { "  \($0.name) was not compared: \($0.reason)" }
         }
         lines += waiting.map { "remote changes are waiting for \($0.reason)" }
         lines += otherRules.map { StatusLog.otherRuleNotice(for: $0) }
         lines.append(counts.summary)
+        if let notice = counts.parkingNotice { lines.append(notice) }
         if isAttached {
             let (missed, differing) = (Console.count(missedChanges, "missed change"), differingRows)
             lines.append("found since the start: \(missed), \(Console.count(differing, "differing row"))")
@@ -92,6 +96,7 @@ struct AttachmentStatus {
                 "id": .text("\(peer.id)"), "location": .text(peer.location),
                 "unacknowledged_batches": .count(peer.batches), "lag_seconds": .count(peer.lag),
                 "incompatibility": peer.incompatibility.map { .text($0) } ?? .null,
+                "clock_lead_seconds": .number(peer.clockLead ?? 0),
                 "verified": .flag(peer.verification.isEqual),
                 "verified_at": peer.verification.equalTime.map { .number($0) } ?? .null,
                 "different_tables": .texts(peer.verification.differentTables),
@@ -132,6 +137,9 @@ struct AttachmentStatus {
             perPeer("unacknowledged_batches", "Batches that a peer has not acknowledged.") { $0.batches },
             perPeer("verified_timestamp_seconds", "When a peer's tables were last found equal, or 0.") {
                 Int($0.verification.equalTime ?? 0)
+            },
+            perPeer("clock_lead_seconds", "How far a peer's clock is ahead, or 0 if by a minute at most.") {
+                Int(clamping: $0.clockLead ?? 0)
             },
             perPeer("different_tables", "Tables that still differ after their repair.") {
                 $0.verification.differentTables.count

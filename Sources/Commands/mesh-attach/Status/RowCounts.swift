@@ -5,14 +5,28 @@ struct RowCounts {
     var conflicts: Int = 0
     var parkedRows: Int = 0
     var orphans: Int = 0
+    /// Says that rows are withheld, and what brings them back; `nil` if none is.
+    private(set) var parkingNotice: String?
 
     init() {}
 
     /// - Complexity: O(rows) if the database has foreign keys.
     init(_ database: SharedDatabase) throws {
         self.conflicts = try database.conflicts.count
-        self.parkedRows = try database.parkedRows.count
+        let parked = try database.parkedRows
+        (self.parkedRows, self.parkingNotice) = (parked.count, Self.parkingNotice(for: parked))
         self.orphans = try database.orphans.count
+    }
+
+    static func parkingNotice(for parked: [(table: String, row: [SQLValue], reason: String)]) -> String? {
+        guard !parked.isEmpty else { return nil }
+        let tables = Set(parked.map { $0.table }).sorted().joined(separator: ", ")
+        let notice = "withheld from \(tables): \(Console.count(parked.count, "parked row")), which --conflicts lists"
+        let duplicates = Set(parked.filter { $0.reason.hasSuffix(SharedDatabase.exclusionSuffix) }.map { $0.table })
+        guard !duplicates.isEmpty else { return notice }
+        return
+            "\(notice); \"--merge-duplicates \(duplicates.sorted().joined(separator: ","))\" merges the rows that have "
+            + "the same unique value, with their children"
     }
 
     var summary: String {

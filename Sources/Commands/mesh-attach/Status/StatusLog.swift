@@ -1,3 +1,4 @@
+import MeshCore
 import MeshTables
 
 /// Prints the conditions of an attachment when they begin and end.
@@ -11,12 +12,28 @@ final class StatusLog {
     private var waitingTimes: [String: Double] = [:]
     private var printedReasons: Set<String> = []
     private var otherRules: [String] = []
+    private var peersAhead: Set<NodeID> = []
     private var counts: RowCounts = RowCounts()
     private var areCountsStale: Bool = true
     private let budget: WorkBudget = WorkBudget()
 
     static func otherRuleNotice(for column: String) -> String {
         "a peer has another merge rule for \(column); its changes are applied, but the merged values can differ"
+    }
+
+    static func clockNotice(of location: String, lead: UInt64) -> String {
+        "the clock of \(location) is \(lead) s ahead of this machine's, so its writes win against later ones; "
+            + "correct the wrong one"
+    }
+
+    /// Prints the peers whose clocks have got ahead.
+    func update(_ peers: Peers) {
+        let earlier = exchange(&peersAhead, with: [])
+        for (id, status) in peers.statuses {
+            guard let lead = peers.clockLead(of: id) else { continue }
+            peersAhead.insert(id)
+            if !earlier.contains(id) { Console.print(Self.clockNotice(of: "\(status.location)", lead: lead)) }
+        }
     }
 
     /// Prints an error unless it repeats the previous one.
@@ -55,6 +72,7 @@ final class StatusLog {
         let new = try budget.spend { try RowCounts(database) }
         if new.conflicts > counts.conflicts || new.parkedRows > counts.parkedRows || new.orphans > counts.orphans {
             Console.print("\(new.summary); --conflicts lists them")
+            if new.parkedRows > counts.parkedRows, let notice = new.parkingNotice { Console.print(notice) }
         }
         (counts, areCountsStale) = (new, false)
         return counts

@@ -28,6 +28,8 @@ final class Verifier {
     /// Whether the requested verification has found all tables equal so far; `nil` if there is none.
     private var isEqualSoFar: Bool?
     private var lines: [Line] = []
+    /// What the requested verification has last found about parked rows, with which equal tables are incomplete.
+    private var parkingNotice: String?
 
     private(set) var records: [NodeID: VerificationRecord] = [:]
     /// The number of rows that either side of a comparison has sent again.
@@ -45,7 +47,10 @@ final class Verifier {
         return isEqualSoFar.take()
     }
 
-    func takeLines() -> [Line] { exchange(&lines, with: []) }
+    func takeLines() -> [Line] {
+        if requestTime == nil, comparisons.isEmpty, let notice = parkingNotice.take() { fail(notice) }
+        return exchange(&lines, with: [])
+    }
 
     /// Records that the tables may have changed; see ``LocalContents/invalidate(isUnexplained:)``.
     func tablesChanged(isUnexplained: Bool) {
@@ -73,6 +78,7 @@ final class Verifier {
                 handle(event, of: comparison, with: peer, exchange)
             }
         }
+        if isEqualSoFar != nil { parkingNotice = RowCounts.parkingNotice(for: try database.parkedRows) }
         for slot in exchange.mailbox.outgoing.keys where slot.kind == .request && comparisons[slot.peer] == nil {
             exchange.mailbox.send(nil, as: .request, to: slot.peer)
         }

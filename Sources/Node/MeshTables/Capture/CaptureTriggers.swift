@@ -2,8 +2,9 @@ import MeshCore
 
 /// The SQL triggers that note the keys of the rows that any connection touches.
 ///
-/// Their bodies name only columns that SQLite refuses to drop anyway. They insert into a table without constraints,
-/// because the `OR` clause of the firing statement also applies inside a trigger.
+/// Their bodies need only columns that SQLite refuses to drop anyway. Only that for counters names the table, which a
+/// rename under `legacy_alter_table` does not update. They insert into a table without constraints, because the `OR`
+/// clause of the firing statement also applies inside a trigger.
 struct CaptureTriggers {
     /// What happened to the row of a note.
     enum Event: Int64 {
@@ -11,11 +12,11 @@ struct CaptureTriggers {
         case update
         /// The row of the previous note now has this key.
         case keyChange
-        /// The row was deleted, or `OR REPLACE` may be about to delete it.
+        /// The row was deleted; the triggers of earlier releases also note one that `OR REPLACE` may delete.
         ///
         /// In a table with counters, the key of a deleted row is followed by 1.
         case deletion
-        /// SQLite chooses the id of the next insertion. Instead of a key, the note has a random origin.
+        /// An insertion begins. The note has a random origin, and the id if the statement names one.
         case automaticID
         /// A counter is about to be updated. The key is followed by its column ID and its value.
         case counter
@@ -25,8 +26,8 @@ struct CaptureTriggers {
         case restoration
     }
 
-    /// Increase this when ``statements`` changes, so that a file gets the new triggers when it is next opened.
-    static let version: Int64 = 1
+    /// Increase this when the statements change, so that a file gets the new triggers when it is next opened.
+    static let version: Int64 = 2
 
     /// The message with which the triggers of an append-only table refuse a statement, before the table's name.
     static let refusal: String = "rows of this table can only be added: "
@@ -34,15 +35,40 @@ struct CaptureTriggers {
     let table: Table
     let layout: TableLayout
 
-    static func name(_ part: String, of table: Int64) -> String { "mesh_\(table)_\(part)" }
-
-    /// Returns the table ID in the name of a capture trigger, or `nil` for a trigger of the application.
-    static func table(of trigger: String) -> Int64? {
-        let parts = trigger.split(separator: "_")
-        let known: [Substring] = [
+    /// What the name of a capture trigger says, as in `mesh_1_insert` or `mesh_1_insert_42`.
+    ///
+    /// A migration may save a table's triggers, drop them and create them again, each in a transaction of its own. So a
+    /// trigger keeps its name for as long as it exists, and one that is found missing gets a name that none has had.
+    struct Name {
+        private static let parts: [Substring] = [
             "insert", "update", "delete", "replace", "evict", "move", "id", "columns", "counters",
         ]
-        return parts.count == 3 && parts[0] == "mesh" && known.contains(parts[2]) ? Int64(parts[1]) : nil
+
+        let table: Int64
+        let part: String
+        /// The `schema_version` at which the trigger was found missing; zero for the first one.
+        let generation: Int64
+
+        var text: String { "mesh_\(table)_\(part)" + (generation > 0 ? "_\(generation)" : "") }
+
+        init(table: Int64, part: String, generation: Int64) {
+            (self.table, self.part, self.generation) = (table, part, generation)
+        }
+
+        /// Returns `nil` for a trigger of the application.
+        init?(_ text: String) {
+            let words = text.split(separator: "_")
+            guard (3...4).contains(words.count), words[0] == "mesh", Self.parts.contains(words[2]),
+                let table = Int64(words[1]), let generation = words.count == 4 ? Int64(words[3]) : 0
+            else { return nil }
+            self.init(table: table, part: String(words[2]), generation: generation)
+        }
+    }
+
+    /// Returns the youngest capture trigger of a kind, of which there are several while a migration restores them.
+    static func latest(_ part: String, of table: Int64, among triggers: [Connection.Trigger]) -> Connection.Trigger? {
+        triggers.filter { $0.owner == table && $0.captureName?.part == part }
+            .max { $0.captureName?.generation ?? 0 < $1.captureName?.generation ?? 0 }
     }
 
     /// Returns the column names in the SQL of the trigger `columns`.
@@ -79,7 +105,7 @@ struct CaptureTriggers {
     }
 
     /// The number of values in the longest note.
-    var noteWidth: Int { layout.key.count + (layout.counters.isEmpty ? 0 : 2) }
+    var noteWidth: Int { max(2, layout.key.count + (layout.counters.isEmpty ? 0 : 2)) }
 
     /// Notes the value of a counter, which tells the increments before a backup from those after its restore.
     ///
@@ -93,22 +119,23 @@ struct CaptureTriggers {
             "FROM (SELECT NULL AS \(quoted(field.name)))")
     }
 
-    /// The statements that create the triggers.
+    /// Returns the statements that create the triggers.
+    ///
+    /// - Parameter generation: That of the triggers which replace none of the `installed` ones.
     @_optimize(none)
-    var statements: [String] {
-        let target = quoted(table.name)
+    func statements(replacing installed: [Connection.Trigger], generation: Int64) -> [String] {
         let (old, new) = (keyNames.map { "OLD.\($0)" }, keyNames.map { "NEW.\($0)" })
         var statements: [String] = []
         func add(_ part: String, _ event: String, when condition: String? = nil, _ body: String) {
-            let head = "CREATE TRIGGER \(Self.name(part, of: table.id)) \(event) ON \(target)"
+            let name =
+                Self.latest(part, of: table.id, among: installed)?.captureName
+                ?? Name(table: table.id, part: part, generation: generation)
+            let head = "CREATE TRIGGER \(name.text) \(event) ON \(quoted(table.name))"
             statements.append("\(head)\(condition.map { " WHEN \($0)" } ?? "") BEGIN \(body) END")
         }
         add("columns", "AFTER UPDATE OF \(layout.fields.map { $0.name }.quotedList)", when: "0", "SELECT 0;")
         add("insert", "AFTER INSERT", note(.insertion, new))
-        if layout.choosesIDs {
-            // Before an insertion, an id that SQLite has yet to choose reads as -1.
-            add("id", "BEFORE INSERT", when: "\(new[0]) = -1", note(.automaticID, ["random()"]))
-        }
+        if layout.choosesIDs { add("id", "BEFORE INSERT", note(.automaticID, ["random()", new[0]])) }
         if table.isAppendOnly {
             let refusal = "SELECT RAISE(ABORT, '\((Self.refusal + table.name).doubling(UInt8(ascii: "'")))');"
             add("update", "BEFORE UPDATE", when: "sqlite_source_id() <> 'mesh'", refusal)
@@ -128,18 +155,6 @@ struct CaptureTriggers {
                 add("counters", "BEFORE UPDATE OF \(counters.map { $0.name }.quotedList)", body)
             }
         }
-        // `OR REPLACE` fires no triggers for the rows that it deletes.
-        let constraints = layout.definition.uniqueConstraints
-        guard !constraints.isEmpty else { return statements }
-        let conditions = constraints.map { parts in
-            parts.map { "mesh_row.\(quoted($0.name)) = NEW.\(quoted($0.name)) COLLATE \(quoted($0.collation))" }
-                .joined(separator: " AND ")
-        }
-        let rivals = "FROM \(target) AS mesh_row WHERE \(conditions.joined(separator: " OR "))"
-        let body = note(.deletion, keyNames.map { "mesh_row.\($0)" }, rivals)
-        let columns = constraints.flatMap { parts in parts.map { $0.name } }.quotedList
-        add("replace", "BEFORE INSERT", when: "EXISTS (SELECT 1 \(rivals))", body)
-        add("evict", "BEFORE UPDATE OF \(columns)", when: "EXISTS (SELECT 1 \(rivals))", body)
         return statements
     }
 }

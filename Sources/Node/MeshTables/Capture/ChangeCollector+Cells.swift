@@ -23,6 +23,8 @@ extension ChangeCollector {
         of column: Int, from old: Int64, to new: Int64, _ state: RowState, tag: UInt64, to entries: inout [Entry]
     ) {
         func add(_ amount: Int64, _ version: WriteVersion) {
+            let inheritance = database.transaction.inheritance
+            let version = version == inheritance?.version ? inheritance?.countVersion ?? version : version
             let own = state[column].first { $0.kind == .count && $0.version.author == version.author && $0.tag == tag }
             let total = SQLValue.integer((own?.value.integer ?? 0) &+ amount)
             entries.append(Entry(column: column, kind: .count, version: version, tag: tag, value: total))

@@ -178,8 +178,8 @@ extension TableLayout {
     /// A unique text, such as a user name, identifies the row. Otherwise it takes all fields without a merge rule.
     func identifyingFields(of values: [SQLValue]) -> [Int] {
         var unique: [Int] = []
-        for constraint in definition.uniqueConstraints {
-            let indices = constraint.compactMap { definition.index(of: $0.name) }
+        for index in definition.uniqueIndices where index.isPlain {
+            let indices = index.parts.map { $0.column }
             if indices.contains(where: { !values[$0].bytes.isEmpty }), !indices.contains(where: { values[$0] == .null })
             {
                 unique += indices

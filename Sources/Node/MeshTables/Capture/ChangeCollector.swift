@@ -139,7 +139,11 @@ final class ChangeCollector {
     func begin(_ touch: TouchedRows.Touch, of table: Table) {
         let migration = migrations[table.id]
         let unnotedVersion = touch.isNoted ? nil : migration?.unnotedVersion
-        version = unnotedVersion ?? database.version(isInherited: touch.isInherited)
+        if let time = touch.time, !touch.isInherited || database.transaction.inheritance == nil {
+            version = database.version(ofWriteAt: time)
+        } else {
+            version = unnotedVersion ?? database.version(isInherited: touch.isInherited)
+        }
         isNoted = touch.isNoted
         let mayBeBackfilled = migration?.hasLostTriggers == false && touched[table.id]?.areAllNoted == true
         isEdited = touch.noteCount > (mayBeBackfilled ? 1 : 0)

@@ -48,11 +48,12 @@ extension SharedDatabase {
             guard table.layout?.needsCount == true, isMigrated || touched.mayHaveReplaced else { continue }
             let count = try rowCount(of: table)
             if !isMigrated, case let expected = try expectedRowCount(of: table), count != expected {
-                for key in try differingKeys(of: table) { replaced.rows(of: table).add(key) }
+                for key in try replacedKeys(of: table, count: expected - count) { replaced.rows(of: table).add(key) }
                 // Unless the file records a change that has no note, restoring it would look like a deletion.
                 if count > expected { transaction.needsLock = transaction.isDeferred }
             }
             transaction.measuredCounts[table.id] = count
+            table.layout?.holders?.forgetRivals(rowCount: count)
         }
         try replaced.collect()
         try saveRowCounts()
@@ -73,6 +74,11 @@ extension SharedDatabase {
             else { return }
             let milliseconds = Self.unixMilliseconds(time)
             let key = (0..<current.keyCount).map { note[4 + $0] }
+            let tag = UInt64(truncatingIfNeeded: milliseconds) << 12 | UInt64(number & 0xfff)
+            if event == .automaticID {
+                let id = note.columnCount > 5 ? note[5] : .null
+                return current.rows.beginInsertion(origin: key[0].unsigned, id: id, tag: tag)
+            }
             if event == .newKey { return newKeys.append((current.rows, key, milliseconds <= inheritedUntil)) }
             if event == .restoration {
                 guard note.columnCount >= 6 + key.count else { return }
@@ -85,9 +91,7 @@ extension SharedDatabase {
                 }
                 return current.rows.addCounter(Int(note.integer(4 + key.count)), note[5 + key.count], of: key)
             }
-            current.rows.add(
-                event, key, tag: UInt64(truncatingIfNeeded: milliseconds) << 12 | UInt64(number & 0xfff),
-                isInherited: milliseconds <= inheritedUntil)
+            current.rows.add(event, key, tag: tag, isInherited: milliseconds <= inheritedUntil)
             if event == .deletion, note.columnCount > 4 + key.count, note[4 + key.count] == 1 {
                 current.rows.endCounters(of: key)
             }
@@ -158,19 +162,6 @@ extension SharedDatabase {
     }
 
     // MARK: - The next batch
-
-    /// Returns the version of local writes until the next batch is published.
-    ///
-    /// A change that a copied or restored file inherited may also have been sent by the original. It gets the
-    /// original's author and a timestamp just before the original's next one, so that it counts once.
-    func version(isInherited: Bool = false) -> WriteVersion {
-        if isInherited, let inheritance = transaction.inheritance { return inheritance.version }
-        if let version = transaction.version { return version }
-        let next = HybridLogicalClock.Stamp(transaction.latest.rawValue + 2)
-        let version = WriteVersion(stamp: max(HybridLogicalClock.Stamp(wall: wallClock()), next), author: author)
-        (transaction.version, transaction.latest) = (version, version.stamp)
-        return version
-    }
 
     /// Joins entries into a row and adds them to the next batch; the caller saves the row.
     func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey? = nil) throws(TablesError) {

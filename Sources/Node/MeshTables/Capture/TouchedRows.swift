@@ -19,6 +19,8 @@ final class TouchedRows {
         var isVacated: Bool = false
         /// Whether only its values suggest that the row has replaced another with its id.
         var isPresumedReplaced: Bool = false
+        /// The time of the last note.
+        var time: Instant?
         /// How often a trigger has noted the row.
         var noteCount: Int = 0
         /// The key that the row had before updates changed it.
@@ -40,8 +42,8 @@ final class TouchedRows {
     /// Whether the table is shared for the first time and has no stored rows, so that its keys need no list.
     var includesAll: Bool = false
     private var indices: [EncodedKey: Int] = [:]
-    /// The origins of insertions that have begun; an application's trigger may insert a row within another insertion.
-    private var origins: [(origin: UInt64, time: UInt64)] = []
+    /// The insertions that have begun; an application's trigger may insert a row within another insertion.
+    private var begun: [(origin: UInt64, id: SQLValue, time: UInt64)] = []
     private var lastUpdatedKey: [SQLValue] = []
     /// Whether a row was inserted or updated, which may have replaced others.
     private(set) var mayHaveReplaced: Bool = false
@@ -99,16 +101,19 @@ final class TouchedRows {
         (touches[index].hasEndedCounters, touches[index].restoredCounters) = (true, [:])
     }
 
+    /// Adds the note from before an insertion, whose id is undefined unless the statement names it.
+    func beginInsertion(origin: UInt64, id: SQLValue, tag: UInt64) { begun.append((origin | 1, id, tag >> 12)) }
+
     /// Adds a note.
     ///
     /// - Parameter tag: A number that identifies the note, also in a copy of the file; above 12 bits it is its time.
     func add(_ event: CaptureTriggers.Event, _ key: [SQLValue], tag: UInt64, isInherited: Bool) {
-        if event == .automaticID { return origins.append((key[0].unsigned | 1, tag >> 12)) }
         if event == .update { lastUpdatedKey = key }
         if event != .deletion { mayHaveReplaced = true }
         guard let index = index(of: key) else { return }
         let earlier = touches[index]
         touches[index].noteCount += 1
+        if tag > 0 { touches[index].time = Instant(nanoseconds: Int64(truncatingIfNeeded: tag >> 12) &* 1_000_000) }
         touches[index].isVacated = event == .deletion
         if !isInherited { touches[index].isInherited = false }
         if isInherited || event == .insertion || event == .keyChange {
@@ -116,8 +121,10 @@ final class TouchedRows {
         }
         switch event {
         case .insertion:
-            // The notes of one statement have one time. An earlier insertion was ignored or became an update.
-            let origin = origins.popLast().flatMap { $0.time == tag >> 12 ? $0.origin : nil }
+            // The triggers of earlier releases did not note every beginning, so theirs may be of another statement.
+            let origin = begun.popLast().flatMap { $0.id != key[0] && $0.time == tag >> 12 ? $0.origin : nil }
+            // SQLite only chooses a free id, so `OR REPLACE` has deleted any row that had it.
+            if origin != nil { touches[index].wasDeleted = true }
             // An application that saves a new row again, as `REPLACE` does, has not chosen its id.
             touches[index].origin = origin ?? touches[index].origin
             // Saving a row of a restored file again updates the one that the original may have sent.

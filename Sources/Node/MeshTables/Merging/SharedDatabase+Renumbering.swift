@@ -4,6 +4,9 @@ import MeshCore
 ///
 /// Such a row is identified by its first id and a random origin, and so are the references to it. The id that the
 /// tables show is a last-writer-wins register of the row, which any replica that sees a collision overwrites.
+///
+/// An application may hold any id that it has read. So no row gets an id that has named another one here, which means
+/// that both rows of a collision move, and no row moves to a lower id, above which SQLite would go on choosing.
 extension SharedDatabase {
     /// Whether any row was ever renumbered.
     var hasNumbers: Bool {
@@ -31,6 +34,7 @@ extension SharedDatabase {
         guard !transaction.isDeferred else { return transaction.needsLock = true }
         try connection.run("INSERT OR REPLACE INTO mesh_numbers VALUES (?, ?)", [SQLValue(unsigned: origin), new])
         transaction.hasNumbers = true
+        if row.shownKey?[0].referencedID == old { try reserve(old, for: row) }
         transaction.formerNumbers.append((row.table, old))
         notify("\(row.table.name) \(old) is now \(new), because another computer chose the same id")
     }
@@ -48,8 +52,10 @@ extension SharedDatabase {
                 layout.key.contains(where: { layout.fields[$0].idSource != nil })
             else { continue }
             let hasRows = try hasStoredRows(table)
+            if layout.hasAutomaticIDs, try hasNumbers { try keepHigherIDs(of: rows) }
+            var latecomers: Set<EncodedKey> = []
             var claims: [EncodedKey: [Row]] = [:]
-            var (contested, next): ([EncodedKey], Int64) = ([], .min)
+            var (contested, next): (Set<EncodedKey>, Int64) = ([], .min)
             for row in rows where row.state.isAlive {
                 var key = try key(of: row)
                 // The key may have another type here than on the row's computer.
@@ -62,23 +68,47 @@ extension SharedDatabase {
                     claims[id] = [holder]
                 }
                 claims[id, default: []].append(row)
-                if claims[id]?.count == 2 { contested.append(id) }
+                if layout.hasAutomaticIDs, row.shownKey != key, hasRows, try hasNamedAnotherRow(key[0], row, layout) {
+                    latecomers.insert(row.id)
+                    contested.insert(id)
+                }
+                if claims[id]?.count == 2 { contested.insert(id) }
             }
-            if layout.hasAutomaticIDs, !contested.isEmpty { next = max(next, try highestID(of: table, layout)) }
-            // Replicas with the same rows choose the same ids, so the renumbering ends.
+            var moving: [Row] = []
             for id in contested.sorted(by: { $0.value.precedes($1.value) }) {
                 let rivals = try deleteDuplicates(among: claims[id] ?? [], layout)
-                guard layout.hasAutomaticIDs else { continue }
-                for row in try ordered(rivals).dropFirst() {
-                    guard let origin = try row.id.parts(count: 1).origins.first else { continue }
-                    // Above the highest possible id, SQLite also chooses at random.
-                    let number = next == .max ? Int64(origin >> 2) : next + 1
-                    next = max(next, number)
-                    try write([Entry(kind: .number, version: version(), value: .integer(number))], to: row)
-                    transaction.markChanged(row)
-                }
+                if layout.hasAutomaticIDs { moving += try rowsToMove(among: rivals, latecomers: latecomers) }
             }
+            let usesSequence = layout.hasAutomaticIDs && layout.usesSequence
+            if usesSequence { try advanceSequence(of: table, past: rows) }
+            guard !moving.isEmpty else { continue }
+            try move(moving, above: max(next, try highestID(of: table, layout)))
+            if usesSequence { try advanceSequence(of: table, past: moving) }
         }
+    }
+
+    /// Gives rows new ids; replicas with the same rows choose the same ones.
+    private func move(_ rows: [Row], above highest: Int64) throws(TablesError) {
+        var next = highest
+        // Replicas with other rows choose ranges that overlap, again and again. As in Ethernet's backoff, a second
+        // attempt is therefore spread, over enough ids that most ranges miss each other.
+        if rows.contains(where: { $0.state.has(.number, Entry.wholeRow) }), next < 1 << 62 {
+            next += Int64([SQLValue(unsigned: author.rawValue), .integer(next)].digest % UInt64(8 * rows.count))
+        }
+        for row in rows {
+            // Above the highest possible id, SQLite also chooses at random.
+            let number = next == .max ? Int64((try row.id.parts(count: 1).origins.first ?? 0) >> 2) : next + 1
+            next = max(next, number)
+            try renumber(row, to: .integer(number))
+        }
+    }
+
+    func renumber(_ row: Row, to number: SQLValue) throws(TablesError) {
+        let entry = Entry(kind: .number, version: version(), value: number)
+        // A wrong clock may have given them later timestamps.
+        let later = row.state[Entry.wholeRow].filter { $0.kind == .number && $0.isLive && $0.version > entry.version }
+        try write(later.map { $0.overwritten } + [entry], to: row)
+        transaction.markChanged(row)
     }
 
     /// The tables, each after those to which it refers, because a renumbered parent tells its children apart.
@@ -107,24 +137,32 @@ extension SharedDatabase {
             ? max(highest, try connection.integer(query, [SQLValue(table.name)])) : highest
     }
 
-    /// Orders rows by their right to an id: an id that the application chose, and then the oldest claim.
-    private func ordered(_ rows: [Row]) throws(TablesError) -> [Row] {
-        var claims: [(row: Row, version: WriteVersion)] = []
-        for row in rows {
-            let claim = row.state.winner(.number, Entry.wholeRow) ?? row.state.insertion
-            var version = claim?.version ?? .none
-            // A restored file may have sent its copy of a row in the name of the original, whose row keeps the id.
-            let isCopy = rows.contains { other in
-                guard claim?.isUnnotedInsertion == true, let rival = other.state.insertion else { return false }
-                return rival.isUnnotedInsertion && rival.version.author == version.author && rival.version > version
+    /// Returns which of the rows that claim one id need a new one, oldest first.
+    ///
+    /// - Parameter latecomers: The rows whose id has named another row here, which may be gone.
+    private func rowsToMove(among rows: [Row], latecomers: Set<EncodedKey>) throws(TablesError) -> [Row] {
+        // A restored file may have sent its copy of a row in the name of the original, whose row keeps the id.
+        func isCopy(_ row: Row) -> Bool {
+            guard let claim = row.claim, claim.isUnnotedInsertion else { return false }
+            return rows.contains { other in
+                guard let rival = other.state.insertion, rival.isUnnotedInsertion else { return false }
+                return rival.version.author == claim.version.author && rival.version > claim.version
             }
-            if isCopy { version.stamp = .limit }
-            claims.append((row, try row.id.parts(count: 1).origins.isEmpty ? .none : version))
         }
-        return claims.sorted {
-            $0.version == $1.version ? $0.row.id.value.precedes($1.row.id.value) : $0.version < $1.version
+        let isContested = rows.count { !isCopy($0) } > 1
+        var moving: [Row] = []
+        for row in rows where isContested || isCopy(row) || latecomers.contains(row.id) {
+            if try row.id.hasOrigin {
+                moving.append(row)
+            } else if row.shownKey == nil, latecomers.contains(row.id) || rows.contains(where: { $0.shownKey != nil }) {
+                try recordConflict(
+                    row, explanation: "another computer inserted it with an id that named another row here")
+            }
         }
-        .map { $0.row }
+        return moving.sorted {
+            let (left, right) = ($0.claim?.version ?? .none, $1.claim?.version ?? .none)
+            return left == right ? $0.id.value.precedes($1.id.value) : left < right
+        }
     }
 
     /// Deletes rows from before the sharing that are copies of another row with their key, and returns the others.
@@ -187,6 +225,9 @@ extension SharedDatabase {
 }
 
 extension Row {
+    /// The entry that has given the row its id.
+    fileprivate var claim: Entry? { state.winner(.number, Entry.wholeRow) ?? state.insertion }
+
     /// Whether an application has inserted or updated the row since its table was shared.
     fileprivate var isWritten: Bool {
         state.entries.contains { $0.rank == .write && $0.kind != .number && $0.kind != .deletion }

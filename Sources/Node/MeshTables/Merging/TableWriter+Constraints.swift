@@ -86,8 +86,21 @@ extension TableWriter {
                 of: try connection.row(matching: layout.key(of: next.target.values), layout) ?? next.target.values)
             trial.placed[EncodedKey(key)] = next
             trial.winners.append(next.target)
-            trial.losers += displaced.map { ($0.candidate.target, "the row \(key.listed) excludes it") }
+            trial.losers += displaced.map { ($0.candidate.target, SharedDatabase.exclusion(by: key)) }
         }
+    }
+
+    /// Returns the shared row that keeps a parked one out of the table by having one of its unique values.
+    func rival(of target: Target) throws(TablesError) -> Row? {
+        var rivalKey: [SQLValue]?
+        try connection.run("SAVEPOINT mesh_trial")
+        _ = try insertSilently(RemovedRow(values: target.values, rowid: nil)) { key in
+            rivalKey = key
+            return false
+        }
+        try connection.run("ROLLBACK TO mesh_trial; RELEASE mesh_trial")
+        guard let rivalKey, !rivalKey.contains(.null) else { return nil }
+        return try database.shownRow(rivalKey, of: table)
     }
 
     /// Returns the shared row that has a key during the trial.
@@ -172,7 +185,7 @@ extension TableWriter {
                 return rejection
             }
             guard let key = database.hooks.reported else { return nil }
-            guard try displacing(key) else { return "the row \(key.listed) excludes it" }
+            guard try displacing(key) else { return SharedDatabase.exclusion(by: key) }
         }
     }
 }

@@ -284,6 +284,9 @@ final class TableWriter {
             values = try connection.row(matching: layout.key(of: values), layout) ?? values
         }
         if row.shownKey == nil { row.shown = [SQLValue?](repeating: .none, count: table.columns.count) }
+        if layout.hasAutomaticIDs, row.shownKey?[0] != values[layout.key[0]] {
+            try database.reserve(values[layout.key[0]], for: row)
+        }
         row.shownKey = layout.key(of: values)
         for index in target.changed where !layout.key.contains(index) {
             row[shown: layout.fields[index].id] = .some(values[index])

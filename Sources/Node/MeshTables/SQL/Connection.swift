@@ -46,12 +46,19 @@ import MeshCore
     }
 
     /// Runs one or more statements, and visits the rows of the first one.
+    ///
+    /// - Parameter checksCount: Whether to refuse values that do not match the parameters in number.
     func rows(
-        _ text: String, _ values: [SQLValue] = [], _ body: (Statement) throws(TablesError) -> Void
+        _ text: String, _ values: [SQLValue] = [], checksCount: Bool = false,
+        _ body: (Statement) throws(TablesError) -> Void
     ) throws(TablesError) {
-        if let statement = cachedStatement(text), !statement.isBusy { return try visit(statement, values, body) }
+        if let statement = cachedStatement(text), !statement.isBusy {
+            if checksCount { try statement.expect(parameterCount: values.count) }
+            return try visit(statement, values, body)
+        }
         var (first, rest) = unsafe try Statement.prepare(text, handle)
         if let first {
+            if checksCount { try first.expect(parameterCount: values.count) }
             if rest.isEmpty {
                 // Bound the cache, because an application that inlines values into its SQL never reuses statements.
                 if statements.count >= 256 { statements = [:] }
@@ -61,13 +68,14 @@ import MeshCore
         }
         while !rest.isEmpty {
             (first, rest) = unsafe try Statement.prepare(rest, handle)
+            if checksCount { try first?.expect(parameterCount: 0) }
             if let first { while try first.step() {} }
         }
     }
 
     private func cachedStatement(_ text: String) -> Statement? {
-        for statement in recent where statement.text == text { return statement }
-        guard let statement = statements[text] else { return nil }
+        for statement in recent where statement.has(text) { return statement }
+        guard let statement = statements[text], statement.has(text) else { return nil }
         if recent.count == 4 { recent.removeFirst() }
         recent.append(statement)
         return statement
@@ -81,7 +89,7 @@ import MeshCore
             statement.reset()
             statement.isBusy = false
         }
-        statement.bind(values)
+        try statement.bind(values)
         while try statement.step() { try body(statement) }
     }
 
@@ -155,7 +163,11 @@ import MeshCore
     ///
     /// `VACUUM INTO` of SQLite 3.40 damages unique indices of a table without a rowid that has a descending key.
     func backUp(to path: String) throws(TablesError) {
-        let (target, statement) = (try Connection(path), "copy to \(path)")
+        try backUp(to: try Connection(path))
+    }
+
+    func backUp(to target: Connection) throws(TablesError) {
+        let statement = "copy to \(target.path)"
         guard try target.integer("PRAGMA page_count") == 0 else {
             throw .sqlite(code: SQLITE_ERROR, "output file already exists", statement: statement)
         }

@@ -6,6 +6,7 @@ import MeshCore
     private let handle: OpaquePointer
     private let database: OpaquePointer
     let text: String
+    private let isASCII: Bool
     /// Whether the statement's rows are currently being read.
     var isBusy = false
 
@@ -13,6 +14,7 @@ import MeshCore
         unsafe self.handle = handle
         unsafe self.database = database
         self.text = text
+        self.isASCII = text.utf8.allSatisfy { $0 < 0x80 }
     }
 
     deinit { _ = unsafe sqlite3_finalize(handle) }
@@ -35,21 +37,38 @@ import MeshCore
         return (unsafe Statement(made, database, text), rest)
     }
 
-    func bind(_ values: [SQLValue]) {
+    /// Whether this is the statement of some SQL, byte for byte; `==` would ignore the Unicode normalization.
+    func has(_ sql: String) -> Bool {
+        text.utf8.count == sql.utf8.count && text == sql && (isASCII || text.utf8.elementsEqual(sql.utf8))
+    }
+
+    /// Throws unless the statement has this number of parameters; SQLite would take a missing value for NULL.
+    func expect(parameterCount: Int) throws(TablesError) {
+        let count = Int(unsafe sqlite3_bind_parameter_count(handle))
+        guard count != parameterCount else { return }
+        let reason = "the number of values is \(parameterCount), but that of the parameters is \(count)"
+        throw .sqlite(code: SQLITE_RANGE, reason, statement: text)
+    }
+
+    func bind(_ values: [SQLValue]) throws(TablesError) {
         for (index, value) in values.enumerated() {
-            let number = Int32(index + 1)
-            switch value {
-            case .null: _ = unsafe sqlite3_bind_null(handle, number)
-            case .integer(let value): _ = unsafe sqlite3_bind_int64(handle, number, value)
-            case .real(let value): _ = unsafe sqlite3_bind_double(handle, number, value)
-            case .text(let value):
-                _ = unsafe value.slice.withUnsafeBytes {
-                    unsafe mesh_bind_text(handle, number, $0.baseAddress, UInt64($0.count))
-                }
-            case .blob(let value):
-                _ = unsafe value.slice.withUnsafeBytes {
-                    unsafe mesh_bind_blob(handle, number, $0.baseAddress, UInt64($0.count))
-                }
+            let code = bind(value, at: Int32(index + 1))
+            guard code == SQLITE_OK || code == SQLITE_RANGE else { throw unsafe TablesError(code, database, text) }
+        }
+    }
+
+    private func bind(_ value: SQLValue, at number: Int32) -> Int32 {
+        switch value {
+        case .null: unsafe sqlite3_bind_null(handle, number)
+        case .integer(let value): unsafe sqlite3_bind_int64(handle, number, value)
+        case .real(let value): unsafe sqlite3_bind_double(handle, number, value)
+        case .text(let value):
+            unsafe value.slice.withUnsafeBytes {
+                unsafe mesh_bind_text(handle, number, $0.baseAddress, UInt64($0.count))
+            }
+        case .blob(let value):
+            unsafe value.slice.withUnsafeBytes {
+                unsafe mesh_bind_blob(handle, number, $0.baseAddress, UInt64($0.count))
             }
         }
     }

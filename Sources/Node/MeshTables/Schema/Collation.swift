@@ -12,6 +12,12 @@ enum Collation: String {
         return normalized(left) == normalized(right)
     }
 
+    /// Returns the form that all values have which this collation equates.
+    func normalized(_ value: SQLValue) -> SQLValue {
+        guard self != .binary, case .text(let text) = value else { return value }
+        return .text(Bytes(normalized(text)))
+    }
+
     private func normalized(_ text: Bytes) -> [UInt8] {
         var bytes = Array(text.slice)
         switch self {

@@ -26,7 +26,7 @@ extension SharedDatabase {
                 setAbsent(table, "the table \(table.name) \(loss); \(advice ?? "it is shared again if it returns")")
                 continue
             }
-            let tracker = triggers.first { $0.name == CaptureTriggers.name("columns", of: table.id) }
+            let tracker = CaptureTriggers.latest("columns", of: table.id, among: triggers)
             let (found, migration) = try follow(
                 table, definition, tracked: tracker.map { CaptureTriggers.trackedColumns(in: $0.sql) })
             migrations[found.id] = migration
@@ -242,6 +242,7 @@ extension SharedDatabase {
                 changed.append(table)
             }
         }
+        let schemaVersion = try connection.integer("PRAGMA schema_version")
         for trigger in triggers {
             let owner = trigger.owner.flatMap { table($0) }
             guard owner?.layout == nil || changed.contains(where: { $0 === owner }) else { continue }
@@ -249,9 +250,10 @@ extension SharedDatabase {
         }
         for table in changed {
             guard let layout = table.layout else { continue }
-            let triggers = CaptureTriggers(table: table, layout: layout)
-            try widenNotes(to: triggers.noteWidth)
-            for statement in triggers.statements { try connection.run(statement) }
+            let new = CaptureTriggers(table: table, layout: layout)
+            try widenNotes(to: new.noteWidth)
+            let statements = new.statements(replacing: triggers, generation: table.wasCaptured ? schemaVersion : 0)
+            for statement in statements { try connection.run(statement) }
             table.signature = try signature(of: table)
         }
         return changed

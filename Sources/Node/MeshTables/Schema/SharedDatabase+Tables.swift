@@ -72,6 +72,7 @@ extension SharedDatabase {
         foreignKeys = try ForeignKey.all(connection)
         let triggers = try connection.triggers().filter { $0.owner == nil }
         let isUTF8 = try connection.value("PRAGMA encoding") == "UTF-8"
+        let hasSequences = try connection.hasRows("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'")
         for table in tables {
             (table.layout, table.obstacle, table.rival, table.rivalRowCount) = (nil, nil, nil, 0)
             if table.isShared, table.description.presence == .dropped,
@@ -90,6 +91,7 @@ extension SharedDatabase {
             let layout = TableLayout(definition, ids: ids, rules: ids.map { table.columns[$0].rule })
             let name = table.name.folded
             layout.isUTF8 = isUTF8
+            layout.usesSequence = definition.isAutoincrement && hasSequences
             layout.hasAutomaticIDs = try hasAutomaticIDs(table, definition)
             layout.hasTriggers = triggers.contains { $0.table.folded == name }
             let checks = triggers.filter { $0.table.folded == name }.map { $0.sql.folded }
@@ -139,15 +141,19 @@ extension Connection {
         let name: String
         let table: String
         let sql: String
-        /// The ID of the shared table whose changes the trigger captures; `nil` for a trigger of the application.
-        let owner: Int64?
+        /// `nil` for a trigger of the application.
+        let captureName: CaptureTriggers.Name?
+
+        /// The ID of the shared table whose changes the trigger captures.
+        var owner: Int64? { captureName?.table }
     }
 
     func triggers() throws(TablesError) -> [Trigger] {
         try all("SELECT name, tbl_name, sql FROM sqlite_schema WHERE type = 'trigger'").map { row in
             let name = row[0].string ?? ""
             return Trigger(
-                name: name, table: row[1].string ?? "", sql: row[2].string ?? "", owner: CaptureTriggers.table(of: name)
+                name: name, table: row[1].string ?? "", sql: row[2].string ?? "",
+                captureName: CaptureTriggers.Name(name)
             )
         }
     }

@@ -61,7 +61,19 @@ struct TableDefinition {
         }
     }
 
+    /// A `UNIQUE` constraint or index, or a primary key whose values can be equal without being identical.
+    struct UniqueIndex {
+        let name: String
+        /// The indices of its columns, without expressions and generated columns.
+        let parts: [(column: Int, collation: Collation)]
+        /// Whether it has no other parts, and covers all rows.
+        let isPlain: Bool
+        let isKey: Bool
+    }
+
     let name: String
+    /// The `CREATE TABLE` statement, folded.
+    let sql: String
     let isVirtual: Bool
     /// The columns that are not generated.
     private(set) var columns: [Column] = []
@@ -76,13 +88,10 @@ struct TableDefinition {
     let hasConflictClause: Bool
     /// Whether SQLite never reuses an id.
     let isAutoincrement: Bool
-    /// The columns and collations of the constraints through which `OR REPLACE` can delete a row with another key.
-    private(set) var uniqueConstraints: [[(name: String, collation: String)]] = []
+    /// The indices through which `OR REPLACE` can delete a row with another key.
+    private(set) var uniqueIndices: [UniqueIndex] = []
     /// By column name: the collation of the primary key, or else of a unique index, which may differ from the column's.
     private var collations: [String: String] = [:]
-    /// Whether `OR REPLACE` can also delete rows through an index whose columns a trigger must not name, because that
-    /// would make `DROP COLUMN` fail.
-    private(set) var hasOtherUniqueIndex: Bool = false
 
     /// Reads the definition of a table, or returns `nil` if there is none.
     @_optimize(none)
@@ -90,7 +99,7 @@ struct TableDefinition {
         let query = "SELECT name, sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE"
         guard let found = try connection.all(query, [SQLValue(table)]).first else { return nil }
         let sql = (found[1].string ?? "").folded
-        self.name = found[0].string ?? table
+        (self.name, self.sql) = (found[0].string ?? table, sql)
         self.isVirtual = sql.hasPrefix("create virtual")
         self.hasConflictClause = sql.includes("conflict")
         self.isAutoincrement = sql.includes("autoincrement")
@@ -116,7 +125,7 @@ struct TableDefinition {
 
     @_optimize(none)
     private mutating func readIndices(_ connection: Connection) throws(TablesError) {
-        let query = "SELECT name, origin FROM pragma_index_list(?, 'main') WHERE \"unique\""
+        let query = "SELECT name, origin, partial FROM pragma_index_list(?, 'main') WHERE \"unique\""
         for index in try connection.all(query, [SQLValue(name)]) {
             let parts = try connection.all("SELECT name, coll FROM pragma_index_xinfo(?, 'main') WHERE key", [index[0]])
                 .map { (name: $0[0].string ?? "", collation: $0[1].string ?? "") }
@@ -129,11 +138,13 @@ struct TableDefinition {
                 let isBinary = parts.allSatisfy { $0.collation.folded == "binary" }
                 if isBinary, !key.contains(where: { columns[$0].affinity == .blob }) { continue }
             }
-            if index[1] != "c", parts.allSatisfy({ self.index(of: $0.name) != nil }) {
-                uniqueConstraints.append(parts)
-            } else {
-                hasOtherUniqueIndex = true
+            let stored = parts.compactMap { part in
+                self.index(of: part.name).map { ($0, Collation(rawValue: part.collation.folded) ?? .binary) }
             }
+            uniqueIndices.append(
+                UniqueIndex(
+                    name: index[0].string ?? "", parts: stored, isPlain: stored.count == parts.count && index[2] == 0,
+                    isKey: index[1] == "pk"))
         }
     }
 
@@ -171,8 +182,18 @@ struct TableDefinition {
         return Int(try connection.integer("SELECT count(*) FROM main.\(quoted(name)) WHERE \(isNull)"))
     }
 
+    /// Returns a name that SQLite tells from that of another column or table, and Swift's `==` does not.
+    func ambiguousName(_ connection: Connection) throws(TablesError) -> String? {
+        let names = (columns.map { $0.name } + generatedColumns).map { $0.folded }
+        if Set(names).count < names.count { return names.first { name in names.count { $0 == name } > 1 } }
+        let tables = try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'")
+        let folded = name.folded
+        return tables.count { $0.folded == folded } > 1 ? name : nil
+    }
+
     /// Returns why a connection cannot read rows by their key, such as a missing collation.
     func readError(_ connection: Connection) throws(TablesError) -> String? {
+        if let name = try ambiguousName(connection) { return "\(name) has two Unicode spellings; rename one" }
         let list = columns.map { $0.name }.quotedList
         return try connection.compilationError("SELECT \(list) FROM main.\(quoted(name)) WHERE \(keyCondition)")
     }

@@ -31,6 +31,8 @@ final class TableLayout {
     var isTriggerTarget: Bool = false
     /// Whether the database stores text as UTF-8, and so byte for byte.
     var isUTF8: Bool = true
+    /// `nil` until `OR REPLACE` has deleted a row.
+    var holders: UniqueValueHolders?
 
     let quotedName: String
     let keyCondition: String
@@ -64,8 +66,11 @@ final class TableLayout {
     /// Whether SQLite may choose the ids of new rows in this database.
     var choosesIDs: Bool { hasAutomaticIDs && definition.hasRowidKey }
 
+    /// Whether SQLite keeps the highest id that it has chosen in `sqlite_sequence`.
+    var usesSequence: Bool = false
+
     /// Whether `OR REPLACE` can delete rows without a trigger noticing, so that the rows have to be counted.
-    var needsCount: Bool { definition.hasOtherUniqueIndex || definition.hasConflictClause }
+    var needsCount: Bool { !definition.uniqueIndices.isEmpty || definition.hasConflictClause }
 
     /// Whether inserting a row involves neither triggers of the application nor automatic ids.
     var isSelfContained: Bool { !hasTriggers && !hasAutomaticIDs && fields.allSatisfy { $0.idSource == nil } }

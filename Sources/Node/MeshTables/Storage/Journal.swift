@@ -7,17 +7,31 @@ import MeshCore
 /// The journal lets changes be sent from a read transaction. It overlays the file's bookkeeping tables, and every
 /// transaction of this module holds its lock.
 final class Journal {
+    /// What is appended to the path of the database.
+    static let suffix: String = "-mesh-pending"
+    /// That of earlier releases, which SQLite takes for the rollback journal of the ``Sidecar``, and deletes.
+    static let formerSuffix: String = "-mesh-journal"
+
     let connection: Connection
+    let inode: UInt64
     /// The number of the last note that was collected into the journal; zero if the journal is empty.
     private(set) var lastNote: Int64 = 0
 
     init(_ path: String) throws(TablesError) {
         self.connection = try Connection(path)
+        self.inode = Sidecar.inode(of: path)
+        // Its rollback journal is then not created and deleted for every capture.
+        if path.hasSuffix(Self.suffix) { try connection.run("PRAGMA journal_mode = TRUNCATE") }
         guard try !connection.hasRows("SELECT 1 FROM sqlite_schema WHERE name = 'mesh_rows_aliases'") else { return }
         try connection.run("BEGIN IMMEDIATE; \(Bookkeeping.overlaidTables) COMMIT")
     }
 
     var isEmpty: Bool { lastNote == 0 }
+
+    /// A hash of the last collected note; zero if the journal is empty.
+    var mark: UInt64 {
+        get throws(TablesError) { isEmpty ? 0 : [.integer(lastNote), try connection.setting("time")].digest }
+    }
 
     func lock() throws(TablesError) {
         guard connection.isIdle else { return }
@@ -80,9 +94,11 @@ extension SharedDatabase {
     func lockJournal(creates: Bool) throws(TablesError) {
         let database = sidecar.database
         guard !database.isEmpty else { return }
-        let path = database + "-mesh-journal"
-        if unsafe access(path, F_OK) != 0 {
-            journal = nil
+        let isFormer = Sidecar.inode(of: database + Journal.formerSuffix) != 0
+        let path = database + (isFormer ? Journal.formerSuffix : Journal.suffix)
+        let inode = Sidecar.inode(of: path)
+        if journal?.inode != inode { journal = nil }
+        if inode == 0 {
             guard creates else { return }
             // Whoever can write the database must be able to write its journal.
             var status = stat()
@@ -98,30 +114,41 @@ extension SharedDatabase {
         try journal?.lock()
     }
 
-    /// Moves the journal's content into the file.
+    /// Replaces the journal of an earlier release, which only the process that defers the bookkeeping may do.
+    package func renameFormerJournal() throws(TablesError) {
+        let former = sidecar.database + Journal.formerSuffix
+        guard Sidecar.inode(of: former) != 0 else { return }
+        try withTransaction {}
+        // The locks of this transaction keep other processes from filling it again.
+        try withTransaction { _ = unsafe unlink(former) }
+    }
+
+    /// Whether the file has the note up to which a journal had collected, and so all that this journal had.
+    func hasNote(markedAs mark: UInt64) throws(TablesError) -> Bool {
+        var isFound = false
+        if mark != 0 {
+            try connection.rows("SELECT n, time FROM mesh_notes") { if $0.row.digest == mark { isFound = true } }
+        }
+        return isFound
+    }
+
+    /// Moves the journal's content into the file, or discards it if the file was restored.
     func takeJournal(hasLostNotes: Bool) throws(TablesError) {
         guard let journal, !journal.isEmpty else { return }
-        let isContinuation = try journal.matches(connection, hasLostNotes: hasLostNotes)
+        guard try journal.matches(connection, hasLostNotes: hasLostNotes) else { return try journal.clear() }
         for row in try journal.connection.all("SELECT batch FROM mesh_log ORDER BY n") {
-            let batch = try Batch(stored: row[0].bytes)
-            // A restored file lacks these changes, and receives them like those of a peer.
-            if isContinuation { try log(batch) } else { try buffer(batch) }
+            try log(try Batch(stored: row[0].bytes))
         }
-        if isContinuation {
-            try journal.connection.rows("SELECT t, k, alias, deleted, state FROM mesh_rows") {
-                row throws(TablesError) in
-                transaction.touchedTables.insert(row.integer(0))
-                try connection.run(Bookkeeping.saveRow, row.row)
-            }
-            let settings = """
-                SELECT name, value FROM mesh_state
-                WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %'
-                """
-            for row in try journal.connection.all(settings) {
-                try connection.set(row[0].string ?? "", to: row[1])
-            }
-            if !hasLostNotes { try connection.run("DELETE FROM mesh_notes WHERE n <= ?", [.integer(journal.lastNote)]) }
+        try journal.connection.rows("SELECT t, k, alias, deleted, state FROM mesh_rows") { row throws(TablesError) in
+            transaction.touchedTables.insert(row.integer(0))
+            try connection.run(Bookkeeping.saveRow, row.row)
         }
+        let settings = """
+            SELECT name, value FROM mesh_state
+            WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %'
+            """
+        for row in try journal.connection.all(settings) { try connection.set(row[0].string ?? "", to: row[1]) }
+        if !hasLostNotes { try connection.run("DELETE FROM mesh_notes WHERE n <= ?", [.integer(journal.lastNote)]) }
         try journal.clear()
     }
 }

@@ -47,17 +47,23 @@ extension SharedDatabase {
 
     func freeDeletedRows() throws(TablesError) {
         let today = today
-        var writes = SyncProgress()
+        var (writes, renumbered): (SyncProgress, [Row]) = (SyncProgress(), [])
         try connection.rows("SELECT k, alias, state, t FROM mesh_rows WHERE \(Self.isFreeable)") {
             found throws(TablesError) in
             guard let table = table(found.integer(3)) else { return }
             let row = try Row(table, stored: found)
+            if row.state.has(.number, Entry.wholeRow) { return renumbered.append(row) }
             let deletions = row.state[Entry.wholeRow].filter { $0.kind == .deletion }
             for entry in deletions {
                 writes[entry.version.author] = max(writes[entry.version.author], entry.version.stamp)
             }
             guard deletions.contains(where: { $0.tag == 1 }) else { return }
             try connection.run("INSERT OR REPLACE INTO mesh_deleted VALUES (?, ?)", [hash(of: row), .integer(today)])
+        }
+        // Snapshots need the new id of a row for as long as a reference to it can arrive, so only its values go.
+        for row in renumbered {
+            (row.shown, row.deletedCounters) = ([], nil)
+            try connection.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, .null, .null, row.encoded])
         }
         try connection.run("DELETE FROM mesh_rows WHERE \(Self.isFreeable)")
         guard !writes.stamps.isEmpty else { return }

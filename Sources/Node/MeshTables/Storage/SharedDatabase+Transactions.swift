@@ -26,7 +26,7 @@ extension SharedDatabase {
         transaction.isDeferred = true
         guard try loadTables(), try journal?.matches(connection) != false else { return nil }
         try loadProgress()
-        guard try isOriginal(peer: peer) else { return nil }
+        guard try isOriginal(peer: peer), !isAheadOfClock else { return nil }
         guard collects else { return try body() }
         guard !tables.contains(where: { $0.isBehind && $0.writableLayout != nil }) else { return nil }
         if try hasNotes() {
@@ -93,6 +93,7 @@ extension SharedDatabase {
         try takeJournal(hasLostNotes: hasLostNotes)
         try loadProgress()
         if try !isOriginal(peer: peer) { try renewAuthor() }
+        if isAheadOfClock { try followClock() }
         try collectLocalChanges(after: isLoaded ? [:] : try followMigrations())
         try deferInheritance()
         transaction.earlierProgress = transaction.progress
@@ -106,7 +107,8 @@ extension SharedDatabase {
         // Notes have the time of the system clock. A file that replaces this one cannot have older ones of its own.
         let time = max(transaction.lastNoteTime ?? 0, Self.systemTime().nanoseconds / 1_000_000 - 1)
         sidecar.advance(
-            to: transaction.progress[author], noteTime: time, hasUnnotedChanges: transaction.hasUnnotedChanges)
+            to: transaction.progress[author], noteTime: time, hasUnnotedChanges: transaction.hasUnnotedChanges,
+            journalMark: try journal?.mark ?? 0)
         notices = Array((notices + transaction.notices).suffix(Self.noticeLimit))
         transaction.notices = []
     }

@@ -16,6 +16,8 @@ struct Sidecar {
         var noteTime: Int64 = 0
         /// The timestamp of the last batch with changes that a migration made without notes.
         var unnotedStamp: HybridLogicalClock.Stamp = .zero
+        /// The ``Journal/mark``, which tells a lost journal from a restored database.
+        var journalMark: UInt64 = 0
     }
 
     /// The absolute path of the database; empty if it has no file.
@@ -32,7 +34,8 @@ struct Sidecar {
         self.inode = Self.inode(of: database)
     }
 
-    private static func inode(of path: String) -> UInt64 {
+    /// Returns zero if there is no such file.
+    static func inode(of path: String) -> UInt64 {
         var status = stat()
         return unsafe stat(path, &status) == 0 ? UInt64(status.st_ino) : 0
     }
@@ -71,11 +74,14 @@ struct Sidecar {
         content?.stamp = HybridLogicalClock.Stamp(numbers[2])
         content?.noteTime = Int64(truncatingIfNeeded: numbers[3])
         content?.unnotedStamp = HybridLogicalClock.Stamp(numbers[numbers.count > 4 ? 4 : 2])
+        content?.journalMark = numbers.count > 5 ? numbers[5] : 0
     }
 
-    mutating func advance(to stamp: HybridLogicalClock.Stamp, noteTime: Int64, hasUnnotedChanges: Bool) {
+    mutating func advance(
+        to stamp: HybridLogicalClock.Stamp, noteTime: Int64, hasUnnotedChanges: Bool, journalMark: UInt64
+    ) {
         guard var new = content else { return }
-        (new.stamp, new.noteTime) = (stamp, noteTime)
+        (new.stamp, new.noteTime, new.journalMark) = (stamp, noteTime, journalMark)
         if hasUnnotedChanges { new.unnotedStamp = stamp }
         if new != content { save(new) }
     }
@@ -85,8 +91,8 @@ struct Sidecar {
         content = new
         guard !database.isEmpty else { return }
         let numbers = "\(new.token) \(new.inode) \(new.stamp.rawValue) \(new.noteTime) \(new.unnotedStamp.rawValue)"
-        var text = Array(numbers.utf8)
-        text += repeatElement(UInt8(ascii: " "), count: 105 - text.count)
+        var text = Array("\(numbers) \(new.journalMark)".utf8)
+        text += repeatElement(UInt8(ascii: " "), count: 126 - text.count)
         let file = unsafe open(database + "-mesh", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         isStale = unsafe file < 0 || write(file, text, text.count) != text.count
         if file >= 0 { _ = close(file) }
@@ -111,9 +117,15 @@ extension SharedDatabase {
         if let stamp = original?.stamp, stamp <= transaction.progress[former] { original = nil }
         try takeNewAuthor()
         if former.rawValue > 0 {
-            let stamp = HybridLogicalClock.Stamp(transaction.latest.rawValue + 1)
+            let stamp = HybridLogicalClock.Stamp(latestStamp(for: former, at: wallClock()).rawValue + 1)
+            var countStamp = stamp
+            // The journal's last batch may be gone without having been sent.
+            if let original, original.inode == sidecar.inode, try hasNote(markedAs: original.journalMark) {
+                countStamp = HybridLogicalClock.Stamp(original.stamp.rawValue + 1)
+            }
             transaction.inheritance = Transaction.Inheritance(
                 until: sidecar.inheritedUntil, version: WriteVersion(stamp: stamp, author: former),
+                countVersion: WriteVersion(stamp: countStamp, author: former),
                 includesUnnoted: original?.unnotedStamp ?? .limit > transaction.progress[former])
             notify("the file was copied, moved or restored, and now writes as \(author) instead of \(former)")
         }

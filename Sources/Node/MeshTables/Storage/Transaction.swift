@@ -8,6 +8,8 @@ final class Transaction {
         let until: Int64
         /// The version that their changes get.
         let version: WriteVersion
+        /// The version of their increments; it replaces the original's if the file has all that those contain.
+        let countVersion: WriteVersion
         /// Whether the original may also have sent changes that have no notes.
         let includesUnnoted: Bool
     }
@@ -29,6 +31,9 @@ final class Transaction {
     /// The next batch and its version.
     var draft: ChangeWriter = ChangeWriter()
     var version: WriteVersion?
+    /// The lowest timestamp that its writes may have, and the time at which it was begun.
+    var earliestStamp: HybridLogicalClock.Stamp = .zero
+    var captureTime: Instant = .zero
     /// Set if the file turned out to be a copy or a backup.
     var inheritance: Inheritance?
     /// Whether inherited changes wait for their confirmation; `nil` until it is needed.

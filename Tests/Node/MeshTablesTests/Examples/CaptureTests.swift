@@ -115,7 +115,7 @@ import Testing
             CREATE TRIGGER u AFTER UPDATE OF v ON t BEGIN UPDATE words SET id = NEW.id, v = NEW.v WHERE id = OLD.id; END
             """, ["t"])
         for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
-        try computers.expect("SELECT * FROM words ORDER BY id", "1|a 2|b")
+        try computers.expect("SELECT * FROM words ORDER BY id", "2|a 3|b")
     }
 
     @Test func `A value that a merge expression fails on is listed`() throws {
@@ -144,7 +144,7 @@ import Testing
         try computers.run("a", "DELETE FROM t; DELETE FROM mesh_notes")
         try computers.sync()
         try computers.run("b", "UPDATE t SET v = 'new' WHERE v = 'a'")
-        try computers.expect("SELECT * FROM t", "1|b")
+        try computers.expect("SELECT * FROM t", "2|b")
     }
 
     @Test func `Merged sets keep long numbers and strings with NUL as they were written`() throws {
@@ -164,7 +164,7 @@ import Testing
             CREATE TRIGGER i AFTER INSERT ON t BEGIN INSERT INTO pages VALUES (NEW.id, NEW.v); END
             """, ["t"])
         for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
-        try computers.expect("SELECT * FROM pages ORDER BY id", "1|a 2|b")
+        try computers.expect("SELECT * FROM pages ORDER BY id", "2|a 3|b")
     }
 
     @Test func `A key that is renamed while its table is unshared does not double a counter`() throws {

@@ -7,10 +7,16 @@ import Testing
 final class Computers {
     private final class Clock {
         var now = Instant(nanoseconds: 1_700_000_000_000_000_000)
+        var leads: [String: Interval] = [:]
     }
 
     let folder: String
     private let clock = Clock()
+    /// How far the clock of a database is ahead of the others.
+    var leads: [String: Interval] {
+        get { clock.leads }
+        set { clock.leads = newValue }
+    }
     private var databases: [String: SharedDatabase] = [:]
 
     /// Creates the databases `a` and `b` with the same schema, shares the tables and exchanges their rows.
@@ -38,7 +44,7 @@ final class Computers {
             if let database = databases[name] { return database }
             let database = try SharedDatabase(path(name)) { [clock] in
                 clock.now = clock.now + .milliseconds(1)
-                return clock.now
+                return clock.now + (clock.leads[name] ?? .zero)
             }
             databases[name] = database
             return database

@@ -72,14 +72,14 @@ import Testing
         let query = "SELECT u.id, u.name, r.name FROM grants JOIN users u ON u.id = user JOIN roles r ON r.id = role"
         try computers.add("a", file("ann"), tables)
         try computers.add("b", file("bob"), tables)
-        try computers.expect(query + " ORDER BY 1", "1|ann|ann's 3|bob|bob's")
-        try computers.run("a", "UPDATE users SET name = 'rob' WHERE id = 3")
+        try computers.expect(query + " ORDER BY 1", "3|ann|ann's 4|bob|bob's")
+        try computers.run("a", "UPDATE users SET name = 'rob' WHERE id = 4")
         try computers.add("c", file("bob"), tables)
         try computers.run("d", file("bob"))
         _ = try computers["d"]
         try computers.sync()
         try computers["d"].share(tables)
-        try computers.expect(query + " ORDER BY 1", "1|ann|ann's 3|rob|bob's")
+        try computers.expect(query + " ORDER BY 1", "3|ann|ann's 4|rob|bob's")
         try computers.expect("SELECT count(*) FROM users", "3")
         #expect(Set(try computers["c"].conflicts.map { $0.lost }) == [["bob"]])
     }
@@ -137,7 +137,7 @@ import Testing
             #expect(
                 computers.text(name, "SELECT sum(o.who = p.who) FROM orders o JOIN private p ON id = orders") == "2")
         }
-        #expect(computers.text("a", "SELECT * FROM orders LIMIT 2") == "1|a 2|aa")
+        #expect(computers.text("a", "SELECT * FROM orders WHERE id <= 2").isEmpty)
     }
 
     @Test func `A file that was filled from a dump does not duplicate numbered rows`() throws {

@@ -100,6 +100,6 @@ import Testing
         try computers.sync()
         try computers.run("a", "DELETE FROM m")
         try computers.expect("SELECT u, note FROM m", "2|a")
-        #expect(try computers["a"].conflicts.map { $0.lost } == [[1, 1, 1, ""]] && computers["b"].parkedRows.isEmpty)
+        #expect(try computers["a"].conflicts.map { $0.lost } == [[3, 1, 1, ""]] && computers["b"].parkedRows.isEmpty)
     }
 }

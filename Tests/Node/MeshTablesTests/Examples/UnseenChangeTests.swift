@@ -173,8 +173,8 @@ import Testing
             """, ["t"])
         for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (body) VALUES ('from \(name)')") }
         try computers.run("b", "INSERT INTO draft VALUES (1)")
-        try computers.expect("SELECT rowid, body FROM search ORDER BY 1", "1|from a 2|from b")
-        #expect(computers.text("b", "SELECT * FROM draft") == "2")
+        try computers.expect("SELECT rowid, body FROM search ORDER BY 1", "2|from a 3|from b")
+        #expect(computers.text("b", "SELECT * FROM draft") == "3")
     }
 
     @Test func `A new row that is saved again with its id stays apart from that of another computer`() throws {

@@ -5,7 +5,7 @@ import MeshTables
 /// A database file in a ``SyncRun``, with the application's connection and, while it is attached, the library's.
 final class Replica {
     /// The files that the library keeps next to a database.
-    static let sidecars: [String] = ["-mesh", "-mesh-journal"]
+    static let sidecars: [String] = ["-mesh", "-mesh-pending"]
 
     let index: Int
     private(set) var path: String
@@ -75,6 +75,12 @@ final class Replica {
             Random(seed: UInt64(clock().nanoseconds)).bits(1)
         }
         _ = try database.rows("PRAGMA synchronous = OFF")
+        // Writes were made at various times before their capture.
+        var count: UInt64 = 0
+        database.timeOfWrite = { _, now in
+            count += 1
+            return now - .milliseconds(Int64(Random(seed: count).bits(1) % 4) * 50)
+        }
         database.defersBookkeeping = scenario.defersBookkeeping
         attached = database
         try shareTables(again: true)

@@ -1,0 +1,53 @@
+import MeshCore
+
+/// An index in memory from the unique values of a table to the keys of their rows.
+///
+/// `OR REPLACE` deletes rows without firing a trigger, and the row count only says how many. This index says which, so
+/// that the table need not be compared. It is a mere hint, and may be out of date.
+final class UniqueValueHolders {
+    private var keys: [UInt64: EncodedKey] = [:]
+    /// The keys of the rows whose unique values another row has taken.
+    private(set) var rivals: Set<EncodedKey> = []
+    private let indexCount: Int
+
+    init(_ layout: TableLayout) { indexCount = layout.definition.uniqueIndices.count }
+
+    func add(_ row: Row, _ layout: TableLayout) {
+        guard let shownKey = row.shownKey, case let key = EncodedKey(shownKey) else { return }
+        for (number, index) in layout.definition.uniqueIndices.enumerated() {
+            let values: [SQLValue] = index.parts.map { part in
+                let value = layout.key.firstIndex(of: part.column).map { shownKey[$0] }
+                return part.collation.normalized(value ?? row[shown: layout.fields[part.column].id] ?? .null)
+            }
+            guard !values.isEmpty, !values.contains(.null) else { continue }
+            if let rival = keys.updateValue(key, forKey: (values + [SQLValue(number)]).digest), rival != key {
+                rivals.insert(rival)
+            }
+        }
+    }
+
+    /// Also empties the index once most of its values are no longer in use.
+    func forgetRivals(rowCount: Int64) {
+        rivals = []
+        if keys.count > 2 * indexCount * Int(rowCount) { keys = [:] }
+    }
+}
+
+extension SharedDatabase {
+    /// Returns the keys of the rows that have changed without a note, given how many are missing.
+    func replacedKeys(of table: Table, count: Int64) throws(TablesError) -> [[SQLValue]] {
+        guard let layout = table.layout else { return [] }
+        var keys: [[SQLValue]] = []
+        for rival in (layout.holders?.rivals ?? []).sorted(by: { $0.value.precedes($1.value) }) {
+            let key = try rival.parts(count: layout.key.count).key
+            if try connection.row(key, layout) == nil, try shownRow(key, of: table) != nil { keys.append(key) }
+        }
+        guard keys.count != count else { return keys }
+        if count > 0 {
+            let holders = UniqueValueHolders(layout)
+            try forEachRow(of: table) { holders.add($0, layout) }
+            layout.holders = holders
+        }
+        return try differingKeys(of: table)
+    }
+}

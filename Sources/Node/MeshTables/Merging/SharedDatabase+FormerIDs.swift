@@ -1,0 +1,65 @@
+import MeshCore
+
+/// Remembering which row an id has named in this database.
+extension SharedDatabase {
+    private func reservationName(of id: SQLValue, _ table: Table) -> String {
+        "id \(table.id) \(id.referencedID ?? id)"
+    }
+
+    /// Records that the table has shown a renumbered row under an id.
+    func reserve(_ id: SQLValue, for row: Row) throws(TablesError) {
+        guard let entry = row.state.winner(.number, Entry.wholeRow) else { return }
+        var writer = WireWriter()
+        row.id.value.encode(into: &writer)
+        entry.version.encode(into: &writer)
+        try connection.set(reservationName(of: id, row.table), to: .blob(Bytes(writer.take())))
+    }
+
+    /// Keeps `AUTOINCREMENT` from choosing the ids of these rows, which SQLite only knows of if it inserts them.
+    func advanceSequence(of table: Table, past rows: [Row]) throws(TablesError) {
+        var highest: Int64 = 0
+        for row in rows where !row.state.isAlive || row.state.has(.number, Entry.wholeRow) {
+            guard try row.id.hasOrigin else { continue }
+            highest = max(highest, try key(of: row)[0].referencedID?.integer ?? 0)
+        }
+        let name = SQLValue(table.name)
+        guard try highest > connection.integer("SELECT seq FROM sqlite_sequence WHERE name = ?", [name]) else { return }
+        try connection.run("DELETE FROM sqlite_sequence WHERE name = ?", [name])
+        try connection.run("INSERT INTO sqlite_sequence VALUES (?, ?)", [name, .integer(highest)])
+    }
+
+    /// Whether an id that a row claims has named another row here.
+    ///
+    /// It does not count if SQLite has reused the id of a deleted row, as it also does without sharing.
+    func hasNamedAnotherRow(_ id: SQLValue, _ row: Row, _ layout: TableLayout) throws(TablesError) -> Bool {
+        if try hasNumbers, case .blob(let bytes) = try connection.setting(reservationName(of: id, row.table)) {
+            var reader = WireReader(bytes)
+            let (holder, version) = try decoded { () throws(WireError) in
+                (EncodedKey(try SQLValue(from: &reader)), try WriteVersion(from: &reader))
+            }
+            let mayBeReuse = !layout.usesSequence && row.remoteContext?.includes(version) != false
+            if holder != row.id, mayBeReuse ? try self.row(holder, of: row.table).state.isAlive : true { return true }
+        }
+        // Only with `AUTOINCREMENT` can an application expect that the id of a deleted row stays unused.
+        guard layout.usesSequence, let context = row.remoteContext else { return false }
+        let isRenumbered = row.state.has(.number, Entry.wholeRow)
+        guard isRenumbered || !context.covers(transaction.earlierProgress) else { return false }
+        return try rows(firstNumbered: id, of: row.table).contains { other in
+            other.id != row.id && !other.state.isAlive && !other.wasDuplicate
+                && other.state[Entry.wholeRow].contains {
+                    $0.kind == .deletion && (isRenumbered || !context.includes($0.version))
+                }
+        }
+    }
+
+    /// Undoes the renumberings that would move a row of the table to a lower id.
+    func keepHigherIDs(of rows: [Row]) throws(TablesError) {
+        for row in rows where row.state.isAlive && row.state.has(.number, Entry.wholeRow) {
+            guard let shown = row.shownKey?[0].referencedID?.integer,
+                let new = try key(of: row)[0].referencedID?.integer,
+                new < shown, shown < 1 << 62
+            else { continue }
+            try renumber(row, to: .integer(shown))
+        }
+    }
+}

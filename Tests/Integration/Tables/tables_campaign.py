@@ -1,0 +1,108 @@
+"""Runs attached databases through generated faults, and reports the runs that the oracle rejects."""
+
+import argparse
+import json
+import os
+import pathlib
+import random
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections import Counter
+
+from tables_oracle import judge
+
+FAULTS = [
+    "crash {host} losing unsynced for {length}ms",
+    "crash all losing unsynced for {length}ms",
+    "crash {host} for {length}ms",
+    "isolate {host} for {length}ms",
+    "pause {host} for {length}ms",
+    "clock {host} jump 10min",
+]
+APPLICATION = "/usr/bin/python3 -S $MESH_FILES/application.py"
+ATTACH = "$MESH_FILES/mesh attach node app.db --tables customers,orders,pages --counters pages.hits"
+# The seconds at which the faults and the writes end. The rest lets the other holders of a restored file's batches
+# send them, which they do after 10 s.
+CALM, STOP, AUDIT = 14, 16, 45
+
+
+def scenario(seed: int, files: pathlib.Path) -> tuple[str, int]:
+    """Returns the scenario of a seed, and its number of hosts."""
+    rng = random.Random(seed)
+    hosts = [f"n{number}" for number in range(1, rng.choice([2, 3]) + 1)]
+    # Without AUTOINCREMENT, SQLite itself gives the id of a deleted row to another.
+    options = rng.choice(["", "autoincrement", "autoincrement delete"]) + rng.choice(["", " backup restore"])
+    timeline, time = [], 2000
+    while (time := time + rng.randint(300, 3000)) + (length := rng.choice([300, 1000, 3000])) < CALM * 1000:
+        fault = rng.choice(FAULTS).format(host=rng.choice(hosts), length=length)
+        timeline.append(f"at {time}ms  {fault}")
+        time += length
+        timeline += [f"at {time}ms  {fault.replace('jump ', 'jump -')}"] if "clock" in fault else []
+    timeline += [f'at {STOP}s  run "touch /tmp/stop" on {host}' for host in hosts]
+    timeline += [f'at {AUDIT}s  run "{APPLICATION} audit" on {host}' for host in hosts]
+    lines = [
+        f'scenario "Attached databases, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',
+        f'nodes {len(hosts)}\n  files "{files}"',
+        f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node && {APPLICATION} create {options}"',
+        f'run process "$MESH_FILES/mesh node run node & {ATTACH} & {APPLICATION} run {options} && wait"',
+    ]
+    return "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n", len(hosts)
+
+
+def prepare(files: pathlib.Path, build: pathlib.Path) -> None:
+    """Fills the folder that hosts see as $MESH_FILES with the programs, and with a cluster of each size."""
+    for path in (build / "mesh", build / "mesh-attach", pathlib.Path(__file__).parent / "hosts/application.py"):
+        shutil.copy(path, files)
+    for size in (2, 3):
+        (folder := files / str(size)).mkdir()
+        names = [f"n{number}" for number in range(1, size + 1)]
+        subprocess.run([build / "mesh", "init", *names], cwd=folder, check=True, stdout=subprocess.DEVNULL)
+        texts = [(folder / name / "settings").read_text() for name in names]
+        addresses = [re.findall(r"^listen (\S+)", text, re.M)[0] for text in texts]
+        for name, text in zip(names, texts, strict=True):
+            for number, address in enumerate(addresses, 1):
+                text = text.replace(address, f"10.0.0.{number}:7000")
+            (folder / name / "settings").write_text(re.sub(r"^http .*\n", "", text, flags=re.M))
+
+
+def run(seed: int, files: pathlib.Path, out: pathlib.Path) -> tuple[list[str], Counter[str]]:
+    text, hosts = scenario(seed, files)
+    (files / "run.mesh").write_text(text)
+    command = [str(files / "mesh"), "replay", str(files / "run.mesh"), "--seed", str(seed), "--output"]
+    environment = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace", check=False)
+    lines = re.findall(r"^[\d.]+s (n\d) \| journal (\{.*\})$", done.stdout, re.M)
+    found, counts = judge([json.loads(line) | {"host": host} for host, line in lines], hosts)
+    # The scenario has no expectation of its own, so the simulator's best verdict is "unknown", with status 3.
+    found += [] if done.returncode in (0, 3) else [f"crash: the simulator has ended with {done.returncode}"]
+    if found:
+        out.mkdir(parents=True, exist_ok=True)
+        (out / f"{seed}.log").write_text(text + done.stdout + done.stderr)
+    return found, counts
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="Tests/Integration/Tables/run", description=__doc__)
+    parser.add_argument("--seeds", default="1..3", metavar="A..B", help="default: 1..3")
+    parser.add_argument("--build", type=pathlib.Path, required=True, help="the folder with mesh and mesh-attach")
+    parser.add_argument("--out", type=pathlib.Path, default=".build/tables", help="the folder for failures")
+    options = parser.parse_args()
+    first, _, last = options.seeds.partition("..")
+    totals: Counter[str] = Counter()
+    with tempfile.TemporaryDirectory() as folder:
+        prepare(pathlib.Path(folder), options.build)
+        for seed in range(int(first), int(last or first) + 1):
+            found, counts = run(seed, pathlib.Path(folder), options.out)
+            print(f"seed {seed}: " + (f"FAILED, see {options.out}/{seed}.log" if found else "held"), flush=True)
+            print("".join(f"  {text}\n" for text in found[:4]), end="")
+            totals.update(counts + Counter(["failed" if found else "held"]))
+    print(f"{totals['held']} held, {totals['failed']} failed")
+    print(f"{totals['checked']} writes were checked; {totals['vacant']} more found no row with their id")
+    return 1 if totals["failed"] or not totals["held"] else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

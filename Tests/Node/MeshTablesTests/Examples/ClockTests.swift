@@ -1,0 +1,47 @@
+import Foundation
+import MeshCore
+import MeshTables
+import Testing
+
+struct ClockTests {
+    private static let schema = "CREATE TABLE t (id TEXT PRIMARY KEY, body); INSERT INTO t VALUES ('x', 0), ('y', 0)"
+
+    @Test func `Each row counts from the time of its write, however late it is captured`() throws {
+        let computers = try Computers()
+        for name in ["a", "b"] { try computers.run(name, Self.schema) }
+        let (a, b) = (try SharedDatabase(computers.path("a")), try SharedDatabase(computers.path("b")))
+        for database in [a, b] { try database.share(["t"]) }
+        for (name, row) in [("a", "x"), ("b", "x"), ("b", "y"), ("a", "y")] {
+            // Notes have the time in milliseconds.
+            usleep(3_000)
+            try computers.run(name, "UPDATE t SET body = '\(name)' WHERE id = '\(row)'")
+        }
+        try a.apply(b.batches(after: a.progress))
+        try b.apply(a.batches(after: b.progress))
+        for name in ["a", "b"] { #expect(computers.text(name, "SELECT body FROM t ORDER BY id") == "b a") }
+    }
+
+    @Test(arguments: [("a", "b"), ("b", "a")])
+    func `The later write wins again once a wrong clock is corrected`(earlier: String, later: String) throws {
+        let computers = try Computers(Self.schema, ["t"])
+        computers.leads["b"] = .seconds(400 * 86_400)
+        try computers.commit("b", "UPDATE t SET body = 'ahead'")
+        try computers.sync()
+        computers.leads = [:]
+        for count in 1...3 { try computers.commit(earlier, "UPDATE t SET body = \(count)") }
+        computers.advanceClock(by: .seconds(5))
+        try computers.commit(later, "UPDATE t SET body = 'later' WHERE id = 'x'")
+        try computers.expect("SELECT body FROM t ORDER BY id", "later 3")
+        #expect(try computers["b"].takeNotices().contains { $0.hasPrefix("the clock is 3455") })
+    }
+
+    @Test func `A row that a wrong clock has renumbered can be renumbered again`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, body)", ["t"])
+        computers.leads["b"] = .seconds(86_400)
+        for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (body) VALUES ('\(name)')") }
+        try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
+        computers.leads = [:]
+        try computers.commit("a", "INSERT INTO t (body) VALUES ('c'), ('d')")
+        try computers.expect("SELECT body FROM t ORDER BY body", "a b c d")
+    }
+}

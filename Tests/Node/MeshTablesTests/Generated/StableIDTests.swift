@@ -1,0 +1,76 @@
+import Foundation
+import MeshCore
+import MeshTables
+import Testing
+
+/// Applications insert rows on several machines, which exchange batches in any order, and remember every id they see.
+///
+/// `MESH_TABLE_RUNS` sets the number of runs.
+struct StableIDTests {
+    private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
+
+    @Test(arguments: 1...runCount) func `An id never comes to name another row`(seed: UInt64) throws {
+        var draws: UInt64 = 0
+        func draw(_ count: Int) -> Int {
+            draws += 1
+            return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
+        }
+        // Without `AUTOINCREMENT`, SQLite itself reuses the ids of deleted rows.
+        let deletes = seed % 2 == 0
+        let schema = """
+            CREATE TABLE t (id INTEGER PRIMARY KEY \(deletes ? "AUTOINCREMENT" : ""), label TEXT);
+            CREATE TABLE child (label TEXT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCADE)
+            """
+        let computers = try Computers()
+        let names = ["a", "b", "c", "d"].prefix(2 + draw(3))
+        for name in names { try computers.add(name, schema, ["t", "child"]) }
+        var meanings: [String: Substring] = [:]
+        var live: Set<String> = []
+        func look(at name: String) throws {
+            for row in computers.text(name, "SELECT id, label FROM t").split(separator: " ") {
+                let cells = row.split(separator: "|")
+                let earlier = meanings.updateValue(cells[1], forKey: "\(name) \(cells[0])")
+                try #require(earlier == nil || earlier == cells[1], "the id \(cells[0]) in \(name)")
+            }
+        }
+        for step in 0..<40 {
+            let (name, label) = (names[draw(names.count)], "row\(step)")
+            switch draw(7) {
+            case 0..<3:
+                try computers.commit(
+                    name,
+                    "INSERT INTO t (label) VALUES ('\(label)'); "
+                        + "INSERT INTO child VALUES ('\(label)', last_insert_rowid())"
+                )
+                live.insert(label)
+            case 3 where deletes:
+                let last = computers.text(name, "SELECT label FROM t ORDER BY id DESC LIMIT 1")
+                try computers.commit(name, "PRAGMA foreign_keys = ON; DELETE FROM t WHERE label = '\(last)'")
+                live.remove(last)
+            case _:
+                let (receiver, sender) = (try computers[name], try computers[names[draw(names.count)]])
+                try receiver.apply(Array(sender.batches(after: receiver.progress).prefix(1 + draw(8))))
+            }
+            try look(at: name)
+        }
+        let query = "SELECT t.label FROM t JOIN child ON parent = id AND child.label = t.label ORDER BY 1"
+        try computers.expect(query, live.sorted().joined(separator: " "))
+        try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
+        for name in names { try look(at: name) }
+    }
+
+    @Test func `Rows come to rest although two machines keep inserting`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, label TEXT)", ["t"])
+        let (a, b) = (try computers["a"], try computers["b"])
+        var early: [String] = []
+        for round in 0..<40 {
+            let (forA, forB) = (try b.batches(after: a.progress), try a.batches(after: b.progress))
+            for name in ["a", "b", "b"] { try computers.commit(name, "INSERT INTO t (label) VALUES ('\(round)')") }
+            try a.apply(forA)
+            try b.apply(forB)
+            early.append(computers.text("a", "SELECT id FROM t WHERE 0 + label < 10"))
+        }
+        #expect(Set(early.suffix(10)).count == 1)
+        try computers.expect("SELECT count(*), max(id) < 10000 FROM t", "120|1")
+    }
+}
