@@ -50,6 +50,9 @@ def of_problem(kind: str, subject: str, table: dict[str, frozenset[str]]) -> fro
 
 
 def of_event(event: dict[str, Any]) -> frozenset[str]:
+    # This warning is about the nodes' whole folders, and says that whatever only they contained is gone.
+    if event["event"] == "problem" and event["text"].startswith("a majority of the voters was rolled back"):
+        return EVERYTHING
     if event["event"] == "problem":
         return of_problem(event["kind"], event["subject"], LOSSES)
     if event["event"] == "accept":

@@ -155,6 +155,11 @@ class OracleTests(unittest.TestCase):
         self.check("", write("1"), *map(discard, "abc"), *audit(read(None)))
         self.check("unreported-loss", write("1"), *map(discard, "ab"), SETTLED, discard("c"), *audit(read(None)))
 
+    def test_only_the_rollback_of_a_majority_reports_the_loss_of_any_kind(self):
+        harm, warning = [write("1"), discard("a"), discard("b")], problem("writes-may-be-lost")
+        self.check("unreported-loss", *harm, warning, *audit(read(None)))
+        self.check("", *harm, warning | {"text": "a majority of the voters was rolled back"}, *audit(read(None)))
+
     def test_a_node_that_was_down_notices_no_rollback_of_all_others(self):
         lost, last = audit(read(None)), discard("b") | {"unaware": ["c"]}
         self.check("", write("1"), discard("a"), last, *lost)
