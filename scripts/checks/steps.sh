@@ -22,7 +22,7 @@ steps=(
     "purity|main|beside|the pure targets reference no clock, system randomness, task or file"
     "docs|main|beside|the links in documentation comments resolve, and the Swift blocks of the manual compile"
     "clusters|integration|turn|nodes as processes join, leave, lose disks, back up and share every kind of data"
-    "attach|integration|turn|attached databases verify and report on themselves and survive simulated faults, and Django and SQLAlchemy migrate and write to them"
+    "attach|integration|turn|attached databases verify and report on themselves, and Django and SQLAlchemy migrate and write to them"
     "hub|integration|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
     "webrtc|integration|turn|native nodes exchange data over WebRTC with aiortc, Chromium and each other"
     "browser|integration|turn|the pages work in a headless browser: content, keyboard and frame rate"
@@ -50,6 +50,7 @@ steps=(
     "afternoon|long|turn|five nodes of a released commit are upgraded, killed, paused, filled up and lost under load, and lose no acknowledged write"
     "channel|long|turn|three real nodes share 150,000 entries, and one that joins late or was away gets all of them"
     "tables|long|turn|three databases on real nodes end equal, although nodes and attachments are killed; so do two after 1,000 concurrent writes by Django and SQLAlchemy"
+    "simulated-tables|long|turn|an application's writes to attached databases on virtual hosts reach their rows, through power failures, restores and wrong clocks"
     "overlay|long|turn|fifty real nodes with five links each deliver every message and find every value while a fifth are killed"
     "nat|long|turn|nodes join, restart and are revoked over WebRTC; they and Chromium link through NATs in network namespaces, with STUN and TURN, or the doctor says why not"
     "bft|long|turn|Byzantine consensus holds in all 262,144 cases of one twin and four views, in 1,000 generated scenarios, and on real nodes with a twin and 50 rounds of kills"
@@ -149,7 +150,7 @@ step_released() { Tests/Released/run; }
 
 step_released-library() { needs_wasm && Tests/Released/run --library; }
 
-step_attach() { Tests/Integration/Attach/run && Tests/Integration/Tables/run; }
+step_attach() { Tests/Integration/Attach/run; }
 
 step_processes() { Tests/Integration/Processes/run; }
 
@@ -241,6 +242,8 @@ step_wrong-steps() {
 step_afternoon() { scripts/campaigns/afternoon; }
 
 step_channel() { Benchmarks/scale/channel; }
+
+step_simulated-tables() { Tests/Integration/Tables/run; }
 
 step_tables() { Benchmarks/scale/tables && MESH_ATTACH_WRITES=1000 Tests/Integration/Attach/run test_django test_sqlalchemy; }
 

@@ -22,6 +22,7 @@ FAULTS = [
     "pause {host} for {length}ms",
     "clock {host} jump 10min",
 ]
+ENVIRONMENT = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
 APPLICATION = "/usr/bin/python3 -S $MESH_FILES/application.py"
 ATTACH = "$MESH_FILES/mesh attach node app.db --tables customers,orders,pages --counters pages.hits"
 # The seconds at which the faults and the writes end. The rest lets the other holders of a restored file's batches
@@ -59,7 +60,9 @@ def prepare(files: pathlib.Path, build: pathlib.Path) -> None:
     for size in (2, 3):
         (folder := files / str(size)).mkdir()
         names = [f"n{number}" for number in range(1, size + 1)]
-        subprocess.run([build / "mesh", "init", *names], cwd=folder, check=True, stdout=subprocess.DEVNULL)
+        # A virtual host makes the same keys each time, so that a seed repeats its run.
+        command = [str(build / "mesh"), "run", "--seed", "1", "--", str(build / "mesh"), "init", *names]
+        subprocess.run(command, cwd=folder, env=ENVIRONMENT, check=True, stdout=subprocess.DEVNULL)
         texts = [(folder / name / "settings").read_text() for name in names]
         addresses = [re.findall(r"^listen (\S+)", text, re.M)[0] for text in texts]
         for name, text in zip(names, texts, strict=True):
@@ -72,9 +75,8 @@ def run(seed: int, files: pathlib.Path, out: pathlib.Path) -> tuple[list[str], C
     text, hosts = scenario(seed, files)
     (files / "run.mesh").write_text(text)
     command = [str(files / "mesh"), "replay", str(files / "run.mesh"), "--seed", str(seed), "--output"]
-    environment = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace", check=False)
-    lines = re.findall(r"^[\d.]+s (n\d) \| journal (\{.*\})$", done.stdout, re.M)
+    done = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, errors="replace", check=False)
+    lines = re.findall(r"^[\d.]+s (n\d) \| .*?journal (\{.*\})$", done.stdout, re.M)
     found, counts = judge([json.loads(line) | {"host": host} for host, line in lines], hosts)
     # The scenario has no expectation of its own, so the simulator's best verdict is "unknown", with status 3.
     found += [] if done.returncode in (0, 3) else [f"crash: the simulator has ended with {done.returncode}"]

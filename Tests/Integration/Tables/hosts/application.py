@@ -20,7 +20,8 @@ SCHEMA = """
 
 
 def record(event: str, **fields: Any) -> None:
-    print("journal", json.dumps({"event": event, **fields}))
+    # One write, because the node and the attachment print to the same pipe.
+    print(f"journal {json.dumps({'event': event, **fields})}\n", end="")
 
 
 def connect(path: str = "app.db") -> sqlite3.Connection:
