@@ -65,6 +65,10 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
 
     /// A rolled-back author makes a checkpoint without the nodes whose joining it has forgotten.
     case checkpointWithoutNewMembers
+    /// A member waits forever for a checkpoint that its author announced and then lost.
+    case lostCheckpointAwaited
+    /// A removed member whose copy is damaged waits for edits that no member will send it.
+    case removedMemberWaits
     /// A new node takes it for an empty offer if a peer does not know it yet, and is ready too early.
     case refusalCountsAsOffer
     /// A refill also looks up each value of the DHT, which floods a slow link.

@@ -38,10 +38,15 @@ package struct ChannelRecovery: Sendable {
         // A peer whose link is about to open may have a later mark.
         let awaitsLinks = !links.isLinkedToAll && links.isConnecting(at: now) && now - since < Self.linkWaitLimit
         guard haveAllAnswered, sources == [], !awaitsLinks else { return false }
-        let hasFetched = hasCaughtUp || wasBehind
-        guard let latestOwn = membership.latestOwn else {
-            return hasFetched && machine.waitingCount == 0 || machine.hasRemoved(machine.id)
+        #if MUTANTS
+        if RuntimeMutant.removedMemberWaits.isEnabled, machine.hasRemoved(machine.id) {
+            return membership.latestOwn == nil
         }
+        #endif
+        // No member sends anything to a removed one.
+        if machine.hasRemoved(machine.id) { return true }
+        let hasFetched = hasCaughtUp || wasBehind
+        guard let latestOwn = membership.latestOwn else { return hasFetched && machine.waitingCount == 0 }
         let isAlone =
             latestOwn != Channel.BatchReference.none && machine.members.count == 1 && machine.waitingCount == 0
         return membership.isOwnHistory(in: machine) && (hasFetched || isAlone)

@@ -5,12 +5,28 @@ extension DurableChannel {
     /// How long a rejection counts; peers repeat their offer in every round in which this node chooses them.
     private var rejectionTimeout: Interval { machine.settings.interval * 30 }
 
+    /// After how long a checkpoint that no peer offers is gone; one that has it answers each round's request.
+    private var offerTimeout: Interval { machine.settings.interval * 10 }
+
     /// Notes a checkpoint that a peer offers.
     mutating func note(_ header: Channel.CheckpointHeader, from peer: NodeID, at now: ClockReading) {
-        guard header.author != machine.settings.checkpointAuthor else { return }
+        guard header.author != machine.settings.checkpointAuthor else { return noteOffer(of: header, at: now) }
         // The node's problems must not lag behind the channel's health.
         if erasure.untrusted?.header != header { erasure.reviewTime = .zero }
         erasure.untrusted = (header, peer, now.elapsed)
+    }
+
+    /// Restarts the machine if it waits for a checkpoint that its author has lost, and so ignores the real one.
+    private mutating func noteOffer(of header: Channel.CheckpointHeader, at now: ClockReading) {
+        guard header.number > machine.checkpointNumber else { return }
+        guard let (earlier, time) = running.offeredCheckpoint, earlier != header, earlier.number >= header.number else {
+            running.offeredCheckpoint = (header, now.elapsed)
+            return
+        }
+        #if MUTANTS
+        if RuntimeMutant.lostCheckpointAwaited.isEnabled { return }
+        #endif
+        if now.elapsed - time >= offerTimeout, running.isIdle { restart(at: now) }
     }
 
     /// Why this node cannot take data that a peer is known to have, and what to do about it; `nil` if it can.

@@ -30,6 +30,8 @@ extension DurableChannel {
         var unsharedSeal: UnsharedSeal?
         /// Whether the ``CheckpointClearance`` lets the machine sign checkpoints and seals of its own accord.
         var isCleared: Bool = false
+        /// The newest checkpoint that the machine was offered, and when a peer last offered it or sent a part.
+        var offeredCheckpoint: (header: Channel.CheckpointHeader, time: Instant)?
 
         /// Whether no append is in progress.
         var isIdle: Bool { appends.isEmpty && redundant.isEmpty }
@@ -242,7 +244,10 @@ extension DurableChannel {
         switch admission.content {
         case .checkpoint(let header)?: note(header, from: peer, at: now)
         case let digest? where machine.isEqualDigest(digest): noteEqualDigest(of: peer, at: now)
-        case .summary?, .entries?, .symbols?, .state?, .sequel?, .part?: transferTime = now.elapsed
+        case .part?:
+            transferTime = now.elapsed
+            running.offeredCheckpoint?.time = now.elapsed
+        case .summary?, .entries?, .symbols?, .state?, .sequel?: transferTime = now.elapsed
         case _: break
         }
         step(maySeal: false, at: now) { $0.take(.receive(message, from: peer), at: now) }
