@@ -128,7 +128,7 @@ struct TCPTransportTests {
         var limits = TCPTransport.Limits()
         limits.bytesPerSecond = 1 << 20
         let network = try LocalNetwork.tcp(3, limits: limits)
-        #expect(network.move { network.isLinked(0, with: 1) && network.isLinked(0, with: 2) })
+        #expect(network.move { [1, 2].allSatisfy { network.isLinked(0, with: $0) && network.isLinked($0, with: 0) } })
         let start = SystemClock.now.elapsed
         // A second's worth is allowed at once, and takes no time; the rest comes as the limit says.
         for number in 1...25 as ClosedRange<UInt64> {
