@@ -39,7 +39,14 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
     everything = writes_of(events)
     writes = [write for write in everything if write.get("reached", "") is not None]
     deleted = {write["reached"] for write in writes if write["action"] == "delete"}
-    replaced = {write["old"] for write in writes if write["action"] == "note"}
+    changes = [write for write in writes if write["action"] == "note"]
+    # A later write replaces the value that it has seen, and resolves the conflicts of those that lost against that.
+    replaced = {
+        write["value"]
+        for index, write in enumerate(changes)
+        for later in changes[index + 1 :]
+        if later["reached"] == write["reached"] and later["old"] != write["old"]
+    }
     counts = Counter(vacant=len(everything) - len(writes))
     for write in writes:
         action, value, row = write["action"], write["value"], write.get("reached", write["value"])

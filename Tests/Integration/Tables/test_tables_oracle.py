@@ -31,6 +31,7 @@ class OracleTests(unittest.TestCase):
         self.check("", change("note", "x") + change("note", "y", old="x") + audit("y"))
         self.check("", change("note", "x") + change("note", "y") + audit("y", conflicts="'x'"))
         self.check("lost", change("note", "x") + change("note", "y") + audit("y"))
+        self.check("", change("note", "x") + change("note", "y") + change("note", "z", old="y") + audit("z"))
         self.check("lost", write("customer", "bob") + audit())
         self.check("lost", change("order", "o") + audit())
         self.check("resurrected", change("delete", "d") + audit())

@@ -15,6 +15,18 @@ extension SharedDatabase {
         try connection.set(reservationName(of: id, row.table), to: .blob(Bytes(writer.take())))
     }
 
+    /// Records an id whose row was gone before its capture, so that no other database knows of it.
+    ///
+    /// Only the highest is kept, because a table that serves as a queue has any number of them.
+    func reserveUnsentID(_ id: SQLValue, of table: Table) throws(TablesError) {
+        guard try id.integer ?? 0 > highestUnsentID(of: table) else { return }
+        try set("unsent \(table.id)", to: id)
+    }
+
+    private func highestUnsentID(of table: Table) throws(TablesError) -> Int64 {
+        try setting("unsent \(table.id)").integer ?? 0
+    }
+
     /// Keeps `AUTOINCREMENT` from choosing the ids of these rows, which SQLite only knows of if it inserts them.
     func advanceSequence(of table: Table, past rows: [Row]) throws(TablesError) {
         var highest: Int64 = 0
@@ -43,6 +55,11 @@ extension SharedDatabase {
         // Only with `AUTOINCREMENT` can an application expect that the id of a deleted row stays unused.
         guard layout.usesSequence, let context = row.remoteContext else { return false }
         let isRenumbered = row.state.has(.number, Entry.wholeRow)
+        if let claim = row.claim, claim.rank == .write, !transaction.earlierProgress.includes(claim.version),
+            let number = id.integer, number > 0, try number <= highestUnsentID(of: row.table), try row.id.hasOrigin
+        {
+            return true
+        }
         guard isRenumbered || !context.covers(transaction.earlierProgress) else { return false }
         return try rows(firstNumbered: id, of: row.table).contains { other in
             other.id != row.id && !other.state.isAlive && !other.wasDuplicate

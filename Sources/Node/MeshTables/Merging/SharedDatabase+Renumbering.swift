@@ -68,7 +68,7 @@ extension SharedDatabase {
                     claims[id] = [holder]
                 }
                 claims[id, default: []].append(row)
-                if layout.hasAutomaticIDs, row.shownKey != key, hasRows, try hasNamedAnotherRow(key[0], row, layout) {
+                if layout.hasAutomaticIDs, row.shownKey != key, try hasNamedAnotherRow(key[0], row, layout) {
                     latecomers.insert(row.id)
                     contested.insert(id)
                 }
@@ -226,7 +226,7 @@ extension SharedDatabase {
 
 extension Row {
     /// The entry that has given the row its id.
-    fileprivate var claim: Entry? { state.winner(.number, Entry.wholeRow) ?? state.insertion }
+    var claim: Entry? { state.winner(.number, Entry.wholeRow) ?? state.insertion }
 
     /// Whether an application has inserted or updated the row since its table was shared.
     fileprivate var isWritten: Bool {

@@ -145,7 +145,7 @@ extension SharedDatabase {
         }
         let settings = """
             SELECT name, value FROM mesh_state
-            WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %'
+            WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %' OR name LIKE 'unsent %'
             """
         for row in try journal.connection.all(settings) { try connection.set(row[0].string ?? "", to: row[1]) }
         if !hasLostNotes { try connection.run("DELETE FROM mesh_notes WHERE n <= ?", [.integer(journal.lastNote)]) }

@@ -59,6 +59,17 @@ struct StableIDTests {
         for name in names { try look(at: name) }
     }
 
+    @Test(arguments: [false, true]) func `The id of a row that was gone before its capture stays unused`(defers: Bool)
+        throws
+    {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, label TEXT)", ["t"])
+        try computers["a"].defersBookkeeping = defers
+        try computers["a"].flushBookkeeping()
+        try computers.commit("a", "INSERT INTO t (label) VALUES ('gone'); DELETE FROM t")
+        try computers.commit("b", "INSERT INTO t (label) VALUES ('other')")
+        try computers.expect("SELECT * FROM t", "2|other")
+    }
+
     @Test func `Rows come to rest although two machines keep inserting`() throws {
         let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, label TEXT)", ["t"])
         let (a, b) = (try computers["a"], try computers["b"])
