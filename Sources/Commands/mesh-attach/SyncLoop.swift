@@ -124,8 +124,9 @@ final class SyncLoop {
     private func step() throws {
         defer { for notice in database.takeNotices() { Console.print(notice) } }
         // The file may have been replaced by one of another group.
-        if let name = try database.group?.name, name != group.name { throw OtherGroup(own: group.name, other: name) }
-        try database.join(group)
+        let remembered = try database.group
+        if let name = remembered?.name, name != group.name { throw OtherGroup(own: group.name, other: name) }
+        if remembered != group { try database.join(group) }
         try exchange.detectRestore()
         // Local changes are sent even if remote ones cannot be applied.
         let application = Result { try exchange.applyReceived() }

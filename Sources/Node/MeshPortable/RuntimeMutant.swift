@@ -61,7 +61,7 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     /// Arguments that are not UTF-8 are altered.
     case argumentsAltered
 
-    // Faults that the campaign has found.
+    // Faults of later builds.
 
     /// A rolled-back author makes a checkpoint without the nodes whose joining it has forgotten.
     case checkpointWithoutNewMembers

@@ -6,7 +6,7 @@ package struct TableVerdict: Sendable {
     /// Each risk with the change that removes it; empty if the table is safe.
     package let risks: [String]
 
-    /// Judges tables of a file without changing it.
+    /// Returns the verdicts on tables of a file, without changing it.
     @_optimize(none)
     package static func all(of names: [String], in path: String) throws(TablesError) -> [TableVerdict] {
         let schema = try SchemaReview(try Connection(path, isReadOnly: true), shared: names)
