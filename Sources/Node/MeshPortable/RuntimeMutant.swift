@@ -69,6 +69,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case lostCheckpointAwaited
     /// A removed member whose copy is damaged waits for edits that no member will send it.
     case removedMemberWaits
+    /// A node tells its peers of a first edit that it could not store, and waits for that edit after a restart.
+    case failedWriteDeclared
     /// A new node takes it for an empty offer if a peer does not know it yet, and is ready too early.
     case refusalCountsAsOffer
     /// A refill also looks up each value of the DHT, which floods a slow link.

@@ -68,7 +68,7 @@ class Oracle:
             found += self.check_read(read)
         for channel in self.all("channel"):
             found += self.check_channel(channel)
-        found += self.check_agreement() + self.check_secrecy() + self.check_progress()
+        found += self.check_agreement() + self.check_secrecy() + self.check_progress() + self.check_readiness()
         return list(dict.fromkeys(found + self.check_warnings() + self.check_redundancy()))
 
     def audit_of(self, event: Event) -> Event | None:
@@ -224,11 +224,22 @@ class Oracle:
     def check_progress(self) -> list[Violation]:
         """A careful operator never waits in vain. A careless one is at least told what is wrong."""
         found = [Violation("stuck", event["text"]) for event in self.all("stuck", before=self.careless_from)]
+        for event in self.all("leaderless"):
+            found.append(Violation("leaderless", f"{' '.join(event['nodes'])} were rolled back, but not the leader"))
         for audit in self.all("audited", after=self.careless_from):
             if audit["obstacle"] and not any(node["problems"] or node["exits"] for node in audit["nodes"].values()):
                 found.append(Violation("silently-stuck", audit["obstacle"]))
         found += [Violation("stuck", event["text"]) for event in self.all("stuck", after=self.restored_from)]
         return found
+
+    def check_readiness(self) -> list[Violation]:
+        """Without further writes, a node that is ready has nothing left to fetch."""
+        counts = [(event["node"], event["early"]["dht"], event["late"]["dht"]) for event in self.all("refilled")]
+        return [
+            Violation("early-ready", f"dht: {node} was ready with {early} of its {late} records")
+            for node, early, late in counts
+            if early < late
+        ]
 
     def check_warnings(self) -> list[Violation]:
         found = [

@@ -35,9 +35,10 @@ SECONDS_PER_STEP = 1.5
 def generate(seed: int, has_old: bool = False) -> Plan:
     """With an old release, the cluster begins with some or all nodes on it, and is upgraded one node at a time."""
     rng = random.Random(seed)
-    themes = {mixed: 24, maintenance: 30, incidents: 32, relocation: 5, haste: 5, crowd: 0 if has_old else 4}
+    themes = {mixed: 20, ambush: 0 if has_old else 8, maintenance: 26, incidents: 32, relocation: 5, haste: 5}
+    themes[crowd] = 0 if has_old else 4
     theme = rng.choices(list(themes), list(themes.values()))[0]
-    is_bft = theme not in (crowd, haste) and rng.random() < 0.18
+    is_bft = theme not in (crowd, haste, ambush) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
     plan: Plan = {
@@ -45,7 +46,7 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         "size": size,
         "bft": is_bft,
         "max_peers": rng.randint(4, 6) if not is_bft and rng.random() < (0.5 if size > 4 else 0.15) else 0,
-        "careful": rng.random() < {incidents: 0.25, maintenance: 0.55, haste: 0}.get(theme, 0.7),
+        "careful": rng.random() < {incidents: 0.25, maintenance: 0.55, haste: 0, ambush: 0}.get(theme, 0.7),
         "kinds": list(KINDS) if has_old else subset(rng, KINDS),
         "options": subset(rng, OPTIONS),
         "old": rng.choice([size, rng.randint(1, size)]) if has_old else 0,
@@ -67,7 +68,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         snapshot = make_step(rng, "snapshot", True, steps[actions.index("roll-back")]["rolling"])
         steps.insert(rng.randint(0, actions.index("roll-back")) // 2, snapshot)
     plan["steps"] = [make_step(rng, "write", True), *upgrade(rng, plan), *steps]
-    plan["hosts"] = size + min(2, sum(action in ("join", "leave", "remove", "revoke", "recover") for action in actions))
+    arrivals = ("join", "watch-newcomer", "leave", "remove", "revoke", "recover")
+    plan["hosts"] = size + min(2, sum(action in arrivals for action in actions))
     # These take a Byzantine voter out, or may end in a recovery.
     plan["hosts"] = max(plan["hosts"], size + (is_bft or not plan["careful"]))
     plan["faults"] = faults(rng, plan) if rng.random() < (0.9 if theme is mixed else 0.35) else []
@@ -131,6 +133,21 @@ def haste(rng: random.Random, plan: Plan) -> list[Step]:
     """A command for a node that has lost data, before it has met its peers over a slow network."""
     plan["latency"] = 40
     return [make_step(rng, "sync", True), make_step(rng, "hurry", False)]
+
+
+def ambush(rng: random.Random, plan: Plan) -> list[Step]:
+    """An accident or a question in the short time during which an operation is half done."""
+    action = rng.choice(["cut-checkpoint", "harm-outsider", "roll-back-followers", "watch-newcomer"])
+    plan |= {"careful": action in ("harm-outsider", "watch-newcomer"), "latency": rng.choice([8, 40])}
+    if action == "cut-checkpoint":
+        plan |= {"latency": 40, "kinds": ["channel"], "options": ["checkpoints"]}
+    elif action == "harm-outsider":
+        plan["kinds"] = [rng.choice(["closed", "document"])]
+    elif action == "watch-newcomer":
+        # Enough data that the refill takes seconds.
+        plan |= {"quota": 1 << 20, "bandwidth": 256, "kinds": ["dht"], "options": [], "max_peers": rng.choice([0, 4])}
+    before = {"harm-outsider": "write", "watch-newcomer": "fill"}.get(action, "snapshot")
+    return [make_step(rng, before, True, is_rolling=True), make_step(rng, action, plan["careful"])]
 
 
 def crowd(rng: random.Random, plan: Plan) -> list[Step]:

@@ -70,6 +70,13 @@ class OracleTests(unittest.TestCase):
         running = discard(way="remove", can_answer=True)
         self.check("unreported-loss", write("1", "gossip"), running, *audit(read(None, "gossip")))
 
+    def test_a_ready_node_has_nothing_left_to_fetch(self):
+        for early, rules in ((4, "early-ready"), (5, "")):
+            self.check(rules, event("refilled", node="a", early={"dht": early}, late={"dht": 5}))
+
+    def test_rolled_back_followers_need_no_operator(self):
+        self.check("leaderless", discard(), discard("b"), event("leaderless", nodes=["a", "b"]))
+
     def test_one_accident_does_not_split_a_channel(self):
         conflict = problem("channel-checkpoint-rejected") | {"text": "its checkpoint lacks part of another"}
         self.check("split", discard(), conflict)

@@ -64,6 +64,11 @@ def start_and_run(folder: str, executable: str, arguments: list[str]) -> tuple[i
     return run("mesh", arguments)
 
 
+def run_and_kill(folder: str, arguments: list[str]) -> None:
+    run("mesh", arguments)
+    stop(folder, SIGKILL)
+
+
 def read(paths: list[str]) -> dict[str, str]:
     files = {}
     for path in paths:
@@ -100,7 +105,8 @@ def corrupt(folder: str, choice: int) -> str:
 
 
 def serve() -> None:
-    actions = {action.__name__: action for action in (start, stop, stop_all, run, start_and_run, read, write, corrupt)}
+    functions = (start, stop, stop_all, run, start_and_run, run_and_kill, read, write, corrupt)
+    actions = {action.__name__: action for action in functions}
     server = socket.create_server(("0.0.0.0", PORT))
     while True:
         connection, _ = server.accept()

@@ -8,7 +8,7 @@ import membership
 from channels import Channels
 from clients import Clients, together
 from cluster import PATIENCE, Cluster, Node, Stuck
-from waiting import insist, unhealthy, unready, unsettled, wait
+from waiting import insist, leaderless, unhealthy, unready, unsettled, wait
 from wire import now, record
 
 # Seconds until a warning of too few copies begins or ends: a count may take 2 s to start, and is confirmed for 2 s.
@@ -91,11 +91,7 @@ def repair(cluster: Cluster, rng: random.Random) -> None:
                 record("accept", node=node.name, kind="channel-damaged", subject=health["name"])
                 node.call("POST", f"/channels/{health['name'].replace('/', '%2F')}?accept-loss")
 
-    def leaderless() -> str:
-        unready(cluster)
-        return "" if any(node.status.get("leader") for node in cluster.members) else "no leader"
-
-    if not cluster.plan["bft"] and wait(cluster, leaderless, 15 if cluster.plan["is_patient"] else 6):
+    if not cluster.plan["bft"] and wait(cluster, partial(leaderless, cluster), 15 if cluster.plan["is_patient"] else 6):
         for node in cluster.members:
             cluster.observe(node, fully=True)
         for survivor in sorted(cluster.members, key=lambda node: -node.status.get("applied", -1)):

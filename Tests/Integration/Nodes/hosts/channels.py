@@ -11,6 +11,8 @@ from values import decode, encode, fetch, new_value, record_write
 from waiting import unsettled
 from wire import Response, record
 
+OPEN = ["open0", "open1"]
+
 
 @dataclass
 class Channel:
@@ -33,7 +35,7 @@ class Channel:
 class Channels:
     def __init__(self, kind: str, cluster: Cluster) -> None:
         self.kind, self.cluster = kind, cluster
-        self.channels = [Channel(f"open{number}") for number in range(2)] if kind == "channel" else []
+        self.channels = [Channel(name) for name in OPEN] if kind == "channel" else []
 
     def create_request(self, channel: Channel, node: Node) -> Response:
         return node.call("POST", f"{channel.path}?create")
@@ -104,6 +106,15 @@ class Channels:
             if self.role_request(channel, node, adds=False).status == 200:
                 channel.removed.append(node)
                 record("revoke", kind=self.kind, scope=channel.name, node=node.name, by=creator.name)
+
+    def expel(self, rng: random.Random) -> list[Node]:
+        for channel in (channel for channel in self.channels if len(channel.members) > 2):
+            node = rng.choice([member for member in channel.members if member is not channel.creator])
+            for _ in range(3):
+                self.write(node, rng)
+            self.change_role(channel, node)
+            return [node] if node in channel.removed else []
+        return []
 
     def entries(self, channel: Channel, node: Node) -> tuple[list[str], str]:
         response = fetch(node, self.log(channel))

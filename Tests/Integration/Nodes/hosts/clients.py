@@ -96,6 +96,10 @@ class Clients:
         """Gives each channel that a complaint names another member, and returns whether any got one."""
         return any([kind.add_copies(complaint) for kind in self.kinds if isinstance(kind, Channels)])
 
+    def expel(self, rng: random.Random) -> list[Node]:
+        """Removes a writer from a closed channel of each kind, and returns those nodes."""
+        return [node for kind in self.kinds if isinstance(kind, Channels) for node in kind.expel(rng)]
+
     def bequeath(self, node: Node) -> None:
         for kind in self.kinds:
             if not isinstance(kind, Registers):

@@ -53,11 +53,11 @@ def found(cluster: Cluster) -> None:
     insist(cluster, lambda: unhealthy(cluster))
 
 
-def join(cluster: Cluster, rng: random.Random) -> None:
+def join(cluster: Cluster, rng: random.Random) -> Node | None:
     """Adds a node on a free host, if there is one."""
     hosts = sorted(set(range(1, cluster.plan["hosts"] + 1)) - {node.host for node in cluster.members})
     if not hosts or not cluster.running:
-        return
+        return None
     node, sponsor = cluster.new_node(hosts[0]), rng.choice(cluster.running)
     is_bft = cluster.plan["bft"]
     words = ["voters", sponsor.name, "--invite"] if is_bft else ["token", sponsor.name]
@@ -66,7 +66,7 @@ def join(cluster: Cluster, rng: random.Random) -> None:
     if "learners" in cluster.plan["options"] and not is_bft and rng.random() < 0.7:
         words += ["--role", "learner"]
     if status != 0 or cluster.command(node, *words)[0] != 0:
-        return
+        return None
     configure(cluster, [node], node.host)
     cluster.start([node])
     if is_bft:
@@ -75,6 +75,7 @@ def join(cluster: Cluster, rng: random.Random) -> None:
     # The sponsor must run until it has admitted the node.
     wait(cluster, lambda: "" if cluster.observe(node) and node.status["healthy"] else "joining", 15)
     cluster.observe(node, fully=True)
+    return node
 
 
 def settings(node: Node) -> str:

@@ -8,9 +8,10 @@ from typing import Any
 
 import audit
 import membership
+from channels import OPEN
 from clients import Clients
 from cluster import Cluster, Node, Stuck
-from waiting import insist, unhealthy, unlinked, unready, unsafe, unsettled, wait
+from waiting import insist, leaderless, unhealthy, unlinked, unready, unsafe, unsettled, wait
 from wire import ask, now, record, shell
 
 
@@ -155,11 +156,11 @@ class Operator:
         self.cluster.stop(others, kills=self.rng.random() < 0.3)
         return early, [node for node in others if node not in early]
 
-    def harm(self, node: Node, action: str, partial_share: float = 0.25) -> None:
+    def harm(self, node: Node, action: str, partial_share: float = 0.25, part: str = "") -> None:
         self.discard(node, "fault" if node.was_rolled_back else action)
         if action == "corrupt":
             node.is_corrupted = True
-            place = ask(node.host, "corrupt", f"{node.name}/log", self.rng.getrandbits(40))
+            place = ask(node.host, "corrupt", f"{node.name}/log{part}", self.rng.getrandbits(40))
             record("note", text=f"corrupted {place}")
         elif action == "empty" and self.rng.random() < partial_share:
             shell(node.host, f"rm -rf {node.name}/log/vault {node.name}/log/dht")
@@ -244,6 +245,65 @@ class Operator:
             self.give_up(node, "leave")
         elif audit.back_up(self.cluster, node, "hasty.backup"):
             self.backup = node, "hasty.backup"
+
+    def cut_checkpoint_step(self) -> None:
+        """Rolls the author back when its peers may have heard of a checkpoint, but not fetched it."""
+        author = self.cluster.members[0]
+        self.outlast_faults()
+        insist(self.cluster, lambda: unsettled(self.cluster))
+        ask(author.host, "run_and_kill", author.name, ["channel", "checkpoint", author.name, self.rng.choice(OPEN)])
+        author.should_run, author.stop_time = False, now()
+        self.harm(author, "roll-back")
+        self.cluster.start([author])
+        wait(self.cluster, lambda: unsettled(self.cluster), 10)
+        # The peers miss these writes, so the author's next checkpoint has to bring them.
+        others = self.cluster.members[1:]
+        for node in others:
+            node.call("POST", "/pause")
+        self.clients.write(self.rng, 4, [author])
+        time.sleep(self.rng.uniform(2, 6))
+        for node in others:
+            node.call("POST", "/resume")
+
+    def harm_outsider_step(self) -> None:
+        """Damages the copy of a closed channel on a node that has just been removed from it."""
+        for node in self.clients.expel(self.rng):
+            if self.may_discard(node, departs=False):
+                self.cluster.stop([node])
+                self.harm(node, "corrupt", part="/channels-closed")
+                self.cluster.start([node])
+
+    def roll_back_followers_step(self) -> None:
+        """The leader keeps its log, and may still lead when the first of the others returns."""
+        cluster = self.cluster
+        self.outlast_faults()
+        insist(cluster, lambda: unhealthy(cluster))
+        followers = [node for node in cluster.members if node.status["leader"] != node.id]
+        cluster.stop(followers, kills=True)
+        for node in followers:
+            self.harm(node, "roll-back")
+        for node in followers:
+            cluster.start([node])
+            time.sleep(self.rng.choice([0, 4, 8]))
+
+        def obstacle() -> str:
+            return leaderless(cluster) or " ".join(node.name for node in followers if node.has_problem("log-lost"))
+
+        # Many times the three election timeouts after which a rolled-back voter may vote again.
+        if len(followers) < len(cluster.members) and wait(cluster, obstacle, 40):
+            record("leaderless", nodes=[node.name for node in followers])
+
+    def watch_newcomer_step(self) -> None:
+        """Compares what a new node holds when it is first ready with what it holds at rest."""
+        self.outlast_faults()
+        insist(self.cluster, lambda: unsettled(self.cluster))
+        if node := membership.join(self.cluster, self.rng):
+            insist(self.cluster, lambda: unready(self.cluster))
+            early = node.call("GET", "/status?recount").json()["copies"]["held"]
+            insist(self.cluster, lambda: unsettled(self.cluster))
+            time.sleep(3)
+            late = node.call("GET", "/status?recount").json()["copies"]["held"]
+            record("refilled", node=node.name, early=early, late=late)
 
     def sync_step(self) -> None:
         insist(self.cluster, lambda: unsettled(self.cluster))

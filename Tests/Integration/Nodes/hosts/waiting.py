@@ -43,6 +43,11 @@ def unready(cluster: Cluster) -> str:
     return "; ".join(reasons)
 
 
+def leaderless(cluster: Cluster) -> str:
+    unready(cluster)
+    return "" if any(node.status.get("leader") for node in cluster.members) else "no leader"
+
+
 def unlinked(cluster: Cluster) -> str:
     if silent := [node.name for node in cluster.running if not cluster.observe(node, fully=True)]:
         return f"{' '.join(silent)} does not answer"

@@ -10,11 +10,17 @@ extension DurableChannel {
         let hasUnsharedSeal: Bool
     }
 
-    /// Tells the peers of a new state of the membership.
+    /// Tells the peers of a new state of the membership, unless that rests on records which could not be stored.
     ///
     /// - Returns: Whether it did, and whether the channel needs a new mark.
     mutating func declare() -> (isNew: Bool, hasProgress: Bool) {
-        guard let phase, phase != .left, isLoaded else { return (false, false) }
+        var isDurable: Bool {
+            #if MUTANTS
+            if RuntimeMutant.failedWriteDeclared.isEnabled { return true }
+            #endif
+            return failure == nil || storage.pending.isEmpty
+        }
+        guard let phase, phase != .left, isLoaded, isDurable else { return (false, false) }
         let (standing, hash) = (standing, machine.stateHash)
         let hasData = phase == .recovering || standing == .restored || standing == .member && !machine.heads.isEmpty
         let new = Declaration(
