@@ -104,6 +104,7 @@ enum Attach {
     private static func attach(_ tables: [SharedTable], _ options: AttachOptions) throws -> SyncLoop {
         let (verifyInterval, path) = (try options.verifyInterval, options.path)
         let database = try SharedDatabase.deferring(path)
+        database.logProgress()
         // The lock is lost if somebody deletes the sidecar file.
         guard lock(path), !ControlSocket.isListening(node: options.folder, database: path) else {
             throw UsageError("\(path): another \"mesh attach\" is running for this database")

@@ -1,10 +1,25 @@
 import MeshTables
 
 extension SharedDatabase {
-    /// Opens a database that collects local changes without taking the write lock from the application.
+    /// Opens a database that takes the write lock from the application only briefly, and not for local changes.
     static func deferring(_ path: String) throws -> SharedDatabase {
         let database = try SharedDatabase(path)
-        database.defersBookkeeping = true
+        (database.defersBookkeeping, database.worksInSlices) = (true, true)
         return database
+    }
+
+    /// Logs every five seconds how far work in slices has got.
+    func logProgress() {
+        let pause = pace.pause
+        var (count, sliceTime, logTime): (Int, Double, Double) = (0, -.infinity, 0)
+        pace.pause = { rowCount, duration throws(TablesError) in
+            if Clocks.now - sliceTime > 5 { (count, logTime) = (0, Clocks.now) }
+            (count, sliceTime) = (count + rowCount, Clocks.now)
+            if sliceTime - logTime >= 5 {
+                Console.print("working through many rows; about \(count) so far")
+                logTime = sliceTime
+            }
+            return try pause(rowCount, duration)
+        }
     }
 }

@@ -115,6 +115,7 @@ final class SyncLoop {
             guard lockedTargets.contains(new) || Attach.lock(path) else { throw AlreadyAttached(path: new) }
             lockedTargets.insert(new)
             if new != target, socket != nil { listen() }
+            opened.logProgress()
             (database, target) = (opened, new)
             Console.print("\(path) was replaced; continuing with the new file")
             restartExchange()

@@ -44,8 +44,10 @@ extension SharedDatabase {
                 if table.wasCaptured { table.isBehind = true } else { try allowLateRename(to: table) }
                 (table.isShared, table.isAppendOnly, requests[table.id]) = (true, request.isAppendOnly, request)
             }
-            try collectLocalChanges(after: try followMigrations(requests: requests))
+            let migrations = try followMigrations(requests: requests)
+            if try !postponeFirstShare(migrations) { try collectLocalChanges(after: migrations) }
         }
+        if worksInSlices { try flushBookkeeping() }
     }
 
     /// Returns the requested rules for columns that may be the renamed ones which had these rules, or have their names.

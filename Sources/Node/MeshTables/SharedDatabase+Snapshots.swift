@@ -2,7 +2,8 @@ public import MeshCore
 
 /// Creating snapshots, and resyncing a database that lacks compacted batches.
 extension SharedDatabase {
-    private static let snapshotVersion: UInt8 = 2
+    /// The deletion of a live row that a snapshot's database has deleted and freed.
+    typealias FreedRow = (table: Int64, id: EncodedKey, entries: [Entry])
 
     /// Returns a snapshot of the shared tables for a database that lacks compacted batches; see ``resync(with:)``.
     ///
@@ -10,11 +11,11 @@ extension SharedDatabase {
     public func snapshot() throws(TablesError) -> Bytes {
         try withCurrentState { () throws(TablesError) in
             var header = WireWriter()
-            header.byte(Self.snapshotVersion)
+            header.byte(Snapshot.version)
             transaction.progress.encode(into: &header)
             try compactionState.encode(into: &header)
             var changes = ChangeWriter()
-            for table in tables where table.description.presence != .retired {
+            for table in tablesFromParents where table.description.presence != .retired {
                 changes.describe(table)
                 try forEachRow(of: table) { changes.add($0.state.entries, to: $0) }
             }
@@ -56,64 +57,56 @@ extension SharedDatabase {
     }
 
     /// Merges another database's snapshot, and keeps the changes that the snapshot lacks.
-    @_optimize(none)
     public func resync(with snapshot: Bytes) throws(TablesError) {
-        var reader = WireReader(snapshot)
-        let (version, progress) = try decoded { () throws(WireError) in
-            let version = try reader.byte()
-            guard version == Self.snapshotVersion || version == LegacyBatch.format else {
-                throw .unknownVersion(version)
-            }
-            return (version, try SyncProgress(from: &reader))
-        }
-        let (compaction, changes) = try decoded { () throws(WireError) -> (CompactionState, Changes) in
-            if version == LegacyBatch.format { return (CompactionState(), try Changes(legacySnapshot: &reader)) }
-            return (try CompactionState(from: &reader), try Changes(from: &reader))
-        }
-        try withTransaction(peer: progress) { () throws(TablesError) in
-            if transaction.progress.covers(progress) { return }
-            transaction.latest = max(transaction.latest, progress.latest)
-            transaction.lateChildren = compaction.lateChildren
-            for hash in compaction.lateChildren.sorted() { try addLateChild(hash) }
-            let deletions = try freedRows(of: changes, compaction, progress: progress)
-            try merge(changes, context: progress, isSnapshot: true)
-            for (table, id, entries) in deletions {
-                let row = try row(id, of: table)
-                if let insertion = row.state.insertion, insertion.rank < .write, !progress.includes(insertion.version) {
-                    try recordLostRow(try values(of: row.state, table), row)
-                }
-                // The sender may since have received children of the row, which its deletion had not seen.
-                try merge(entries, into: row, context: compaction.compacted)
-            }
-            if !compaction.freed.stamps.isEmpty { try addFreed(compaction.freed) }
-            for (author, stamp) in progress.stamps where stamp > transaction.progress[author] {
-                transaction.progress[author] = stamp
-                try connection.run(
-                    "INSERT OR REPLACE INTO mesh_authors (stamp, forgotten, author) VALUES (?1, ?1, ?2)",
-                    WriteVersion(stamp: stamp, author: author).values)
-            }
-            try publish()
-            try applyBuffered()
+        let decoded = try Snapshot(snapshot)
+        if try beginMerge(of: decoded, snapshot) { return try finishMerge() }
+        try withTransaction(peer: decoded.progress) { () throws(TablesError) in
+            if transaction.progress.covers(decoded.progress) { return }
+            let localIDs = try mappings(for: decoded.changes).mapValues { $0.table.id }
+            try merge(decoded, freed: try freedRows(of: decoded, localIDs: localIDs))
         }
     }
 
-    /// Returns deletions for the live rows that the snapshot's database has deleted and freed.
     @_optimize(none)
-    private func freedRows(of snapshot: Changes, _ compaction: CompactionState, progress: SyncProgress)
-        throws(TablesError) -> [(table: Table, id: EncodedKey, entries: [Entry])]
-    {
-        let freed = compaction.freed
+    func merge(_ snapshot: Snapshot, freed: [FreedRow]) throws(TablesError) {
+        let (progress, compaction) = (snapshot.progress, snapshot.compaction)
+        transaction.latest = max(transaction.latest, progress.latest)
+        transaction.lateChildren = compaction.lateChildren
+        for hash in compaction.lateChildren.sorted() { try addLateChild(hash) }
+        try merge(snapshot.changes, context: progress, isSnapshot: true)
+        for (tableID, id, entries) in freed {
+            guard let table = table(tableID), case let row = try row(id, of: table) else { continue }
+            if let insertion = row.state.insertion, insertion.rank < .write, !progress.includes(insertion.version) {
+                try recordLostRow(try values(of: row.state, table), row)
+            }
+            // The sender may since have received children of the row, which its deletion had not seen.
+            try merge(entries, into: row, context: compaction.compacted)
+        }
+        if !compaction.freed.stamps.isEmpty { try addFreed(compaction.freed) }
+        for (author, stamp) in progress.stamps where stamp > transaction.progress[author] {
+            transaction.progress[author] = stamp
+            try connection.run(
+                "INSERT OR REPLACE INTO mesh_authors (stamp, forgotten, author) VALUES (?1, ?1, ?2)",
+                WriteVersion(stamp: stamp, author: author).values)
+        }
+        try publish()
+        try applyBuffered()
+    }
+
+    /// - Parameter localIDs: The ID of the local table for each of the snapshot's.
+    @_optimize(none)
+    func freedRows(of snapshot: Snapshot, localIDs: [Int64: Int64]) throws(TablesError) -> [FreedRow] {
+        let (progress, compaction, freed) = (snapshot.progress, snapshot.compaction, snapshot.compaction.freed)
         guard !freed.stamps.isEmpty else { return [] }
-        let mappings = try mappings(for: snapshot)
         // The snapshot may have a late update of such a row, or a new row with its key.
         var included: [Row.Reference: [Entry]] = [:]
-        try snapshot.forEachRow { row in
-            guard let table = mappings[row.table]?.table else { return }
-            included[Row.Reference(table: table.id, id: row.id), default: []] += row.entries
+        try snapshot.changes.forEachRow { row in
+            guard let table = localIDs[row.table] else { return }
+            included[Row.Reference(table: table, id: row.id), default: []] += row.entries
         }
-        var deletions: [(table: Table, id: EncodedKey, entries: [Entry])] = []
+        var deletions: [FreedRow] = []
         for table in tables {
-            let remoteIDs = mappings.filter { $0.value.table === table }.keys
+            let remoteIDs = localIDs.filter { $0.value == table.id }.keys
             guard !remoteIDs.isEmpty else { continue }
             try forEachRow(of: table) { row in
                 guard let insertion = row.state.insertion else { return }
@@ -136,7 +129,7 @@ extension SharedDatabase {
                             && (progress.includes($0.version) || freed.includes($0.version)
                                 || $0.version.author == .legacyWriter)
                 }
-                deletions.append((table, row.id, entries))
+                deletions.append((table.id, row.id, entries))
             }
         }
         return deletions

@@ -29,6 +29,9 @@ public final class SharedDatabase {
     /// Whether local changes are collected without a write lock on the file, until ``flushBookkeeping()``.
     package var defersBookkeeping: Bool = false
     var journal: Journal?
+    /// Whether a first exchange, and many batches at once, are divided into several transactions.
+    package var worksInSlices: Bool = false
+    package var pace: Pace = Pace()
 
     /// The tables for which rows are stored, and their stored form.
     var tables: [Table] = []

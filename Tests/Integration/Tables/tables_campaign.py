@@ -1,9 +1,11 @@
 """Runs attached databases through generated faults, and reports the runs that the oracle rejects."""
 
 import argparse
+import compileall
 import json
 import os
 import pathlib
+import py_compile
 import random
 import re
 import shutil
@@ -11,6 +13,8 @@ import subprocess
 import sys
 import tempfile
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from tables_oracle import judge
 
@@ -22,6 +26,7 @@ FAULTS = [
     "pause {host} for {length}ms",
     "clock {host} jump 10min",
 ]
+LIBRARIES = ["sqlite3", "django", "peewee"]
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
 APPLICATION = "/usr/bin/python3 -S $MESH_FILES/application.py"
 ATTACH = "$MESH_FILES/mesh attach node app.db --tables customers,orders,pages --counters pages.hits"
@@ -36,6 +41,7 @@ def scenario(seed: int, files: pathlib.Path) -> tuple[str, int]:
     hosts = [f"n{number}" for number in range(1, rng.choice([2, 3]) + 1)]
     # Without AUTOINCREMENT, SQLite itself gives the id of a deleted row to another.
     options = rng.choice(["", "autoincrement", "autoincrement delete"]) + rng.choice(["", " backup restore"])
+    options = f"{LIBRARIES[seed % len(LIBRARIES)]} {options} {rng.choice(['', 'unique'])}"
     timeline, time = [], 2000
     while (time := time + rng.randint(300, 3000)) + (length := rng.choice([300, 1000, 3000])) < CALM * 1000:
         fault = rng.choice(FAULTS).format(host=rng.choice(hosts), length=length)
@@ -53,10 +59,13 @@ def scenario(seed: int, files: pathlib.Path) -> tuple[str, int]:
     return "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n", len(hosts)
 
 
-def prepare(files: pathlib.Path, build: pathlib.Path) -> None:
+def prepare(files: pathlib.Path, build: pathlib.Path, packages: pathlib.Path) -> None:
     """Fills the folder that hosts see as $MESH_FILES with the programs, and with a cluster of each size."""
-    for path in (build / "mesh", build / "mesh-attach", pathlib.Path(__file__).parent / "hosts/application.py"):
+    for path in (build / "mesh", build / "mesh-attach", *pathlib.Path(__file__).parent.glob("hosts/*.py")):
         shutil.copy(path, files)
+    unused = shutil.ignore_patterns("contrib", "LC_MESSAGES", "pip", "setuptools", "sqlalchemy", "alembic", "mako")
+    shutil.copytree(packages, files / "packages", ignore=unused)
+    compileall.compile_dir(files, quiet=2, invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH)
     for size in (2, 3):
         (folder := files / str(size)).mkdir()
         names = [f"n{number}" for number in range(1, size + 1)]
@@ -73,9 +82,10 @@ def prepare(files: pathlib.Path, build: pathlib.Path) -> None:
 
 def run(seed: int, files: pathlib.Path, out: pathlib.Path) -> tuple[list[str], Counter[str]]:
     text, hosts = scenario(seed, files)
-    (files / "run.mesh").write_text(text)
-    command = [str(files / "mesh"), "replay", str(files / "run.mesh"), "--seed", str(seed), "--output"]
-    done = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, errors="replace", check=False)
+    with tempfile.NamedTemporaryFile("w", suffix=".mesh") as file:
+        print(text, file=file, flush=True)
+        command = [str(files / "mesh"), "replay", file.name, "--seed", str(seed), "--output"]
+        done = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, errors="replace", check=False)
     lines = re.findall(r"^[\d.]+s (n\d) \| .*?journal (\{.*\})$", done.stdout, re.M)
     found, counts = judge([json.loads(line) | {"host": host} for host, line in lines], hosts)
     # The scenario has no expectation of its own, so the simulator's best verdict is "unknown", with status 3.
@@ -90,19 +100,25 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="Tests/Integration/Tables/run", description=__doc__)
     parser.add_argument("--seeds", default="1..3", metavar="A..B", help="default: 1..3")
     parser.add_argument("--build", type=pathlib.Path, required=True, help="the folder with mesh and mesh-attach")
+    parser.add_argument("--packages", type=pathlib.Path, required=True, help="the folder with Django and peewee")
+    parser.add_argument("--jobs", type=int, default=1, help="the number of runs at a time")
     parser.add_argument("--out", type=pathlib.Path, default=".build/tables", help="the folder for failures")
     options = parser.parse_args()
     first, _, last = options.seeds.partition("..")
     totals: Counter[str] = Counter()
-    with tempfile.TemporaryDirectory() as folder:
-        prepare(pathlib.Path(folder), options.build)
-        for seed in range(int(first), int(last or first) + 1):
-            found, counts = run(seed, pathlib.Path(folder), options.out)
+    seeds = range(int(first), int(last or first) + 1)
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(options.jobs) as pool:
+        prepare(pathlib.Path(folder), options.build, options.packages)
+        results = pool.map(partial(run, files=pathlib.Path(folder), out=options.out), seeds)
+        for seed, (found, counts) in zip(seeds, results, strict=True):
             print(f"seed {seed}: " + (f"FAILED, see {options.out}/{seed}.log" if found else "held"), flush=True)
             print("".join(f"  {text}\n" for text in found[:4]), end="")
             totals.update(counts + Counter(["failed" if found else "held"]))
     print(f"{totals['held']} held, {totals['failed']} failed")
-    print(f"{totals['checked']} writes were checked; {totals['vacant']} more found no row with their id")
+    print(
+        f"{totals['checked']} writes were checked, {totals['stale']} of them by a former id; SQLite refused"
+        f" {totals['refused']} more, and told the application of {totals['missed']} that they had changed no row"
+    )
     return 1 if totals["failed"] or not totals["held"] else 0
 
 

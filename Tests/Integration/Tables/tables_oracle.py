@@ -5,6 +5,9 @@ from typing import Any
 
 Event = dict[str, Any]
 
+# How a conflict begins whose deletion has had no effect.
+STAYS = "it was deleted under its former id"
+
 
 def writes_of(events: list[Event]) -> list[Event]:
     """A write is certain once it is committed, unless its file was then restored from an earlier backup."""
@@ -16,6 +19,8 @@ def writes_of(events: list[Event]) -> list[Event]:
             since_backup.setdefault(event["host"], []).append(event["value"])
         elif event["event"] == "committed":
             writes[event["value"]]["is_certain"] = True
+        elif event["event"] == "refused":
+            writes.pop(event["value"], None)
         elif event["event"] == "backup":
             since_backup[event["host"]] = []
         elif event["event"] == "restore":
@@ -25,7 +30,7 @@ def writes_of(events: list[Event]) -> list[Event]:
 
 
 def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
-    """Returns the violations, and how many writes were checked or found their id vacant."""
+    """Returns the violations, and how many writes were checked, or were refused or missed."""
     audits = [event for event in events if event["event"] == "audit"]
     if len(audits) != hosts:
         return [f"unfinished: {len(audits)} of {hosts} audits"], Counter()
@@ -34,11 +39,15 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
     labels = {key: label for key, label, _ in tables["customers"]}
     notes = {label: note for _, label, note in tables["customers"]}
     orders = [label for _, label, _, _ in tables["orders"]]
-    found += [f"wrong-row: order {row[1]}" for row in tables["orders"] if labels.get(row[2]) != row[3]]
     found += [f"doubled: order {label}" for label, count in Counter(orders).items() if count > 1]
+    found += [f"doubled: customer {label}" for label, count in Counter(labels.values()).items() if count > 1]
     everything = writes_of(events)
-    writes = [write for write in everything if write.get("reached", "") is not None]
+    # A statement by a former id may find no row, which the application is told.
+    writes = [write for write in everything if write.get("rows", 1) or not write["is_stale"]]
     deleted = {write["reached"] for write in writes if write["action"] == "delete"}
+    for key, label, customer, meant in tables["orders"]:
+        is_listed_orphan = meant in deleted and customer not in labels and f"orders {key} refers to" in listed
+        found += [] if labels.get(customer) == meant or is_listed_orphan else [f"wrong-row: order {label}"]
     changes = [write for write in writes if write["action"] == "note"]
     # A later write replaces the value that it has seen, and resolves the conflicts of those that lost against that.
     replaced = {
@@ -47,16 +56,17 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
         for later in changes[index + 1 :]
         if later["reached"] == write["reached"] and later["old"] != write["old"]
     }
-    counts = Counter(vacant=len(everything) - len(writes))
+    counts = Counter(missed=len(everything) - len(writes), refused=sum(event["event"] == "refused" for event in events))
     for write in writes:
         action, value, row = write["action"], write["value"], write.get("reached", write["value"])
         if row != write.get("meant", row):
             found.append(f"wrong-row: {action} {value} on {write['host']} has reached {row}, not {write['meant']}")
         if not write["is_certain"] or action == "count":
             continue
-        counts["checked"] += 1
+        counts.update(checked=1, stale=write.get("is_stale", 0))
         if action == "delete":
-            found += [f"resurrected: customer {row}"] if row in notes else []
+            keys = [key for key, label in labels.items() if label == row]
+            found += [f"resurrected: customer {row}" for key in keys if f"customers {key}: {STAYS}" not in listed]
         elif row not in deleted:
             is_kept = {"customer": row in notes, "order": value in orders, "note": notes.get(row) == value}[action]
             if not is_kept and (action != "note" or value not in replaced and value not in listed):

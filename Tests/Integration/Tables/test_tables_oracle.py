@@ -12,8 +12,8 @@ def write(action, value, **fields):
     ]
 
 
-def change(action, value, reached="ann", old=None):
-    return write(action, value, meant="ann", reached=reached, old=old)
+def change(action, value, reached="ann", old=None, rows=1, is_stale=False):
+    return write(action, value, meant="ann", reached=reached, old=old, rows=rows, is_stale=is_stale)
 
 
 def audit(note=None, orders=(), hits=0, conflicts=""):
@@ -40,6 +40,22 @@ class OracleTests(unittest.TestCase):
         self.check("wrong-row", change("note", "x", reached="bob") + audit(conflicts="x"))
         self.check("wrong-row", audit(orders=[[1, "o", 1, "bob"]]))
         self.check("doubled", audit(orders=[[1, "o", 1, "ann"], [2, "o", 1, "ann"]]))
+
+    def test_a_write_by_a_former_id_takes_effect_unless_the_application_is_told(self):
+        self.check("lost", change("note", "x", is_stale=True) + audit())
+        self.check("", change("note", "x", is_stale=True, rows=0) + audit())
+        self.check("lost", change("note", "x", rows=0) + audit())
+        self.check("", change("order", "o")[:1] + [{"event": "refused", "host": "n1", "value": "o"}] + audit())
+        self.check("", change("delete", "d") + audit(conflicts="customers 1: it was deleted under its former id 7"))
+        copied = audit()
+        copied[0]["tables"]["customers"].append([2, "ann", None])
+        self.check("doubled", copied)
+
+    def test_an_orphan_is_listed(self):
+        for rules, conflicts in (("wrong-row", ""), ("", "orders 5 refers to a row")):
+            end = audit(orders=[[5, "o", 1, "ann"]], conflicts=conflicts)
+            end[0]["tables"]["customers"] = []
+            self.check(rules, change("delete", "d") + end)
 
     def test_increments_count_once_unless_a_restore_may_have_undone_them(self):
         backup, restore = ([{"event": name, "host": "n1"}] for name in ("backup", "restore"))

@@ -55,6 +55,14 @@ public struct Batch: Hashable, Sendable {
 
     var isLegacy: Bool { bytes[0] == LegacyBatch.format }
 
+    var version: WriteVersion { WriteVersion(stamp: stamp, author: author) }
+
+    /// Returns the tables and rows of a batch of the current format.
+    func changes() throws(TablesError) -> Changes {
+        var reader = try body().changes
+        return try decoded { () throws(WireError) in try Changes(from: &reader) }
+    }
+
     /// Returns the batches that the author had applied, including this one, and a reader of the changes.
     func body() throws(TablesError) -> (context: SyncProgress, changes: WireReader) {
         try decoded { () throws(WireError) in

@@ -16,9 +16,11 @@ struct Changes {
     /// Whether the rows are whole states, and a receiver that knows more should answer with its own.
     var isRepair: Bool = false
     var tables: [Int64: TableDescription] = [:]
-    /// The rows of a snapshot of format 1.
-    var legacyRows: [Change] = []
+    /// The rows that are decoded already, as those of a snapshot of format 1 are.
+    var rows: [Change] = []
     private var blocks: [(isCompressed: Bool, bytes: Bytes)] = []
+
+    init() {}
 
     /// Reads the rest of a batch or snapshot.
     init(from reader: inout WireReader) throws(WireError) {
@@ -33,9 +35,16 @@ struct Changes {
         try reader.finish()
     }
 
+    /// Returns the same tables with only some of the rows.
+    func with(_ rows: [Change]) -> Changes {
+        var part = self
+        (part.rows, part.blocks) = (rows, [])
+        return part
+    }
+
     /// Decodes, validates and visits the rows.
     func forEachRow(_ body: (Change) throws(TablesError) -> Void) throws(TablesError) {
-        for row in legacyRows { try body(row) }
+        for row in rows { try body(row) }
         for (isCompressed, bytes) in blocks {
             var reader = try decoded { () throws(WireError) in
                 WireReader(isCompressed ? try Compression.decompress(bytes) : bytes)

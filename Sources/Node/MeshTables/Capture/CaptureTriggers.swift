@@ -24,6 +24,8 @@ struct CaptureTriggers {
         case newKey
         /// Restoring a conflict has set a counter. The key is followed by its column ID and its value.
         case restoration
+        /// The table was shared, and none of its rows is captured yet.
+        case firstShare
     }
 
     /// Increase this when the statements change, so that a file gets the new triggers when it is next opened.

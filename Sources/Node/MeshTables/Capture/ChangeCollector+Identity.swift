@@ -33,7 +33,9 @@ extension ChangeCollector {
             return SharedID(id: value)
         }
         let key = parent.key(forID: value)
-        var shared = try sharedID(key[0], touched[source]?[key], try database.shownRow(key, of: parent), parent)
+        var (touch, shown) = (touched[source]?[key], try database.shownRow(key, of: parent))
+        if shown == nil, let renumbered = try followFormerID(key, of: parent) { (touch, shown) = (nil, renumbered) }
+        var shared = try sharedID(key[0], touch, shown, parent)
         shared.id = value.referring(to: shared.id)
         return shared
     }
@@ -57,6 +59,8 @@ extension ChangeCollector {
     }
 
     /// Gives their origins back to the deleted rows that were inserted again with their ids, as an undo does.
+    ///
+    /// Concurrent references would otherwise stay orphans. A row with mostly other values is a new one, and gets none.
     func identifyReinsertedRows(of table: Table) throws(TablesError) {
         guard let rows = touched[table.id], let layout = table.layout,
             case let indices = rows.touches.indices.filter({

@@ -87,14 +87,14 @@ extension ChangeCollector {
         else { return }
         let columns = layout.cells.map { layout.fields[$0].id }
         if parkedByValues[table.id] == nil {
-            var ids: [[SQLValue?]: [EncodedKey]] = [:]
+            var ids: [[SQLValue]: [EncodedKey]] = [:]
             for (id, _) in parked where try id.hasOrigin {
                 let values = try database.values(of: try database.row(id, of: table).state, table)
-                ids[columns.map { values[$0] }, default: []].append(id)
+                ids[columns.map { values[$0] ?? .null }, default: []].append(id)
             }
             parkedByValues[table.id] = ids
         }
-        for id in parkedByValues[table.id]?[columns.map { deleted[shown: $0] }] ?? [] {
+        for id in parkedByValues[table.id]?[columns.map { deleted[shown: $0] ?? .null }] ?? [] {
             guard case let row = try database.row(id, of: table), row.state.isAlive, row.shownKey == nil else {
                 continue
             }

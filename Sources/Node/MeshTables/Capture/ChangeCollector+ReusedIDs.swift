@@ -129,6 +129,7 @@ extension ChangeCollector {
 
     /// Returns how many values a row has lost, and how many it has kept that are unlikely to be equal by chance.
     ///
+    /// Numbers below 1,000, defaults, and the values of a neighbor are common in any table.
     /// A lost value is *unrelated* if it is a text that neither contains the new one nor is contained in it.
     private func countValues(of row: Row, in values: [SQLValue], neighbor: Row?, _ layout: TableLayout)
         throws(TablesError) -> (lost: Int, kept: Int, unrelated: Int)

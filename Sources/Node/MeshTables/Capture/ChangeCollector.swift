@@ -2,8 +2,10 @@ import MeshCore
 
 /// Turns the differences between touched rows and what was last shared into entries of the next batch.
 final class ChangeCollector {
-    /// What a migration did to a table, all of whose rows are therefore compared.
+    /// What a migration did to a table.
     struct Migration {
+        /// Whether it has at most added nullable columns, so that only the noted rows are compared instead of all.
+        var isExtension: Bool = false
         /// Whether the table is shared for the first time.
         var isFirstShare: Bool = false
         /// Whether it is shared again, so that no remote change can have arrived between a copy and its use.
@@ -57,7 +59,7 @@ final class ChangeCollector {
     /// By table ID: the identities and keys of the parked rows; `nil` until they are needed.
     var parkedKeys: [Int64: [(id: EncodedKey, key: [SQLValue])]] = [:]
     /// By table ID: the identities of the parked rows by their other values; `nil` until they are needed.
-    var parkedByValues: [Int64: [[SQLValue?]: [EncodedKey]]] = [:]
+    var parkedByValues: [Int64: [[SQLValue]: [EncodedKey]]] = [:]
 
     init(_ database: SharedDatabase) { self.database = database }
 
@@ -77,9 +79,12 @@ final class ChangeCollector {
             try identifyReusedIDs(of: table)
             try recordExplicitlyReusedIDs(of: table)
         }
-        for table in database.tables {
+        for table in database.tablesFromParents {
             guard let layout = table.layout, let touches = touched[table.id]?.touches else { continue }
             if touched[table.id]?.includesAll == true { try collectAllRows(of: table, layout) }
+            if migrations[table.id]?.isExtension == true {
+                touched[table.id]?.areAllNoted = try hasTouchedAllRows(of: table)
+            }
             var predecessors: [Int: EncodedKey] = [:]
             for index in touches.indices {
                 guard let key = touches[index].formerKey else { continue }
@@ -92,6 +97,7 @@ final class ChangeCollector {
                 try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
         }
+        migrations = migrations.filter { !$0.value.isExtension }
         for table in database.tables where !migrations.isEmpty {
             guard let layout = table.layout else { continue }
             try identifyParents(of: table, layout)
@@ -252,11 +258,16 @@ final class ChangeCollector {
 
     /// Whether a write is the work of a migration, whose author does not know what other computers have written.
     ///
-    /// Besides a rebuild, that is an update of all rows within a minute after their column was added.
+    /// Besides a rebuild, that is an update of all rows within a minute after their column was added. A wrong guess
+    /// only lists the overwritten values as conflicts.
     func isMigrating(_ column: Int, of table: Table) throws(TablesError) -> Bool {
         if isRebuilt || migrations[table.id]?.newColumns[column] != nil { return true }
         let added = table.records[column].addTime
         guard added > .zero, version.stamp.milliseconds < added.milliseconds + 60_000 else { return false }
+        return try hasTouchedAllRows(of: table)
+    }
+
+    private func hasTouchedAllRows(of table: Table) throws(TablesError) -> Bool {
         if isWhollyTouched[table.id] == nil {
             let count = touched[table.id]?.touches.count ?? 0
             let query = "SELECT 1 FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1 OFFSET ?"
@@ -383,7 +394,7 @@ final class ChangeCollector {
                 if version == migration?.unnotedVersion, !isFullyNoted { version = database.version() }
                 try addFill(new, fill, field, row, to: &entries)
                 version = rowVersion
-            } else if old == .some(new) {
+            } else if old ?? .null == new {
                 if migration?.convertedColumns.contains(field.id) == true {
                     try settleType(of: new, field, row, &entries)
                 }

@@ -13,16 +13,11 @@ extension SharedDatabase {
     private static let originalPrefix: String = "inherited from "
     private static let unnotedPrefix: String = "inherited without notes "
 
-    private func settings(startingWith prefix: String) throws(TablesError) -> [[SQLValue]] {
-        try connection.all(
-            "SELECT name, value FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(prefix)])
-    }
-
     /// Whether any inherited change waits for its confirmation.
     private var hasInheritedRows: Bool {
         get throws(TablesError) {
             if transaction.hasInheritedRows == nil {
-                transaction.hasInheritedRows = try !settings(startingWith: Self.originalPrefix).isEmpty
+                transaction.hasInheritedRows = try !connection.settings(startingWith: Self.originalPrefix).isEmpty
             }
             return transaction.hasInheritedRows == true
         }
@@ -46,7 +41,7 @@ extension SharedDatabase {
         guard case .blob(let bytes) = try connection.setting("inherits \(table.id)") else {
             return transaction.inheritance?.includesUnnoted == true ? transaction.inheritance?.version : nil
         }
-        try connection.run("DELETE FROM mesh_state WHERE name = ?", [SQLValue("inherits \(table.id)")])
+        try connection.remove("inherits \(table.id)")
         var reader = WireReader(bytes)
         return try decoded { () throws(WireError) in try WriteVersion(from: &reader) }
     }
@@ -164,7 +159,7 @@ extension SharedDatabase {
     }
 
     private func forget(_ inherited: InheritedRow, _ name: String) throws(TablesError) {
-        try connection.run("DELETE FROM mesh_state WHERE name = ?", [SQLValue(name)])
+        try connection.remove(name)
         guard inherited.listingDay > 0 else { return }
         try connection.run(
             "DELETE FROM mesh_conflicts WHERE t = ? AND k = ? AND c = ?",
@@ -173,7 +168,9 @@ extension SharedDatabase {
 
     /// Deletes a new row if it is the one that the original has sent with the same id but partly other values.
     ///
-    /// The cells that the original has left at their default keep the values of the copy.
+    /// No trigger saw either insertion, so only the values can tell; without this, every such restore would double the
+    /// row. The rows count as one if more of the cells that both have filled agree than differ. The copy is listed as a
+    /// conflict unless it is equal, so a wrong guess can be undone. Cells that only the copy has filled keep its values.
     @_optimize(none)
     private func replace(_ copy: Row, by row: Row) throws(TablesError) -> Bool {
         guard let layout = row.table.layout, copy.state.isAlive else { return false }
@@ -222,12 +219,12 @@ extension SharedDatabase {
             try hasInheritedRows
         else { return }
         try redirectReplacedOrigins()
-        let originals = try settings(startingWith: Self.originalPrefix).map { NodeID($0[1].unsigned) }
+        let originals = try connection.settings(startingWith: Self.originalPrefix).map { NodeID($0[1].unsigned) }
         let hasNews = originals.contains { transaction.progress[$0] > transaction.earlierProgress[$0] }
         guard hasNews || transaction.reviewsInheritedRows else { return }
         transaction.reviewsInheritedRows = false
         var (waiting, count): (Set<NodeID>, Int) = ([], 0)
-        for found in try settings(startingWith: InheritedRow.prefix) {
+        for found in try connection.settings(startingWith: InheritedRow.prefix) {
             var inherited = try InheritedRow(stored: found[1])
             let (name, original) = (found[0].string ?? "", inherited.version.author)
             if inherited.listingDay == 0, transaction.progress[original] > inherited.version.stamp,
@@ -239,14 +236,13 @@ extension SharedDatabase {
                 count += 1
             }
             if inherited.listingDay > 0, inherited.listingDay + Self.confirmationDays < today {
-                try connection.run("DELETE FROM mesh_state WHERE name = ?", [found[0]])
+                try connection.remove(name)
             } else {
                 waiting.insert(original)
             }
         }
         for original in originals where !waiting.contains(original) {
-            let name = SQLValue(Self.originalPrefix + "\(original.rawValue)")
-            try connection.run("DELETE FROM mesh_state WHERE name = ?", [name])
+            try connection.remove(Self.originalPrefix + "\(original.rawValue)")
         }
         guard count > 0 else { return }
         notify("\(count) rows of this restored or copied file differ from what its original sent; see the conflicts")

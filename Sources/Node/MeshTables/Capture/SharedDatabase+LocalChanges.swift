@@ -23,7 +23,11 @@ extension SharedDatabase {
         if migrations.isEmpty, try !hasNotes() { return }
         let collector = ChangeCollector(self)
         collector.migrations = migrations
-        try takeNotes(into: collector)
+        try beginFirstShare(of: try takeNotes(into: collector), in: collector)
+        if try collector.redirectInsertions() { _ = try takeNotes(into: collector) }
+        guard !transaction.needsLock else { return }
+        // Only the tables that may have changed without notes are compared.
+        let migrations = collector.migrations.filter { !$0.value.isExtension }
         for table in tables where migrations[table.id] != nil {
             let touched = collector.rows(of: table)
             if migrations[table.id]?.isFirstShare == true, touched.touches.isEmpty, try !hasStoredRows(table) {
@@ -60,11 +64,13 @@ extension SharedDatabase {
         try publish()
     }
 
-    private func takeNotes(into collector: ChangeCollector) throws(TablesError) {
+    /// - Returns: The tables whose first share was postponed.
+    private func takeNotes(into collector: ChangeCollector) throws(TablesError) -> [Table] {
+        var new: [Table] = []
         var last: (number: Int64, time: SQLValue)?
         var current: (id: Int64, rows: TouchedRows, keyCount: Int)?
         var newKeys: [(rows: TouchedRows, key: [SQLValue], isInherited: Bool)] = []
-        let inheritedUntil = transaction.inheritance?.until ?? .min
+        let (inheritedUntil, now) = (transaction.inheritance?.until, Self.systemTime().nanoseconds / 1_000_000)
         try connection.rows("SELECT * FROM mesh_notes WHERE n > ?", [.integer(journal?.lastNote ?? 0)]) { note in
             let (number, id, time) = (note.integer(0), note.integer(1), note[3])
             last = (number, time)
@@ -72,26 +78,29 @@ extension SharedDatabase {
             guard let current, let event = CaptureTriggers.Event(rawValue: note.integer(2)),
                 note.columnCount >= 4 + current.keyCount
             else { return }
+            if event == .firstShare { return new += tables.filter { $0.id == id } }
             let milliseconds = Self.unixMilliseconds(time)
+            // A note from the future was written before the clock was corrected, and so before the restore.
+            let isInherited = inheritedUntil.map { milliseconds <= $0 || milliseconds > now + 1 } ?? false
             let key = (0..<current.keyCount).map { note[4 + $0] }
             let tag = UInt64(truncatingIfNeeded: milliseconds) << 12 | UInt64(number & 0xfff)
             if event == .automaticID {
                 let id = note.columnCount > 5 ? note[5] : .null
                 return current.rows.beginInsertion(origin: key[0].unsigned, id: id, tag: tag)
             }
-            if event == .newKey { return newKeys.append((current.rows, key, milliseconds <= inheritedUntil)) }
+            if event == .newKey { return newKeys.append((current.rows, key, isInherited)) }
             if event == .restoration {
                 guard note.columnCount >= 6 + key.count else { return }
                 let (column, value) = (note.integer(4 + key.count), note.integer(5 + key.count))
                 return current.rows.restoreCounter(Int(column), to: value, of: key)
             }
             if event == .counter {
-                guard milliseconds > inheritedUntil, inheritedUntil > .min, note.columnCount >= 6 + key.count else {
+                guard !isInherited, inheritedUntil != nil, note.columnCount >= 6 + key.count else {
                     return
                 }
                 return current.rows.addCounter(Int(note.integer(4 + key.count)), note[5 + key.count], of: key)
             }
-            current.rows.add(event, key, tag: tag, isInherited: milliseconds <= inheritedUntil)
+            current.rows.add(event, key, tag: tag, isInherited: isInherited)
             if event == .deletion, note.columnCount > 4 + key.count, note[4 + key.count] == 1 {
                 current.rows.endCounters(of: key)
             }
@@ -100,13 +109,14 @@ extension SharedDatabase {
         for (rows, key, isInherited) in newKeys where rows[key] == nil {
             rows.add(.newKey, key, tag: 0, isInherited: isInherited)
         }
-        guard let last else { return }
+        guard let last else { return [] }
         transaction.lastNoteTime = Self.unixMilliseconds(last.time)
         if transaction.isDeferred {
             try journal?.record(note: last.number, time: last.time)
         } else {
             try connection.run("DELETE FROM mesh_notes")
         }
+        return new
     }
 
     private static func unixMilliseconds(_ julianDay: SQLValue) -> Int64 {
@@ -125,7 +135,8 @@ extension SharedDatabase {
             guard let key = row.shownKey else { return }
             guard let values = try connection.row(key, layout) else { return keys.append(key) }
             found += 1
-            if includesAll || layout.cells.contains(where: { row[shown: layout.fields[$0].id] != .some(values[$0]) }) {
+            if includesAll || layout.cells.contains(where: { row[shown: layout.fields[$0].id] ?? .null != values[$0] })
+            {
                 keys.append(key)
             }
         }

@@ -47,8 +47,8 @@ final class TouchedRows {
     private var lastUpdatedKey: [SQLValue] = []
     /// Whether a row was inserted or updated, which may have replaced others.
     private(set) var mayHaveReplaced: Bool = false
-    /// Whether no comparison has added a row.
-    private(set) var areAllNoted: Bool = true
+    /// After a migration: whether triggers have noted all rows of the table.
+    var areAllNoted: Bool = true
 
     subscript(key: [SQLValue]) -> Touch? { indices[EncodedKey(key)].map { touches[$0] } }
 
@@ -142,7 +142,7 @@ final class TouchedRows {
                 touches[old].hasMoved = true
             }
         case .deletion: touches[index].wasDeleted = true
-        case .update, .automaticID, .counter, .newKey, .restoration: break
+        case .update, .automaticID, .counter, .newKey, .restoration, .firstShare: break
         }
     }
 }

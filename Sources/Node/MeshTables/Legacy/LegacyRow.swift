@@ -117,7 +117,7 @@ extension Changes {
                         }
                     }
                 }
-                legacyRows.append(Change(table: id, id: EncodedKey(key), entries: try row.entries(values, table)))
+                rows.append(Change(table: id, id: EncodedKey(key), entries: try row.entries(values, table)))
             }
         }
         try reader.finish()

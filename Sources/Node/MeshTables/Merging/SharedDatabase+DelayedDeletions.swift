@@ -40,7 +40,7 @@ extension SharedDatabase {
     }
 
     func forgetDeletionsOfParents() throws(TablesError) {
-        if !hasWaitingValues { try connection.run("DELETE FROM mesh_state WHERE name GLOB 'orphans of *'") }
+        if !hasWaitingValues { try connection.removeSettings(startingWith: "orphans of ") }
     }
 
     // MARK: - Deletions that wait
@@ -69,7 +69,6 @@ extension SharedDatabase {
     }
 
     func forgetContextsOfDeletions(in table: Table) throws(TablesError) {
-        try connection.run(
-            "DELETE FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(contextPrefix(of: table))])
+        try connection.removeSettings(startingWith: contextPrefix(of: table))
     }
 }

@@ -49,7 +49,7 @@ extension SharedDatabase {
             if let position = layout.key.firstIndex(of: index),
                 writes.contains(where: {
                     $0.kind != .deletion && $0.kind != .number
-                        && ($0.kind != .value || row[shown: $0.column] != .some($0.value))
+                        && ($0.kind != .value || row[shown: $0.column] ?? .null != $0.value)
                 })
             {
                 let (key, origins) = try row.id.parts(count: layout.key.count)

@@ -14,8 +14,7 @@ extension SharedDatabase {
             forgotten.append(try Batch(stored: found[0].bytes))
         }
         for earlier in forgotten where !earlier.isLegacy {
-            var reader = try earlier.body().changes
-            let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
+            let changes = try earlier.changes()
             let mappings = try mappings(for: changes)
             try changes.forEachRow { change throws(TablesError) in
                 guard let table = mappings[change.table]?.table else { return }

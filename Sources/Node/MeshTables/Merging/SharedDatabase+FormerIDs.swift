@@ -15,6 +15,19 @@ extension SharedDatabase {
         try connection.set(reservationName(of: id, row.table), to: .blob(Bytes(writer.take())))
     }
 
+    /// Returns the renumbered row that the table has shown under an id, and the version of its new id at that time.
+    func reservation(of id: SQLValue, _ table: Table) throws(TablesError) -> (
+        holder: EncodedKey, version: WriteVersion
+    )? {
+        guard try hasNumbers, case .blob(let bytes) = try connection.setting(reservationName(of: id, table)) else {
+            return nil
+        }
+        var reader = WireReader(bytes)
+        return try decoded { () throws(WireError) in
+            (EncodedKey(try SQLValue(from: &reader)), try WriteVersion(from: &reader))
+        }
+    }
+
     /// Records an id whose row was gone before its capture, so that no other database knows of it.
     ///
     /// Only the highest is kept, because a table that serves as a queue has any number of them.
@@ -23,8 +36,17 @@ extension SharedDatabase {
         try set("unsent \(table.id)", to: id)
     }
 
-    private func highestUnsentID(of table: Table) throws(TablesError) -> Int64 {
+    func highestUnsentID(of table: Table) throws(TablesError) -> Int64 {
         try setting("unsent \(table.id)").integer ?? 0
+    }
+
+    /// Records the highest id among the freed rows of a table, of which nothing else remains.
+    func reserveFreedID(_ id: Int64, of table: Table) throws(TablesError) {
+        if try id > highestFreedID(of: table) { try connection.set("freed id \(table.id)", to: .integer(id)) }
+    }
+
+    private func highestFreedID(of table: Table) throws(TablesError) -> Int64 {
+        try connection.setting("freed id \(table.id)").integer ?? 0
     }
 
     /// Keeps `AUTOINCREMENT` from choosing the ids of these rows, which SQLite only knows of if it inserts them.
@@ -44,11 +66,7 @@ extension SharedDatabase {
     ///
     /// It does not count if SQLite has reused the id of a deleted row, as it also does without sharing.
     func hasNamedAnotherRow(_ id: SQLValue, _ row: Row, _ layout: TableLayout) throws(TablesError) -> Bool {
-        if try hasNumbers, case .blob(let bytes) = try connection.setting(reservationName(of: id, row.table)) {
-            var reader = WireReader(bytes)
-            let (holder, version) = try decoded { () throws(WireError) in
-                (EncodedKey(try SQLValue(from: &reader)), try WriteVersion(from: &reader))
-            }
+        if let (holder, version) = try reservation(of: id, row.table) {
             let mayBeReuse = !layout.usesSequence && row.remoteContext?.includes(version) != false
             if holder != row.id, mayBeReuse ? try self.row(holder, of: row.table).state.isAlive : true { return true }
         }
@@ -56,7 +74,14 @@ extension SharedDatabase {
         guard layout.usesSequence, let context = row.remoteContext else { return false }
         let isRenumbered = row.state.has(.number, Entry.wholeRow)
         if let claim = row.claim, claim.rank == .write, !transaction.earlierProgress.includes(claim.version),
-            let number = id.integer, number > 0, try number <= highestUnsentID(of: row.table), try row.id.hasOrigin
+            let number = id.integer, number > 0, try row.id.hasOrigin,
+            case let unsent = try highestUnsentID(of: row.table),
+            number <= transaction.unsentIDs?[row.table.id] ?? unsent
+        {
+            return true
+        }
+        if row.shownKey == nil, let number = id.integer, number > 0, try number <= highestFreedID(of: row.table),
+            try row.id.hasOrigin, try !context.covers(compactedBatches())
         {
             return true
         }

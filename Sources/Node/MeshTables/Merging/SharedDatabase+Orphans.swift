@@ -62,8 +62,7 @@ extension SharedDatabase {
 
     /// Removes the mark of a row that is no longer parked, and returns whether it had one.
     func takeOrphanMark(of row: Row) throws(TablesError) -> Bool {
-        try connection.run("DELETE FROM mesh_state WHERE name = ?", [SQLValue(Self.orphanMark(of: row))])
-        return connection.changeCount > 0
+        try connection.remove(Self.orphanMark(of: row))
     }
 
     private static func orphanMark(of row: Row) -> String { "orphans \(row.table.id) \([row.id.value].digest)" }
@@ -159,8 +158,7 @@ extension SharedDatabase {
             let stored = try log.value("SELECT batch FROM mesh_log WHERE n = ?", [.integer(number)])
             let batch = try Batch(stored: stored?.bytes ?? Bytes())
             guard !batch.isLegacy else { return true }
-            var reader = try batch.body().changes
-            try decoded { () throws(WireError) in try Changes(from: &reader) }.forEachRow { change in
+            try batch.changes().forEachRow { change in
                 if change.entries.contains(where: { $0.kind == .deletion }) { ids.insert(change.id) }
             }
         }

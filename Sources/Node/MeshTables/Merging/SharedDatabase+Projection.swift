@@ -26,15 +26,17 @@ extension SharedDatabase {
         var hasCaughtUp = false
         for table in tables where table.isBehind {
             guard let layout = table.writableLayout else { continue }
+            let ids = table.rowsBehind?.sorted { $0.value.precedes($1.value) }
             table.isBehind = false
             let blindLinks = try linksToDeletedParents(from: table)
             let writer = TableWriter(self, table, layout)
-            try forEachRow(of: table) { row throws(TablesError) in
+            func add(_ row: Row) throws(TablesError) {
                 guard try !writer.isCurrent(row) else { return }
                 if !row.state.isAlive, row.remoteContext == nil { row.remoteContext = try contextOfDeletion(of: row) }
                 if try showsReference(row, through: blindLinks, writer) { transaction.returnedRows.append(row) }
                 transaction.markChanged(row)
             }
+            if let ids { for id in ids { try add(try row(id, of: table)) } } else { try forEachRow(of: table, add) }
             try forgetContextsOfDeletions(in: table)
             hasCaughtUp = true
         }

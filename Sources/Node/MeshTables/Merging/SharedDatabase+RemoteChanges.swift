@@ -8,6 +8,15 @@ extension SharedDatabase {
     /// applied. Values for a table or column that does not exist locally are kept until it does. ``blockedReasons``
     /// lists what is missing. Applying may create a local batch, for example to renumber a row.
     public func apply(_ batches: [Batch]) throws(TablesError) {
+        if worksInSlices, !batches.isEmpty {
+            try applyInSlices(batches)
+        } else {
+            try applyAtOnce(batches, among: batches)
+        }
+    }
+
+    /// - Parameter all: The batches that have arrived together with these.
+    func applyAtOnce(_ batches: [Batch], among all: [Batch]) throws(TablesError) {
         var peer = SyncProgress()
         for batch in batches { peer[batch.author] = max(peer[batch.author], batch.stamp) }
         if transaction.progress.covers(peer) {
@@ -18,7 +27,7 @@ extension SharedDatabase {
             guard hasNew else { return }
         }
         try withTransaction(peer: peer) { () throws(TablesError) in
-            try matchReusedNames(in: batches)
+            try matchReusedNames(in: all)
             for batch in batches where try !tryApply(batch) { try buffer(batch) }
             try applyBuffered()
         }
@@ -29,7 +38,7 @@ extension SharedDatabase {
     /// If two files wrote under one author ID, the version vector covers batches that were not.
     private func isApplied(_ batch: Batch) throws(TablesError) -> Bool {
         guard batch.stamp <= transaction.progress[batch.author] else { return false }
-        let version = WriteVersion(stamp: batch.stamp, author: batch.author).values
+        let version = batch.version.values
         let logged = "SELECT 1 FROM mesh_log WHERE stamp = ? AND author = ?"
         if batch.isLegacy { return true }
         for case let log? in [connection, overlay] where try log.hasRows(logged, version) { return true }
@@ -37,7 +46,7 @@ extension SharedDatabase {
     }
 
     /// Returns what a batch has to wait for, or `nil` if it can be applied.
-    private func missingDependency(of batch: Batch) throws(TablesError) -> String? {
+    func missingDependency(of batch: Batch) throws(TablesError) -> String? {
         guard batch.previous <= transaction.progress[batch.author] else { return "an earlier batch of \(batch.author)" }
         let seen = try batch.body().context.without(batch.author)
         return transaction.progress.covers(seen) ? nil : "a batch that \(batch.author) had seen"
@@ -51,7 +60,7 @@ extension SharedDatabase {
         transaction.latest = max(transaction.latest, batch.stamp)
         if batch.isLegacy {
             let content = try decoded { () throws(WireError) in try LegacyBatch(from: &reader) }
-            try merge(content, version: WriteVersion(stamp: batch.stamp, author: batch.author), context: context)
+            try merge(content, version: batch.version, context: context)
         } else {
             let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
             try listForgottenWrites(replacedBy: changes, of: batch, context: context)
@@ -83,7 +92,7 @@ extension SharedDatabase {
         let reason = try missingDependency(of: batch) ?? ""
         try connection.run(
             "INSERT OR REPLACE INTO mesh_waiting (stamp, author, previous, reason, batch) VALUES (?, ?, ?, ?, ?)",
-            WriteVersion(stamp: batch.stamp, author: batch.author).values
+            batch.version.values
                 + [SQLValue(unsigned: batch.previous.rawValue), SQLValue(reason), .blob(batch.bytes)])
     }
 

@@ -61,10 +61,7 @@ extension SharedDatabase {
             }
             let former = try connection.setting(name(of: id, table, isShared: false))
             if former != .null, former.unsigned != origin { try listUnsharedChildren(of: row, id: id, layout) }
-            for isShared in [true, false] {
-                try connection.run(
-                    "DELETE FROM mesh_state WHERE name = ?", [SQLValue(name(of: id, table, isShared: isShared))])
-            }
+            for isShared in [true, false] { try connection.remove(name(of: id, table, isShared: isShared)) }
         }
         if !transaction.reusedIDs.isEmpty { transaction.missingIDs = nil }
         return changes

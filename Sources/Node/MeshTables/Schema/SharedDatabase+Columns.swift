@@ -119,7 +119,7 @@ extension SharedDatabase {
         return equal.count >= different && (isInPlace && !isAwaited || Set(equal).count > 1)
     }
 
-    /// Returns some of the rows that a table last held.
+    /// Returns some of the rows that a table last held, which are enough to see what most rows have in common.
     func sampleRows(of table: Table) throws(TablesError) -> [Row] {
         var rows: [Row] = []
         let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ? AND deleted IS NULL LIMIT 200"
@@ -177,7 +177,7 @@ extension SharedDatabase {
                 ids[index] = id
                 if table.wasCaptured { migration.newColumns[id] = try fill(of: column, in: definition) }
                 if table.wasCaptured { table.records[id].addTime = HybridLogicalClock.Stamp(wall: wallClock()) }
-                if table.wasCaptured, known != nil { table.isBehind = true }
+                if table.wasCaptured, known != nil { table.markBehind(try waitingRows(for: id, of: table)) }
             }
             guard let id = ids[index] else { continue }
             let oldNames = table.columns[id].names
@@ -202,6 +202,7 @@ extension SharedDatabase {
 
     private func newToken() -> UInt64 { .random(in: 0..<(1 << 28)) }
 
+    /// The most frequent value is probably a default that the migration has dropped, and so ranks below the others.
     private func fill(
         of column: TableDefinition.Column, in table: TableDefinition
     ) throws(TablesError) -> (declared: SQLValue, frequent: SQLValue) {

@@ -7,6 +7,8 @@ import MeshCore
 /// not written, and deletions are not sent. Either table can then continue from the rows that both started with.
 extension SharedDatabase {
     /// The milliseconds after a rename within which a copy under the former name counts as the rebuilt table.
+    ///
+    /// A migration is over within an hour, whereas an application may fill a new table with the same rows at any time.
     private static let rebuildTime: Int64 = 3_600_000
 
     /// The names that a table had since it was last named for sharing, oldest first.
@@ -43,6 +45,8 @@ extension SharedDatabase {
     }
 
     /// Returns the name of a table that is not shared, and has a former name and most columns of a shared one.
+    ///
+    /// A wrong guess only pauses the table, which the operator is told.
     @_optimize(none)
     func findRival(of table: Table) throws(TablesError) -> String? {
         guard !table.description.names.former.isEmpty else { return nil }

@@ -17,6 +17,10 @@ extension SharedDatabase {
         var migrations: [Int64: ChangeCollector.Migration] = [:]
         let definitions = try findTables(triggers)
         try recordPossibleSuccessors(excluding: definitions.compactMap { $0.1?.name.folded })
+        let extended = try extendedTables(definitions, triggers)
+        for table in tables where !extended.contains(table.id) {
+            if try table.signature != signature(of: table) || !table.isShared { try storeNulls(of: table) }
+        }
         for (table, definition) in definitions {
             guard let definition else {
                 let advice = try likelySuccessor(of: table).map { "\($0) has its rows; share it to continue" }
@@ -30,6 +34,9 @@ extension SharedDatabase {
             let (found, migration) = try follow(
                 table, definition, tracked: tracker.map { CaptureTriggers.trackedColumns(in: $0.sql) })
             migrations[found.id] = migration
+            if extended.contains(table.id), !migration.newColumns.isEmpty { try noteUnstoredNulls(of: table) }
+            if !extended.contains(table.id), found.isBehind { found.markBehind(nil) }
+            try forgetWaitingRows(of: found)
             guard let request = requests[table.id] else { continue }
             migrations[found.id]?.wasUnshared = true
             for id in found.presentColumns where !found.key.contains(id) {
@@ -50,6 +57,9 @@ extension SharedDatabase {
         try recordRenames(since: descriptions)
         try loadLayouts()
         try recordPauses()
+        for table in tables where extended.contains(table.id) {
+            migrations[table.id]?.isExtension = table.signature != 0
+        }
         try saveTableNames()
         let changed = try replaceTriggers(installed)
         for table in changed {
@@ -177,7 +187,7 @@ extension SharedDatabase {
                 names.count(where: { copy.index(of: $0) != nil }) >= min(names.count, definition.columns.count)
             else { continue }
             let query = "SELECT 1 FROM main.\(quoted(name)) WHERE \(keyNames.condition) LIMIT 1"
-            for key in keys.prefix(3) where try connection.hasRows(query, key) {
+            for key in keys where try connection.hasRows(query, key) {
                 table.description.names.rename(to: definition.name)
                 return true
             }
@@ -208,6 +218,9 @@ extension SharedDatabase {
     }
 
     /// Whether an application's table has most of the columns and keys that a shared table last had.
+    ///
+    /// This only names a table in a notice, or concerns one that the operator has asked to share. Continuing the former
+    /// table sends its missing rows as deletions, so those must not be the majority.
     private func holdsRows(of table: Table, _ other: TableDefinition) throws(TablesError) -> Bool {
         let names = table.presentColumns.map { table.columns[$0].names.current }
         let keyNames = table.key.map { table.columns[$0].names.current }
@@ -216,7 +229,7 @@ extension SharedDatabase {
             names.count(where: { other.index(of: $0) != nil }) * 2 > names.count,
             try connection.compilationError(query) == nil
         else { return false }
-        let keys = try sampleRows(of: table).compactMap { $0.shownKey }.prefix(9)
+        let keys = try sampleRows(of: table).compactMap { $0.shownKey }
         var found = 0
         for key in keys where try connection.hasRows(query, key) { found += 1 }
         return found > 0 && found * 2 >= keys.count

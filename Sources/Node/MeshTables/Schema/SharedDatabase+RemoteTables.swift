@@ -195,6 +195,7 @@ extension SharedDatabase {
         for remoteID in open {
             let column = remote.columns[remoteID]
             let id = ids[remoteID] ?? table.add(TableDescription.Column(names: column.names, presence: .awaited))
+            if ids[remoteID] == nil { try listWaitingRows(for: id, of: table) }
             ids[remoteID] = id
             learn(column, of: remote, as: id, in: table)
         }

@@ -5,7 +5,7 @@ import MeshCore
 /// Seen as a whole, that is an update of one column, and peers with the former schema cannot take it for anything else.
 /// A database that has seen the single steps therefore joins both columns too.
 extension SharedDatabase {
-    /// The milliseconds within which such steps count as one migration.
+    /// The milliseconds within which such steps count as one migration, which takes less than an hour.
     private static let replacementTime: UInt64 = 3_600_000
 
     /// Whether a column that takes the name of a dropped one is recent, and is not a column of its own to a peer.

@@ -26,9 +26,7 @@ extension SharedDatabase {
         var described: [(author: NodeID, tables: [Int64: TableDescription])] = []
         for batch in batches.sorted(by: { $0.stamp > $1.stamp }) {
             guard !batch.isLegacy, batch.stamp > transaction.progress[batch.author] else { continue }
-            var reader = try batch.body().changes
-            let tables = try decoded { () throws(WireError) in try Changes(from: &reader) }.tables
-                .filter { hasReusedNames($0.value) }
+            let tables = try batch.changes().tables.filter { hasReusedNames($0.value) }
             if !tables.isEmpty { described.append((batch.author, tables)) }
         }
         var distinct: [NodeID: [TableDescription]] = [:]

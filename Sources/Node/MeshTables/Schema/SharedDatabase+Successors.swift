@@ -87,6 +87,7 @@ extension SharedDatabase {
         /// A row that triggers have noted may have changed in any way, so it never counts as missing.
         var keptDespiteNotes: Int = 0
 
+        /// A rebuild may leave out the few rows that a new constraint refuses; with more missing, the operator decides.
         var isNearlyComplete: Bool { missing <= max(1, kept / 10) }
     }
 

@@ -63,6 +63,7 @@ extension SharedDatabase {
         let revision = SQLValue.integer(.random(in: .min ... .max))
         try connection.set("revision", to: revision)
         try connection.set("schema", to: SQLValue(unsigned: try connection.schemaDigest()))
+        try saveSchemaVersion()
         loadedSchema = (try connection.integer("PRAGMA schema_version"), revision)
     }
 

@@ -28,7 +28,9 @@ final class Table {
     var wasCaptured: Bool = false
     var isAppendOnly: Bool = false
     /// Whether stored rows may differ from the table, because it could not be written when they changed.
-    var isBehind: Bool = false
+    var isBehind: Bool = false { didSet { rowsBehind = nil } }
+    /// The only rows that may differ, if that is known.
+    private(set) var rowsBehind: Set<EncodedKey>?
     /// Whether the table was created again, and its rows have yet to be copied back.
     var isRebuilding: Bool = false
     /// A digest of the table's definition when its triggers were installed, or zero.
@@ -83,6 +85,13 @@ final class Table {
     func hasRenamedColumn(with rule: MergeRule, from names: Names) -> Bool {
         rule != .lastWriterWins
             && columns.contains { $0.presence == .present && $0.rule == rule && $0.names.follows(names) }
+    }
+
+    /// Records that some rows may differ from the table, or with `nil` that any may.
+    func markBehind(_ ids: [EncodedKey]?) {
+        let earlier = isBehind ? rowsBehind : []
+        isBehind = true
+        rowsBehind = ids.flatMap { earlier?.union($0) }
     }
 
     /// Adds a column and returns its ID.

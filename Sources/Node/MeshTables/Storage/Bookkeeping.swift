@@ -52,6 +52,22 @@ extension Connection {
         try run("INSERT OR REPLACE INTO mesh_state (name, value) VALUES (?, ?)", [SQLValue(name), value])
     }
 
+    /// Returns whether the setting existed.
+    @discardableResult
+    func remove(_ name: String) throws(TablesError) -> Bool {
+        try run("DELETE FROM mesh_state WHERE name = ?", [SQLValue(name)])
+        return changeCount > 0
+    }
+
+    /// Returns names and values.
+    func settings(startingWith prefix: String) throws(TablesError) -> [[SQLValue]] {
+        try all("SELECT name, value FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(prefix)])
+    }
+
+    func removeSettings(startingWith prefix: String) throws(TablesError) {
+        try run("DELETE FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(prefix)])
+    }
+
     /// Returns the bookkeeping tables that exist, and throws if this version cannot use them.
     func bookkeepingTables() throws(TablesError) -> Set<String> {
         let names = Set(try strings("SELECT lower(name) FROM sqlite_schema WHERE type IN ('table', 'view')"))
@@ -121,14 +137,17 @@ extension SharedDatabase {
 
     /// Appends a batch to the log.
     func log(_ batch: Batch) throws(TablesError) {
-        let (author, stamp) = (SQLValue(unsigned: batch.author.rawValue), SQLValue(unsigned: batch.stamp.rawValue))
         try store.run(
-            "INSERT INTO mesh_log (author, stamp, batch) VALUES (?, ?, ?)", [author, stamp, .blob(batch.bytes)])
+            "INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", batch.version.values + [.blob(batch.bytes)])
+        try advanceProgress(to: batch)
+    }
+
+    func advanceProgress(to batch: Batch) throws(TablesError) {
         transaction.progress[batch.author] = max(batch.stamp, transaction.progress[batch.author])
         guard !transaction.isDeferred else { return }
         try connection.run(
-            "INSERT INTO mesh_authors (author, stamp) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET stamp = max(stamp, ?2)",
-            [author, stamp])
+            "INSERT INTO mesh_authors (stamp, author) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET stamp = max(stamp, ?1)",
+            batch.version.values)
     }
 }
 

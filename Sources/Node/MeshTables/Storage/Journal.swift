@@ -11,11 +11,14 @@ final class Journal {
     static let suffix: String = "-mesh-pending"
     /// That of earlier releases, which SQLite takes for the rollback journal of the ``Sidecar``, and deletes.
     static let formerSuffix: String = "-mesh-journal"
+    /// The unused pages that an empty journal may keep; 4 MB, as for SQLite's write-ahead log.
+    private static let keptPageCount: Int64 = 1_000
 
     let connection: Connection
     let inode: UInt64
     /// The number of the last note that was collected into the journal; zero if the journal is empty.
     private(set) var lastNote: Int64 = 0
+    private var wasCleared: Bool = false
 
     init(_ path: String) throws(TablesError) {
         self.connection = try Connection(path)
@@ -36,10 +39,18 @@ final class Journal {
     func lock() throws(TablesError) {
         guard connection.isIdle else { return }
         try connection.run("BEGIN IMMEDIATE")
-        lastNote = try connection.setting("note").integer ?? 0
+        (lastNote, wasCleared) = (try connection.setting("note").integer ?? 0, false)
     }
 
-    func commit() throws(TablesError) { if !connection.isIdle { try connection.run("COMMIT") } }
+    func commit() throws(TablesError) {
+        guard !connection.isIdle else { return }
+        // The application's file is no longer locked, so it does not matter how long this takes.
+        if wasCleared { for table in ["state", "rows", "log"] { try connection.run("DELETE FROM mesh_\(table)") } }
+        try connection.run("COMMIT")
+        guard wasCleared, try connection.integer("PRAGMA freelist_count") > Self.keptPageCount else { return }
+        // It only fails if another process is at work, and the next time then frees the space.
+        try? connection.run("VACUUM")
+    }
 
     /// Records which state of the file an empty journal continues.
     func start(author: NodeID, after stamp: HybridLogicalClock.Stamp) throws(TablesError) {
@@ -66,10 +77,8 @@ final class Journal {
         return try time == .some(connection.setting("time")) || hasLostNotes
     }
 
-    func clear() throws(TablesError) {
-        lastNote = 0
-        for table in ["state", "rows", "log"] { try connection.run("DELETE FROM mesh_\(table)") }
-    }
+    /// Empties the journal as of its commit.
+    func clear() { (lastNote, wasCleared) = (0, true) }
 }
 
 extension SharedDatabase {
@@ -135,20 +144,18 @@ extension SharedDatabase {
     /// Moves the journal's content into the file, or discards it if the file was restored.
     func takeJournal(hasLostNotes: Bool) throws(TablesError) {
         guard let journal, !journal.isEmpty else { return }
-        guard try journal.matches(connection, hasLostNotes: hasLostNotes) else { return try journal.clear() }
+        guard try journal.matches(connection, hasLostNotes: hasLostNotes) else { return journal.clear() }
         for row in try journal.connection.all("SELECT batch FROM mesh_log ORDER BY n") {
             try log(try Batch(stored: row[0].bytes))
         }
-        try journal.connection.rows("SELECT t, k, alias, deleted, state FROM mesh_rows") { row throws(TablesError) in
-            transaction.touchedTables.insert(row.integer(0))
-            try connection.run(Bookkeeping.saveRow, row.row)
-        }
+        try moveRemainingRows(of: journal)
         let settings = """
             SELECT name, value FROM mesh_state
             WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %' OR name LIKE 'unsent %'
+                OR name LIKE 'waiting %'
             """
         for row in try journal.connection.all(settings) { try connection.set(row[0].string ?? "", to: row[1]) }
         if !hasLostNotes { try connection.run("DELETE FROM mesh_notes WHERE n <= ?", [.integer(journal.lastNote)]) }
-        try journal.clear()
+        journal.clear()
     }
 }

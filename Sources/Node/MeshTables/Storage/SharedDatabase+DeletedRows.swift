@@ -53,6 +53,9 @@ extension SharedDatabase {
             guard let table = table(found.integer(3)) else { return }
             let row = try Row(table, stored: found)
             if row.state.has(.number, Entry.wholeRow) { return renumbered.append(row) }
+            if table.layout?.usesSequence == true, let id = try key(of: row)[0].integer {
+                try reserveFreedID(id, of: table)
+            }
             let deletions = row.state[Entry.wholeRow].filter { $0.kind == .deletion }
             for entry in deletions {
                 writes[entry.version.author] = max(writes[entry.version.author], entry.version.stamp)

@@ -101,6 +101,7 @@ extension SharedDatabase {
         if isShown != row.wasShown { transaction.countChanges[row.table.id, default: 0] += isShown ? 1 : -1 }
         row.wasShown = isShown
         if let layout = row.table.layout { layout.holders?.add(row, layout) }
+        try listIfWaiting(row)
         let deleted = isShown || row.state.isAlive ? .null : SQLValue(unsigned: transaction.latest.rawValue)
         try store.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, row.alias, deleted, row.encoded])
     }

@@ -28,19 +28,53 @@ extension SharedDatabase {
         try loadProgress()
         guard try isOriginal(peer: peer), !isAheadOfClock else { return nil }
         guard collects else { return try body() }
-        guard !tables.contains(where: { $0.isBehind && $0.writableLayout != nil }) else { return nil }
+        guard !hasRowsToShow, try !hasUnfinishedMerge else { return nil }
         if try hasNotes() {
             guard defersBookkeeping, let journal else { return nil }
             try journal.start(author: author, after: transaction.progress[author])
             try collectLocalChanges()
-            guard !transaction.needsLock, transaction.changedRows.isEmpty else { return nil }
+            guard !transaction.needsLock, transaction.changedRows.isEmpty, !hasRowsToShow else { return nil }
             try finish()
         }
         return try body()
     }
 
+    private var hasRowsToShow: Bool { tables.contains { $0.isBehind && $0.writableLayout != nil } }
+
     /// Runs a closure with the write lock, and then writes the rows that it changed to their tables.
+    ///
+    /// It first finishes the work that any process has begun in slices.
     func withTransaction<Result>(
+        peer: SyncProgress = SyncProgress(), _ body: () throws(TablesError) -> Result
+    ) throws(TablesError) -> Result {
+        try moveFirstShare()
+        while true {
+            let result = try withSlice(peer: peer) { () throws(TablesError) -> Result? in
+                try hasUnfinishedMerge ? .none : .some(body())
+            }
+            if let result { return result }
+            try finishMerge()
+        }
+    }
+
+    private func moveFirstShare() throws(TablesError) {
+        var (pace, isMoving) = (pace, try hasDeferredFirstShare)
+        while isMoving {
+            let rowCount = pace.rowCount
+            isMoving = try pace.run { () throws(TablesError) in
+                try begin("BEGIN IMMEDIATE", Transaction())
+                defer { end() }
+                guard let journal, try loadTables(), try journal.matches(connection),
+                    try moveSlice(of: journal, rowCount: rowCount)
+                else { return false }
+                try connection.run("COMMIT")
+                return true
+            }
+        }
+    }
+
+    /// Like ``withTransaction(peer:_:)``, also in the middle of a merge.
+    func withSlice<Result>(
         peer: SyncProgress = SyncProgress(), _ body: () throws(TablesError) -> Result
     ) throws(TablesError) -> Result {
         // SQLite would refuse to commit an orphan, so this module runs the actions of foreign keys itself.

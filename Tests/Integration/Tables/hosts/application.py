@@ -1,5 +1,6 @@
 """An application that keeps ids between its transactions, as a web page or a job queue does, and prints a journal."""
 
+import importlib
 import json
 import os
 import random
@@ -10,13 +11,6 @@ import time
 from typing import Any
 
 MESH = os.environ["MESH_FILES"] + "/mesh"
-SCHEMA = """
-    PRAGMA journal_mode = WAL;
-    CREATE TABLE customers (id INTEGER PRIMARY KEY {0}, label TEXT NOT NULL UNIQUE, note TEXT);
-    CREATE TABLE orders (
-        id INTEGER PRIMARY KEY {0}, label TEXT, customer INT REFERENCES customers ON DELETE CASCADE, meant TEXT);
-    CREATE TABLE pages (name TEXT PRIMARY KEY, hits INT);
-    INSERT INTO pages VALUES ('home', 0)"""
 
 
 def record(event: str, **fields: Any) -> None:
@@ -25,44 +19,52 @@ def record(event: str, **fields: Any) -> None:
 
 
 def connect(path: str = "app.db") -> sqlite3.Connection:
-    database = sqlite3.connect(path, timeout=30, isolation_level=None)
-    database.executescript("PRAGMA foreign_keys = ON; PRAGMA synchronous = FULL")
-    return database
+    return sqlite3.connect(path, timeout=30, isolation_level=None)
 
 
 class Application:
-    def __init__(self, options: list[str]) -> None:
-        self.options, self.database = options, connect()
-        # The label of the customer that each id had when it was read.
-        self.held: dict[int, str] = {}
+    def __init__(self, library: str, options: list[str]) -> None:
+        sys.path.append(os.environ["MESH_FILES"] + "/packages")
+        self.options, self.library = options, importlib.import_module(f"with_{library}")
+        self.store = self.library.Store(options)
+        # The library's own connection, through which the journal learns what a write is about to find.
+        self.database = self.store.connection
+        self.database.execute("PRAGMA synchronous = FULL")
+        # The label of the customer that each id had when it was read, and what the library has made of it.
+        self.held: dict[int, tuple[str, Any]] = {}
+
+    def create(self) -> None:
+        self.database.execute("PRAGMA journal_mode = WAL")
+        self.store.create()
+        self.database.execute("INSERT INTO pages VALUES ('home', 0)")
+
+    def find(self, column: str, value: object) -> Any:
+        return self.database.execute(f"SELECT label, note FROM customers WHERE {column} = ?", [value]).fetchone()
 
     def write(self, action: str, value: str) -> dict[str, Any]:
-        execute = self.database.execute
         if action == "count":
-            execute("UPDATE pages SET hits = hits + 1")
+            self.store.count()
             return {"action": action}
+        self.held = {key: held for key, held in self.held.items() if self.find("id", key) or self.find("label", held[0])}
         if action == "customer" or not self.held:
-            self.held[execute("INSERT INTO customers (label) VALUES (?)", [value]).lastrowid or 0] = value
+            key = self.store.add_customer(value)
+            self.held[key] = value, self.store.load(key)
             return {"action": "customer"}
-        key, meant = random.choice(list(self.held.items())[-4:])
-        label, old = execute("SELECT label, note FROM customers WHERE id = ?", [key]).fetchone() or (None, None)
-        if label is None:
-            del self.held[key]
-        elif action == "order":
-            execute("INSERT INTO orders (label, customer, meant) VALUES (?, ?, ?)", [value, key, meant])
-        elif action == "note":
-            execute("UPDATE customers SET note = ? WHERE id = ?", [value, key])
-        else:
-            execute("DELETE FROM customers WHERE id = ?", [key])
-        return {"action": action, "meant": meant, "reached": label, "old": old}
+        key, (meant, customer) = random.choice(list(self.held.items())[-4:])
+        found = self.find("id", key)
+        label, old = found or self.find("label", meant)
+        arguments = {"order": [value, meant], "note": [value], "delete": []}[action]
+        count = getattr(self.store, action)(customer, *arguments)
+        return {"action": action, "meant": meant, "reached": label, "old": old, "is_stale": not found, "rows": count}
 
     def step(self) -> None:
         weights = {"customer": 8, "order": 6, "note": 8, "count": 6, "read": 4, "delete": 2, "backup": 1, "restore": 1}
         allowed = [name for name in weights if name in self.options or name not in ("delete", "backup", "restore")]
         action = random.choices(allowed, [weights[name] for name in allowed])[0]
         if action == "read":
-            for key, label in self.database.execute("SELECT id, label FROM customers ORDER BY id DESC LIMIT 2"):
-                self.held.setdefault(key, label)
+            with self.store.transaction():
+                for key, label in self.database.execute("SELECT id, label FROM customers ORDER BY id DESC LIMIT 2"):
+                    self.held.setdefault(key, (label, self.store.load(key)))
         elif action == "backup":
             record("backup")
             self.database.backup(connect("/tmp/backup.db"))
@@ -73,10 +75,12 @@ class Application:
                 self.held = {}
         else:
             value = os.urandom(4).hex()
-            self.database.execute("BEGIN IMMEDIATE")
-            record("write", value=value, **self.write(action, value))
-            self.database.execute("COMMIT")
-            record("committed", value=value)
+            try:
+                with self.store.transaction():
+                    record("write", value=value, **self.write(action, value))
+                record("committed", value=value)
+            except self.library.Refusal:
+                record("refused", value=value)
 
     def run(self) -> None:
         while not self.database.execute("SELECT 1 FROM sqlite_schema WHERE type = 'trigger'").fetchall():
@@ -97,9 +101,7 @@ def audit() -> None:
 
 
 if __name__ == "__main__":
-    if sys.argv[1] == "create":
-        connect().executescript(SCHEMA.format("AUTOINCREMENT" if "autoincrement" in sys.argv else ""))
-    elif sys.argv[1] == "audit":
+    if sys.argv[1] == "audit":
         audit()
     else:
-        Application(sys.argv[2:]).run()
+        getattr(Application(sys.argv[2], sys.argv[3:]), sys.argv[1])()

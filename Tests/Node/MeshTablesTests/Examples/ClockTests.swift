@@ -21,6 +21,18 @@ struct ClockTests {
         for name in ["a", "b"] { #expect(computers.text(name, "SELECT body FROM t ORDER BY id") == "b a") }
     }
 
+    @Test func `An increment in a backup counts once although the clock was ahead when it was made`() throws {
+        let computers = try Computers(Self.schema, [SharedTable("t", counters: ["body"])])
+        try computers.run("a", "UPDATE t SET body = body + 1 WHERE id = 'x'; UPDATE mesh_notes SET time = time + 1")
+        try computers.copy("a", over: "backup")
+        try computers.sync()
+        try computers.commit("a", "UPDATE t SET body = body + 1 WHERE id = 'y'")
+        try computers.sync()
+        try computers.copy("backup", over: "a")
+        _ = try computers["a"].progress
+        try computers.expect("SELECT body FROM t", "1 1")
+    }
+
     @Test(arguments: [("a", "b"), ("b", "a")])
     func `The later write wins again once a wrong clock is corrected`(earlier: String, later: String) throws {
         let computers = try Computers(Self.schema, ["t"])

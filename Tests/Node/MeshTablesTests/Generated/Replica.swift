@@ -81,7 +81,9 @@ final class Replica {
             count += 1
             return now - .milliseconds(Int64(Random(seed: count).bits(1) % 4) * 50)
         }
-        database.defersBookkeeping = scenario.defersBookkeeping
+        // As in `mesh attach`, but with slices of two rows.
+        (database.defersBookkeeping, database.worksInSlices) = (scenario.defersBookkeeping, scenario.defersBookkeeping)
+        (database.pace.rowCount, database.pace.pause) = (2, { count, _ in count })
         attached = database
         try shareTables(again: true)
         return database

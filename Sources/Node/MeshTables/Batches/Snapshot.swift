@@ -1,0 +1,25 @@
+import MeshCore
+
+/// The stored rows of another database, for one that lacks its compacted batches.
+struct Snapshot {
+    static let version: UInt8 = 2
+
+    let isLegacy: Bool
+    let progress: SyncProgress
+    let compaction: CompactionState
+    var changes: Changes
+
+    init(_ bytes: Bytes) throws(TablesError) {
+        var reader = WireReader(bytes)
+        do throws(WireError) {
+            let version = try reader.byte()
+            isLegacy = version == LegacyBatch.format
+            guard version == Self.version || isLegacy else { throw .unknownVersion(version) }
+            progress = try SyncProgress(from: &reader)
+            compaction = isLegacy ? CompactionState() : try CompactionState(from: &reader)
+            changes = isLegacy ? try Changes(legacySnapshot: &reader) : try Changes(from: &reader)
+        } catch {
+            throw .malformed(error)
+        }
+    }
+}

@@ -1,0 +1,93 @@
+import MeshCore
+
+/// Leading the writes that use the former id of a renumbered row to that row, which is all that the id has named here.
+extension ChangeCollector {
+    /// Turns each insertion with such an id into an update, and returns whether that has left new notes.
+    ///
+    /// Django saves an object in this way if its `UPDATE` finds no row.
+    @_optimize(none)
+    func redirectInsertions() throws(TablesError) -> Bool {
+        var hasNotes = false
+        for table in database.tables where migrations[table.id]?.isExtension != false && !table.isAppendOnly {
+            guard let rows = touched[table.id], let layout = table.writableLayout, layout.hasAutomaticIDs,
+                try database.hasNumbers
+            else { continue }
+            for touch in rows.touches where touch.insertion != nil && touch.origin == nil && touch.formerKey == nil {
+                guard let row = try renumberedRow(formerly: touch.key, of: table), let key = row.shownKey else {
+                    continue
+                }
+                guard !database.transaction.isDeferred else {
+                    database.transaction.needsLock = true
+                    return false
+                }
+                if let values = try database.connection.row(touch.key, layout) {
+                    try move(values, to: key, table, layout)
+                    hasNotes = true
+                } else if !touch.hasMoved {
+                    // The application has not seen what a deletion would do to the children of that row.
+                    let explanation = "it was deleted under its former id \(touch.key.listed), and stays"
+                    try database.recordConflict(row, explanation: explanation)
+                }
+            }
+        }
+        return hasNotes
+    }
+
+    /// Returns the row that a noted reference means if its id is a former one; the projection then corrects the table.
+    func followFormerID(_ key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
+        guard isNoted, let layout = table.layout, let row = try renumberedRow(formerly: key, of: table),
+            try database.connection.row(key, layout) == nil
+        else { return nil }
+        if database.transaction.isDeferred { database.transaction.needsLock = true }
+        database.transaction.formerNumbers.append((table, key[0]))
+        return row
+    }
+
+    /// Returns the row that had a key before its renumbering, unless it has since been deleted or replaced.
+    private func renumberedRow(formerly key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
+        guard let holder = try database.reservation(of: key[0], table)?.holder,
+            case let row = try database.row(holder, of: table), let current = row.shownKey,
+            try database.shownRow(key, of: table) == nil
+        else { return nil }
+        let touch = touched[table.id]?[current]
+        return touch?.wasDeleted == true || touch?.insertion != nil ? nil : row
+    }
+
+    /// Gives the values and the children of a row to another and deletes it, as the application could.
+    @_optimize(none)
+    private func move(_ values: [SQLValue], to key: [SQLValue], _ table: Table, _ layout: TableLayout)
+        throws(TablesError)
+    {
+        func run(_ verb: String, _ rest: String, _ values: [SQLValue], on table: TableDefinition) throws(TablesError) {
+            try database.runWithTriggers(
+                .init(verb, rest), values, on: table, isTarget: false, writesSharedTables: true)
+        }
+        let (connection, former, definition) = (database.connection, layout.key(of: values), layout.definition)
+        try connection.run("SAVEPOINT mesh_former_id")
+        defer { if !connection.isIdle { try? connection.run("RELEASE mesh_former_id") } }
+        do throws(TablesError) {
+            for link in database.foreignKeys
+            where link.parent == table.name.folded && link.parentColumns == definition.keyNames.map({ $0.folded }) {
+                guard let child = try TableDefinition(link.child, connection) else { continue }
+                let change = "SET \(link.childColumns.assignments) WHERE \(link.childColumns.condition)"
+                try run("UPDATE", "main.\(quoted(child.name)) \(change)", key + former, on: child)
+            }
+            let cells = layout.cells.map { layout.fields[$0].name }
+            // The row may refer to itself.
+            let new = try connection.row(former, layout) ?? values
+            try run("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)", former, on: definition)
+            if !cells.isEmpty {
+                let update = "\(layout.quotedName) SET \(cells.assignments) WHERE \(layout.keyCondition)"
+                try run("UPDATE", update, layout.cells.map { new[$0] } + key, on: definition)
+            }
+            // The statement may have run without the capture triggers.
+            try database.addNote(.update, key, of: table)
+            database.notify("\(table.name) \(former.listed) was saved under its former id; it is \(key.listed)")
+        } catch {
+            guard let reason = error.rejection, !connection.isIdle else { throw error }
+            try connection.run("ROLLBACK TO mesh_former_id")
+            let explanation = "it has the former id of \(key.listed), with which it cannot be merged: \(reason)"
+            try database.recordConflict(Row(table, EncodedKey(former)), explanation: explanation)
+        }
+    }
+}

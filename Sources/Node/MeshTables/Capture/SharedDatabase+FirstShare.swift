@@ -1,0 +1,100 @@
+import MeshCore
+
+/// Capturing the rows from before the sharing without holding the write lock for long.
+///
+/// The transaction that installs the triggers only leaves a note for the whole table. Its capture goes to the
+/// ``Journal`` like any other, and from there into the file in slices. The note stays until the last of them, so a
+/// file that has lost its journal, or a backup, starts again.
+extension SharedDatabase {
+    /// In the journal: the IDs of the tables that it has captured in this way, as a JSON array.
+    private static let tablesSetting: String = "first share"
+    /// In the file: the mark of a journal, and the rowid up to which the file has its rows of those tables.
+    private static let markSetting: String = "moved from"
+    private static let rowidSetting: String = "moved up to"
+
+    /// Leaves a note for each table instead of capturing it, or returns false if there is more to these migrations.
+    func postponeFirstShare(_ migrations: [Int64: ChangeCollector.Migration]) throws(TablesError) -> Bool {
+        guard worksInSlices, journal != nil, transaction.changedRows.isEmpty else { return false }
+        let new = tables.filter { migrations[$0.id] != nil }
+        for table in new {
+            guard migrations[table.id]?.isFirstShare == true, migrations[table.id]?.former == nil,
+                try !hasStoredRows(table)
+            else { return false }
+        }
+        for table in new {
+            try addNote(.firstShare, [.null], of: table)
+            transaction.touchedTables.remove(table.id)
+        }
+        return true
+    }
+
+    /// Prepares the capture of the tables that have such a note.
+    func beginFirstShare(of new: [Table], in collector: ChangeCollector) throws(TablesError) {
+        for table in new {
+            if transaction.isDeferred {
+                if try hasStoredRows(table) || table.layout == nil { transaction.needsLock = true }
+            } else {
+                try connection.run("DELETE FROM mesh_rows WHERE t = ?", [table.sqlID])
+                try forgetMovedRows()
+                table.wasCaptured = table.layout != nil
+            }
+            let hadAutomaticIDs = collector.migrations[table.id]?.hadAutomaticIDs == true
+            collector.migrations[table.id] =
+                table.layout == nil
+                ? nil : .init(isFirstShare: true, wasUnshared: true, hadAutomaticIDs: hadAutomaticIDs)
+        }
+        if transaction.isDeferred, !new.isEmpty { try set(Self.tablesSetting, to: SQLValue("\(new.map { $0.id })")) }
+    }
+
+    /// Copies the next rows of a first share from the journal to the file, and returns whether there were any.
+    func moveSlice(of journal: Journal, rowCount: Int) throws(TablesError) -> Bool {
+        let query = """
+            SELECT t, k, alias, deleted, state, rowid FROM mesh_rows
+            WHERE rowid > ? AND +t IN (SELECT value FROM json_each(?)) ORDER BY rowid LIMIT ?
+            """
+        let (ids, start) = try movedRows(of: journal)
+        var (last, weight) = (start, 0)
+        try journal.connection.rows(query, [.integer(start), ids, SQLValue(rowCount)]) { found throws(TablesError) in
+            guard weight < rowCount else { return }
+            let row = Array(found.row.dropLast())
+            try connection.run(Bookkeeping.saveRow, row)
+            (last, weight) = (found.integer(5), weight + Pace.weight(ofRowWith: row[4].bytes.count))
+        }
+        guard last > start else { return false }
+        try connection.set(Self.markSetting, to: SQLValue(unsigned: try journal.mark))
+        try connection.set(Self.rowidSetting, to: .integer(last))
+        return true
+    }
+
+    /// Whether the journal has a first share, as of the last transaction.
+    var hasDeferredFirstShare: Bool {
+        get throws(TablesError) { try overlay?.setting(Self.tablesSetting) ?? .null != .null }
+    }
+
+    /// Copies all rows of the journal that the file does not have yet.
+    func moveRemainingRows(of journal: Journal) throws(TablesError) {
+        let (ids, last) = try movedRows(of: journal)
+        let query = """
+            SELECT t, k, alias, deleted, state FROM mesh_rows WHERE rowid > ?1 UNION ALL
+            SELECT t, k, alias, deleted, state FROM mesh_rows WHERE +rowid <= ?1
+                AND t IN (SELECT value FROM json_each(?3) EXCEPT SELECT value FROM json_each(?2))
+            """
+        let all = SQLValue("\(last == 0 ? [] : tables.map { $0.id })")
+        try journal.connection.rows(query, [.integer(last), ids, all]) { row throws(TablesError) in
+            transaction.touchedTables.insert(row.integer(0))
+            try connection.run(Bookkeeping.saveRow, row.row)
+        }
+        if ids != .null { try forgetMovedRows() }
+    }
+
+    /// A later capture may have changed any row of the journal, and has changed its mark.
+    private func movedRows(of journal: Journal) throws(TablesError) -> (tables: SQLValue, lastRowid: Int64) {
+        let isCurrent = try connection.setting(Self.markSetting) == SQLValue(unsigned: journal.mark)
+        let last = isCurrent ? try connection.setting(Self.rowidSetting).integer ?? 0 : 0
+        return (try journal.connection.setting(Self.tablesSetting), last)
+    }
+
+    private func forgetMovedRows() throws(TablesError) {
+        for name in [Self.markSetting, Self.rowidSetting] { try connection.remove(name) }
+    }
+}

@@ -1,0 +1,32 @@
+import Glibc
+package import MeshCore
+
+/// Divides long work into *slices*: short transactions, between which applications can write.
+package struct Pace {
+    /// How long a slice should take. Up to that, SQLite's busy handler tries again at least every 25 ms.
+    private static let target: Interval = .milliseconds(80)
+
+    /// The rows of the first slice, which take about ``target``; work of no more rows is not divided.
+    package var rowCount: Int = 4_000
+    /// Runs after a slice that took some time, and returns the rows of the next one.
+    package var pause: (_ rowCount: Int, _ duration: Interval) throws(TablesError) -> Int = Pace.sleep
+
+    /// Returns as how many rows one with values of this size counts; 512 bytes take as long as a row's statements.
+    static func weight(ofRowWith byteCount: Int) -> Int { 1 + byteCount / 512 }
+
+    /// Leaves the lock free for two attempts of a busy handler.
+    private static func sleep(rowCount: Int, duration: Interval) -> Int {
+        usleep(UInt32(target.nanoseconds / 2 / 1_000))
+        let fitting = Int64(rowCount) * target.nanoseconds / max(duration.nanoseconds, 1)
+        // A slice may have waited for an application, or have had little to do.
+        return max(rowCount / 2 + 1, min(Int(fitting), rowCount + rowCount / 4))
+    }
+
+    /// Runs a slice, and pauses if it returns true.
+    mutating func run(_ slice: () throws(TablesError) -> Bool) throws(TablesError) -> Bool {
+        let start = SharedDatabase.systemTime()
+        guard try slice() else { return false }
+        rowCount = try pause(rowCount, SharedDatabase.systemTime() - start)
+        return true
+    }
+}

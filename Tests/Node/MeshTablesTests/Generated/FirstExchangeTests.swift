@@ -1,0 +1,203 @@
+import Foundation
+import MeshCore
+import MeshTables
+import Testing
+
+/// Databases with rows of their own meet in slices, between which applications write and Mesh is killed.
+///
+/// `MESH_TABLE_RUNS` sets the number of runs.
+struct FirstExchangeTests {
+    private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 20
+
+    @Test(arguments: 1...runCount) func `Every row arrives, and every write reaches the row that it meant`(seed: UInt64)
+        throws
+    {
+        let run = try FirstExchangeRun(seed: seed)
+        try run.fill("a", count: 12)
+        // The second database is empty, has rows of its own, or is a copy.
+        if run.hasCopy { try run.computers.copy("a", over: "b") } else { try run.fill("b", count: run.draw(2) * 5) }
+        try run.meet(["a", "b"])
+        // The third needs a snapshot, and the fourth may get the third's writes before it has one.
+        try run.computers.compact()
+        for name in ["c", "d"] { try run.fill(name, count: run.draw(2) * 4) }
+        try run.meet(["a", "b", "c", "d"])
+        try run.check()
+    }
+
+    @Test(arguments: [false, true]) func `No slice has many more rows than the pace asks for`(isSnapshot: Bool) throws {
+        let computers = try Computers()
+        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, boss INT REFERENCES t)"
+        // Each row refers to one with a higher id.
+        try computers.run(
+            "a",
+            """
+            \(schema); WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 100)
+            INSERT INTO t SELECT i, nullif(i + 1, 101) FROM s
+            """)
+        try computers.run("b", schema)
+        var counts: [String: [Int]] = [:]
+        for name in ["a", "b"] {
+            let database = try computers[name]
+            (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 10)
+            database.pace.pause = { [unowned computers] count, _ in
+                counts[name, default: []].append(Int(computers.text(name, "SELECT count(*) FROM mesh_rows")) ?? -1)
+                #expect(computers.text(name, "PRAGMA foreign_key_check") == "")
+                return count
+            }
+            try database.share(["t"])
+        }
+        if isSnapshot { try computers["a"].compact(heldBy: [computers["a"].progress]) }
+        try computers.expect("SELECT count(*), sum(boss - id) FROM t", "100|99")
+        #expect(counts["a"] == Array(stride(from: 10, through: 100, by: 10)))
+        #expect(counts["b"] == counts["a"])
+    }
+}
+
+private final class FirstExchangeRun {
+    let computers: Computers
+    private let seed: UInt64
+    private var draws: UInt64 = 0
+    /// Without `AUTOINCREMENT`, SQLite itself reuses the ids of deleted rows.
+    private var deletes: Bool { seed % 2 == 0 }
+    var hasCopy: Bool { seed % 3 == 0 }
+    private var started: Set<String> = []
+    /// How many more writes and kills may happen.
+    private var budget: Int = 0
+    /// By label: the hits of each person that is not deleted, and the person of each note.
+    private var people: [String: Int] = [:]
+    private var notes: [String: String] = [:]
+    private var meanings: [String: Substring] = [:]
+    private static let kill = TablesError.noTable("a process that is killed")
+
+    init(seed: UInt64) throws { (computers, self.seed) = (try Computers(), seed) }
+
+    func draw(_ count: Int) -> Int {
+        draws += 1
+        return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
+    }
+
+    func fill(_ name: String, count: Int) throws {
+        let id = "id INTEGER PRIMARY KEY \(deletes ? "AUTOINCREMENT" : "")"
+        try computers.run(
+            name,
+            """
+            CREATE TABLE notes (\(id), label TEXT, person INT REFERENCES people ON DELETE CASCADE, meant TEXT);
+            CREATE TABLE people (
+                \(id), label TEXT UNIQUE, boss INT REFERENCES people ON DELETE SET NULL, meant TEXT, hits INT);
+            CREATE TABLE stars (person INT PRIMARY KEY REFERENCES people ON DELETE CASCADE, meant TEXT)
+            """)
+        for _ in 0..<3 * count { try write(at: name, actions: 4) }
+    }
+
+    private func write(at name: String, actions: Int) throws {
+        let known = computers.text(name, "SELECT label FROM people ORDER BY id").split(separator: " ").map(String.init)
+        let (choice, label) = (draw(actions), "\(name)\(draws)")
+        let action = known.isEmpty ? 0 : choice
+        let (person, other) = known.isEmpty ? ("", "") : (known[draw(known.count)], known[draw(known.count)])
+        let id = "(SELECT id FROM people WHERE label = '\(person)')"
+        let sql: String
+        switch action {
+        case 0:
+            sql = "INSERT INTO people (label, hits) VALUES ('\(label)', 0)"
+            people[label] = 0
+        case 1:
+            sql = "INSERT INTO notes (label, person, meant) VALUES ('\(label)', \(id), '\(person)')"
+            notes[label] = person
+        case 2: sql = "UPDATE people SET boss = \(id), meant = '\(person)' WHERE label = '\(other)'"
+        case 3: sql = "INSERT OR IGNORE INTO stars VALUES (\(id), '\(person)')"
+        case 4, 5:
+            sql = "UPDATE people SET hits = hits + 1 WHERE label = '\(person)'"
+            people[person]? += 1
+        case 6: sql = "INSERT INTO people (label) VALUES ('\(label)'); DELETE FROM people WHERE label = '\(label)'"
+        case _:
+            sql = "DELETE FROM people WHERE label = '\(person)'"
+            people[person] = nil
+        }
+        try computers.run(name, "PRAGMA foreign_keys = ON; \(sql)")
+    }
+
+    private func look(at name: String) {
+        for row in computers.text(name, "SELECT id, label FROM people").split(separator: " ") {
+            let cells = row.split(separator: "|")
+            let earlier = meanings.updateValue(cells[1], forKey: "\(name) \(cells[0])")
+            #expect(earlier == nil || earlier == cells[1], "the id \(cells[0]) in \(name)")
+        }
+    }
+
+    private func pause(_ name: String) throws(TablesError) {
+        look(at: name)
+        guard budget > 0, draw(3) == 0 else { return }
+        budget -= 1
+        guard draw(6) > 0 else { throw Self.kill }
+        #expect(throws: Never.self) { try write(at: name, actions: deletes ? 8 : 6) }
+    }
+
+    /// Works on a database as `mesh attach` does. After a kill, the files beside it may be lost, as in a backup.
+    private func attached<Result>(_ name: String, _ body: (SharedDatabase) throws -> Result) throws -> Result {
+        while true {
+            do {
+                let database = try computers[name]
+                if started.insert(name).inserted {
+                    (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 3)
+                    database.pace.pause = { [unowned self] count, _ throws(TablesError) in
+                        try pause(name)
+                        return count
+                    }
+                    try database.share(["notes", SharedTable("people", counters: ["hits"]), "stars"])
+                }
+                return try body(database)
+            } catch let error as TablesError where error == Self.kill {
+                let isSharing = computers.text(name, "SELECT count(*) FROM mesh_authors") == "0"
+                computers.close(name)
+                started.remove(name)
+                if draw(2) == 0 { continue }
+                // If a first share starts again, the writes so far are from before the sharing, and a copy may win.
+                if isSharing, hasCopy { continue }
+                // Nor is the id of a row known that was deleted by then.
+                if isSharing {
+                    meanings = meanings.filter { !$0.key.hasPrefix(name) || people[String($0.value)] != nil }
+                }
+                for suffix in Replica.sidecars {
+                    try? FileManager.default.removeItem(atPath: computers.path(name) + suffix)
+                }
+            }
+        }
+    }
+
+    func meet(_ names: [String]) throws {
+        budget = 30
+        for _ in 0..<200 {
+            if Set(try names.map { try attached($0) { try $0.progress } }).count == 1 { return }
+            let (source, target) = (names[draw(names.count)], names[draw(names.count)])
+            let progress = try attached(target) { try $0.progress }
+            if try progress.covers(attached(source) { try $0.compacted }) {
+                let batches = try attached(source) { try $0.batches(after: progress) }
+                try attached(target) { try $0.apply(batches) }
+            } else {
+                let snapshot = try attached(source) { try $0.snapshot() }
+                try attached(target) { try $0.resync(with: snapshot) }
+            }
+            look(at: target)
+        }
+        Issue.record("the exchange does not end")
+    }
+
+    func check() throws {
+        budget = 0
+        let hits = people.map { "\($0.key)|\($0.value)" }.sorted {
+            $0.split(separator: "|")[0] < $1.split(separator: "|")[0]
+        }
+        try computers.expect("SELECT label, hits FROM people ORDER BY 1", hits.joined(separator: " "))
+        let kept = notes.filter { people[$0.value] != nil }.keys.sorted()
+        try computers.expect("SELECT label FROM notes ORDER BY 1", kept.joined(separator: " "))
+        for (table, column) in [("notes", "person"), ("stars", "person"), ("people", "boss")] {
+            let query = """
+                SELECT * FROM \(table) AS t WHERE \(column) NOT NULL
+                AND meant IS NOT (SELECT label FROM people WHERE id = t.\(column))
+                """
+            try computers.expect(query, "")
+            let all = "SELECT * FROM \(table) ORDER BY 1"
+            try computers.expect(all, computers.text("a", all))
+        }
+    }
+}
