@@ -21,7 +21,7 @@ extension ChangeCollector {
                     return false
                 }
                 if let values = try database.connection.row(touch.key, layout) {
-                    try move(values, to: key, table, layout)
+                    try move(values, to: row, at: key, layout)
                     hasNotes = true
                 } else if !touch.hasMoved {
                     // The application has not seen what a deletion would do to the children of that row.
@@ -54,10 +54,13 @@ extension ChangeCollector {
     }
 
     /// Gives the values and the children of a row to another and deletes it, as the application could.
+    ///
+    /// The replaced values are listed, because the application may have taken the id for a free one.
     @_optimize(none)
-    private func move(_ values: [SQLValue], to key: [SQLValue], _ table: Table, _ layout: TableLayout)
+    private func move(_ values: [SQLValue], to row: Row, at key: [SQLValue], _ layout: TableLayout)
         throws(TablesError)
     {
+        let table = row.table
         func run(_ verb: String, _ rest: String, _ values: [SQLValue], on table: TableDefinition) throws(TablesError) {
             try database.runWithTriggers(
                 .init(verb, rest), values, on: table, isTarget: false, writesSharedTables: true)
@@ -75,6 +78,12 @@ extension ChangeCollector {
             let cells = layout.cells.map { layout.fields[$0].name }
             // The row may refer to itself.
             let new = try connection.row(former, layout) ?? values
+            if let old = try connection.row(key, layout), layout.cells.contains(where: { old[$0] != new[$0] }) {
+                var lost = try database.values(of: row.state, table)
+                for (field, value) in zip(layout.fields, old) { lost[field.id] = .some(value) }
+                let explanation = "an insertion with its former id \(former.listed) has replaced it"
+                try database.recordConflict(row, explanation: explanation, lost: SharedDatabase.encodeLostRow(lost))
+            }
             try run("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)", former, on: definition)
             if !cells.isEmpty {
                 let update = "\(layout.quotedName) SET \(cells.assignments) WHERE \(layout.keyCondition)"

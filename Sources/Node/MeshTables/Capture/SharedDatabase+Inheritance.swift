@@ -170,7 +170,7 @@ extension SharedDatabase {
     ///
     /// No trigger saw either insertion, so only the values can tell; without this, every such restore would double the
     /// row. The rows count as one if more of the cells that both have filled agree than differ. The copy is listed as a
-    /// conflict unless it is equal, so a wrong guess can be undone. Cells that only the copy has filled keep its values.
+    /// conflict unless it is equal, so a wrong guess can be undone. Cells that only the copy has filled are kept.
     @_optimize(none)
     private func replace(_ copy: Row, by row: Row) throws(TablesError) -> Bool {
         guard let layout = row.table.layout, copy.state.isAlive else { return false }

@@ -81,9 +81,10 @@ extension SharedDatabase {
             return true
         }
         if row.shownKey == nil, let number = id.integer, number > 0, try number <= highestFreedID(of: row.table),
-            try row.id.hasOrigin, try !context.covers(compactedBatches())
+            let author = row.claim?.version.author, try row.id.hasOrigin
         {
-            return true
+            // The context of a snapshot does not say what a new database had seen when it wrote the row.
+            if try !context.covers(compactedBatches()) || transaction.earlierProgress[author] == .zero { return true }
         }
         guard isRenumbered || !context.covers(transaction.earlierProgress) else { return false }
         return try rows(firstNumbered: id, of: row.table).contains { other in

@@ -56,12 +56,14 @@ extension SharedDatabase {
     func storeNulls(of table: Table) throws(TablesError) {
         guard try connection.remove(nullsSetting(of: table)) else { return }
         let columns = table.presentColumns.filter { !table.key.contains($0) }
+        // The noted writes of these cells come later, but have the times of their notes.
+        let earliest = WriteVersion(stamp: min(version().stamp, transaction.earliestStamp), author: author)
         for row in try allRows(of: table) where row.shownKey != nil {
             let unstored = columns.filter { row[shown: $0] == .none }
             guard !unstored.isEmpty else { continue }
             for id in unstored { row[shown: id] = .some(.null) }
             let entries = unstored.filter { row.state[$0].isEmpty && row.state.isAlive }.map {
-                Entry(column: $0, kind: .value, rank: .declaredDefault, version: version())
+                Entry(column: $0, kind: .value, rank: .declaredDefault, version: earliest)
             }
             if !entries.isEmpty { try write(entries, to: row) }
             try save(row)

@@ -3,7 +3,7 @@ package import MeshCore
 
 /// Divides long work into *slices*: short transactions, between which applications can write.
 package struct Pace {
-    /// How long a slice should take. Up to that, SQLite's busy handler tries again at least every 25 ms.
+    /// How long a slice should take; up to that, SQLite's busy handler tries again at least every 25 ms.
     private static let target: Interval = .milliseconds(80)
 
     /// The rows of the first slice, which take about ``target``; work of no more rows is not divided.

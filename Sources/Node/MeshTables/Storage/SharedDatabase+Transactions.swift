@@ -36,7 +36,8 @@ extension SharedDatabase {
             guard !transaction.needsLock, transaction.changedRows.isEmpty, !hasRowsToShow else { return nil }
             try finish()
         }
-        return try body()
+        // A first share starts again if the journal is lost, so no peer may have it before the file does.
+        return try hasDeferredFirstShare ? nil : body()
     }
 
     private var hasRowsToShow: Bool { tables.contains { $0.isBehind && $0.writableLayout != nil } }

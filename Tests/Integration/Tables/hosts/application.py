@@ -45,7 +45,9 @@ class Application:
         if action == "count":
             self.store.count()
             return {"action": action}
-        self.held = {key: held for key, held in self.held.items() if self.find("id", key) or self.find("label", held[0])}
+        for key, (label, _) in list(self.held.items()):
+            if not self.find("id", key) and not self.find("label", label):
+                del self.held[key]
         if action == "customer" or not self.held:
             key = self.store.add_customer(value)
             self.held[key] = value, self.store.load(key)

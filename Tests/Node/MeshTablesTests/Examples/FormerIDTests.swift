@@ -38,7 +38,7 @@ struct FormerIDTests {
         try computers.expect(orders, "milk|ann|moved tea|ann|moved")
         try computers.expect("SELECT name FROM people ORDER BY 1", "ann bob")
         #expect(computers.text("a", "SELECT name FROM drafts JOIN people ON person = id") == "ann")
-        #expect(try computers["a"].conflicts.isEmpty && computers["b"].conflicts.isEmpty)
+        #expect(try computers["a"].conflicts.map { Array($0.lost.suffix(2)) } == [["ann", .null]])
     }
 
     @Test func `A deletion that follows such a save at once is listed`() throws {

@@ -9,9 +9,9 @@ import Testing
 struct FirstExchangeTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 20
 
-    @Test(arguments: 1...runCount) func `Every row arrives, and every write reaches the row that it meant`(seed: UInt64)
-        throws
-    {
+    /// In seed 46, a journal is lost while it holds a first share.
+    @Test(arguments: Set(1...runCount).union([46]).sorted())
+    func `Every row arrives, and every write reaches the row that it meant`(seed: UInt64) throws {
         let run = try FirstExchangeRun(seed: seed)
         try run.fill("a", count: 12)
         // The second database is empty, has rows of its own, or is a copy.
@@ -132,7 +132,7 @@ private final class FirstExchangeRun {
         #expect(throws: Never.self) { try write(at: name, actions: deletes ? 8 : 6) }
     }
 
-    /// Works on a database as `mesh attach` does. After a kill, the files beside it may be lost, as in a backup.
+    /// Works on a database as `mesh attach` does; after a kill, the files beside it may be lost, as in a backup.
     private func attached<Result>(_ name: String, _ body: (SharedDatabase) throws -> Result) throws -> Result {
         while true {
             do {
