@@ -24,7 +24,7 @@ def writes_of(events: list[Event]) -> list[Event]:
         elif event["event"] == "backup":
             since_backup[event["host"]] = []
         elif event["event"] == "restore":
-            for value in since_backup[event["host"]]:
+            for value in writes.keys() & since_backup[event["host"]]:
                 writes[value]["is_certain"] = False
     return list(writes.values())
 

@@ -51,6 +51,11 @@ class OracleTests(unittest.TestCase):
         copied[0]["tables"]["customers"].append([2, "ann", None])
         self.check("doubled", copied)
 
+    def test_a_refused_write_may_precede_a_restore(self):
+        names = ("backup", "refused", "restore")
+        backup, refused, restore = ([{"event": name, "host": "n1", "value": "o"}] for name in names)
+        self.check("", backup + change("order", "o")[:1] + refused + restore + audit())
+
     def test_an_orphan_is_listed(self):
         for rules, conflicts in (("wrong-row", ""), ("", "orders 5 refers to a row")):
             end = audit(orders=[[5, "o", 1, "ann"]], conflicts=conflicts)

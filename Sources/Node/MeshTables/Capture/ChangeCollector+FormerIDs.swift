@@ -47,6 +47,7 @@ extension ChangeCollector {
     private func renumberedRow(formerly key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
         guard let holder = try database.reservation(of: key[0], table)?.holder,
             case let row = try database.row(holder, of: table), let current = row.shownKey,
+            let layout = table.layout, try database.connection.row(current, layout) != nil,
             try database.shownRow(key, of: table) == nil
         else { return nil }
         let touch = touched[table.id]?[current]
