@@ -11,10 +11,10 @@ package struct Pace {
     /// Runs after a slice that took some time, and returns the rows of the next one.
     package var pause: (_ rowCount: Int, _ duration: Interval) throws(TablesError) -> Int = Pace.sleep
 
-    /// Returns as how many rows one with values of this size counts; 512 bytes take as long as a row's statements.
+    /// Returns as how many rows one with values of this size counts; 512 bytes per row is an estimate.
     static func weight(ofRowWith byteCount: Int) -> Int { 1 + byteCount / 512 }
 
-    /// Leaves the lock free for two attempts of a busy handler.
+    /// Leaves the lock free for longer than a busy handler sleeps.
     private static func sleep(rowCount: Int, duration: Interval) -> Int {
         usleep(UInt32(target.nanoseconds / 2 / 1_000))
         let fitting = Int64(rowCount) * target.nanoseconds / max(duration.nanoseconds, 1)
