@@ -141,7 +141,9 @@ struct SimulatedFiles: ChannelFiles, Sendable {
         isLogOpen = true
     }
 
-    mutating func discard() throws(Failure) { try write([.remove(name), .remove(key(of: .withdrawn))]) }
+    mutating func discard() throws(Failure) {
+        try write([.remove(name), .remove(key(of: .withdrawn)), .remove(key(of: .sealed))])
+    }
 
     // The disk keeps only the current state of a log, and has no descriptors.
     func shrink() throws(Failure) {}

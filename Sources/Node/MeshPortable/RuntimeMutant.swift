@@ -69,6 +69,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case lostCheckpointAwaited
     /// A removed member whose copy is damaged waits for edits that no member will send it.
     case removedMemberWaits
+    /// A removed member whose log has lost the creator's seal warns that its edits may be withdrawn.
+    case sealForgotten
     /// A node tells its peers of a first edit that it could not store, and waits for that edit after a restart.
     case failedWriteDeclared
     /// A new node takes it for an empty offer if a peer does not know it yet, and is ready too early.

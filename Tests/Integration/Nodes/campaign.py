@@ -2,8 +2,10 @@
 
 import argparse
 import json
+import os
 import pathlib
 import shlex
+import subprocess
 import sys
 import tempfile
 import time
@@ -116,6 +118,11 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--out", type=pathlib.Path, default=".build/nodes", help="the folder for failures")
     options = parser.parse_args()
     options.node = options.node or options.simulator
+    if options.mutant:
+        # Nodes that refuse to start would pass for a find.
+        variables = os.environ | {"MESH_BUG": options.mutant}
+        if subprocess.run([options.node, "--version"], env=variables, capture_output=True, check=False).returncode:
+            parser.error(f"{options.node} has no mutant {options.mutant}")
     return options
 
 

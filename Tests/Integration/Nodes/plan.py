@@ -72,7 +72,7 @@ def generate(seed: int, has_old: bool = False) -> Plan:
     plan["hosts"] = size + min(2, sum(action in arrivals for action in actions))
     # These take a Byzantine voter out, or may end in a recovery.
     plan["hosts"] = max(plan["hosts"], size + (is_bft or not plan["careful"]))
-    plan["faults"] = faults(rng, plan) if rng.random() < (0.9 if theme is mixed else 0.35) else []
+    plan.setdefault("faults", faults(rng, plan) if rng.random() < (0.9 if theme is mixed else 0.35) else [])
     return plan
 
 
@@ -115,6 +115,8 @@ def maintenance(rng: random.Random, plan: Plan) -> list[Step]:
     elif action in ("leave", "remove") and "dht" in plan["kinds"] and not plan["old"] and rng.random() < 0.3:
         plan |= {"quota": 1 << 20, "options": [name for name in plan["options"] if name != "large"]}
         actions.insert(0, "fill")
+    elif action == "empty" and plan["careful"] and plan["bandwidth"] == 256 and "vault" in plan["kinds"]:
+        actions.insert(0, "fill")
     rolling = [make_step(rng, action, plan["careful"], is_rolling=True) for action in actions]
     return draw(rng, plan, HARMLESS | {"write": 8}, rng.randint(0, 1)) + rolling
 
@@ -137,8 +139,8 @@ def haste(rng: random.Random, plan: Plan) -> list[Step]:
 
 def ambush(rng: random.Random, plan: Plan) -> list[Step]:
     """An accident or a question in the short time during which an operation is half done."""
-    action = rng.choice(["cut-checkpoint", "harm-outsider", "roll-back-followers", "watch-newcomer"])
-    plan |= {"careful": action in ("harm-outsider", "watch-newcomer"), "latency": rng.choice([8, 40])}
+    action = rng.choice(["cut-checkpoint", "harm-outsider", "roll-back-followers", "watch-newcomer", "stop-failing"])
+    plan |= {"careful": action not in ("cut-checkpoint", "roll-back-followers"), "latency": rng.choice([8, 40])}
     if action == "cut-checkpoint":
         plan |= {"latency": 40, "kinds": ["channel"], "options": ["checkpoints"]}
     elif action == "harm-outsider":
@@ -146,7 +148,11 @@ def ambush(rng: random.Random, plan: Plan) -> list[Step]:
     elif action == "watch-newcomer":
         # Enough data that the refill takes seconds.
         plan |= {"quota": 1 << 20, "bandwidth": 256, "kinds": ["dht"], "options": [], "max_peers": rng.choice([0, 4])}
-    before = {"harm-outsider": "write", "watch-newcomer": "fill"}.get(action, "snapshot")
+    elif action == "stop-failing":
+        # Late enough for the steps before it.
+        fault = {"kind": rng.choice(["failed-fsync", "disk-full"]), "host": rng.randint(1, plan["size"]), "at": 7}
+        plan["faults"] = [fault | {"for": 3}]
+    before = {"harm-outsider": "write", "stop-failing": "write", "watch-newcomer": "fill"}.get(action, "snapshot")
     return [make_step(rng, before, True, is_rolling=True), make_step(rng, action, plan["careful"])]
 
 

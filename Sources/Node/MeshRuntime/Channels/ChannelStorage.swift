@@ -9,6 +9,7 @@ import MeshCore
 /// | `channel-states/NAME.state` | the ``ChannelMembership`` |
 /// | `channel-states/NAME.roster` | the ``KeptRoster`` of a closed channel, which is never removed |
 /// | `channel-states/NAME.withdrawn` | the ``WithdrawnEdits`` of a closed channel, if there are any |
+/// | `channel-states/NAME.sealed` | nothing; it exists while the node is removed with all its edits sealed |
 /// | `damaged-channels/NAME.N` | the ``DamagedChannelCopies`` |
 /// | `temporary-channel` | a log that is being written or removed |
 ///
@@ -74,6 +75,7 @@ final class ChannelStorage: ChannelFiles {
         case .membership: stem + ".state"
         case .roster: stem + ".roster"
         case .withdrawn: stem + ".withdrawn"
+        case .sealed: stem + ".sealed"
         }
     }
 
@@ -187,6 +189,7 @@ final class ChannelStorage: ChannelFiles {
         try ChannelDirectory.remove(replacementPath)
         try removeLog()
         try replace(.withdrawn, with: nil)
+        try replace(.sealed, with: nil)
         try damagedCopies.erase()
     }
 

@@ -88,16 +88,18 @@ def write(files: dict[str, str]) -> None:
     os.sync()
 
 
-def corrupt(folder: str, choice: int) -> str:
-    """Changes one byte of one file, outside the zeros of preallocated space."""
+def corrupt(folder: str, choice: int, tail: int) -> str:
+    """Changes one byte of one file, outside the zeros of preallocated space; with a tail, one of the last of a log."""
     paths = sorted(f"{parent}/{name}" for parent, _, names in os.walk(folder) for name in names)
     paths = [path for path in paths if os.path.getsize(path) and "damaged" not in path and path[-5:] != "/lock"]
+    paths = [path for path in paths if not tail or "/log-" in path]
     if not paths:
         return "nothing"
     path = paths[choice % len(paths)]
     with open(path, "r+b") as file:
         content = file.read().rstrip(b"\0") or b"\0"
         offset = choice // len(paths) % len(content)
+        offset = len(content) - 1 - offset % tail if tail else offset
         file.seek(offset)
         file.write(bytes([content[offset] ^ 0x10]))
     os.sync()

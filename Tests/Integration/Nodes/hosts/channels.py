@@ -68,6 +68,11 @@ class Channels:
             node.call("POST", f"{channel.path}?checkpoint", timeout=3.5)
         return is_acknowledged
 
+    def open(self, node: Node) -> None:
+        """Joins a new channel, without a write."""
+        self.channels.append(Channel(f"new{node.number:02}", author=node))
+        node.call("PUT", self.channels[-1].path)
+
     def reaches_all(self, node: Node) -> bool:
         """A node that has just been started has no links yet."""
         if self.cluster.running != self.cluster.members or not self.cluster.is_calm(4):

@@ -80,7 +80,8 @@ class Clients:
 
     def fill(self) -> None:
         tables = [kind for kind in self.kinds if isinstance(kind, Registers) and kind.kind == "dht"]
-        together([partial(table.fill, node) for table in tables for node in self.cluster.running])
+        vaults = [kind for kind in self.kinds if isinstance(kind, Vault) and not self.cluster.plan["quota"]]
+        together([partial(kind.fill, node) for kind in vaults or tables for node in self.cluster.running])
 
     def read(self, rng: random.Random, nodes: list[Node] | None = None) -> None:
         """Reads what was written last, through these nodes or all that run."""
@@ -95,6 +96,11 @@ class Clients:
     def add_copies(self, complaint: str) -> bool:
         """Gives each channel that a complaint names another member, and returns whether any got one."""
         return any([kind.add_copies(complaint) for kind in self.kinds if isinstance(kind, Channels)])
+
+    def open_channel(self, node: Node) -> None:
+        for kind in self.kinds:
+            if isinstance(kind, Channels) and kind.kind == "channel":
+                kind.open(node)
 
     def expel(self, rng: random.Random) -> list[Node]:
         """Removes a writer from a closed channel of each kind, and returns those nodes."""

@@ -14,6 +14,9 @@ from cluster import Cluster, Node, Stuck
 from waiting import insist, leaderless, unhealthy, unlinked, unready, unsafe, unsettled, wait
 from wire import ask, now, record, shell
 
+# The bytes at the end of a channel's log that hold about two signed batches.
+LAST_RECORDS = 500
+
 
 class Operator:
     def __init__(self, plan: dict[str, Any]) -> None:
@@ -156,11 +159,11 @@ class Operator:
         self.cluster.stop(others, kills=self.rng.random() < 0.3)
         return early, [node for node in others if node not in early]
 
-    def harm(self, node: Node, action: str, partial_share: float = 0.25, part: str = "") -> None:
+    def harm(self, node: Node, action: str, partial_share: float = 0.25, part: str = "", tail: int = 0) -> None:
         self.discard(node, "fault" if node.was_rolled_back else action)
         if action == "corrupt":
             node.is_corrupted = True
-            place = ask(node.host, "corrupt", f"{node.name}/log{part}", self.rng.getrandbits(40))
+            place = ask(node.host, "corrupt", f"{node.name}/log{part}", self.rng.getrandbits(40), tail)
             record("note", text=f"corrupted {place}")
         elif action == "empty" and self.rng.random() < partial_share:
             shell(node.host, f"rm -rf {node.name}/log/vault {node.name}/log/dht")
@@ -270,8 +273,21 @@ class Operator:
         for node in self.clients.expel(self.rng):
             if self.may_discard(node, departs=False):
                 self.cluster.stop([node])
-                self.harm(node, "corrupt", part="/channels-closed")
+                self.harm(node, "corrupt", part="/channels-closed", tail=self.rng.choice([0, LAST_RECORDS]))
                 self.cluster.start([node])
+
+    def stop_failing_step(self) -> None:
+        """Stops a node while its disk fails, after writes that include the first ones to new channels."""
+        for fault in self.cluster.plan["faults"]:
+            nodes = [node for node in self.cluster.running if node.host == fault["host"]]
+            for node in nodes:
+                self.clients.open_channel(node)
+            time.sleep(max(0, fault["at"] - now() + self.rng.uniform(-0.02, 0.1)))
+            self.clients.write(self.rng, 4, nodes)
+            time.sleep(self.rng.uniform(0, 1))
+            self.cluster.stop(nodes, kills=self.rng.random() < 0.5)
+            self.cluster.await_calm(0)
+            self.cluster.start(nodes)
 
     def roll_back_followers_step(self) -> None:
         """The leader keeps its log, and may still lead when the first of the others returns."""

@@ -44,6 +44,13 @@ class Vault:
         response = node.call("PUT", item.path, encode(value), 6)
         return record_write("vault", item.name, value, node, response, scope=item.name)
 
+    def fill(self, node: Node) -> None:
+        """Puts so much that a refill outlasts the next steps."""
+        for number in range(12):
+            item, value = Item(f"{node.name}-large{number}", node), new_value(LARGE)
+            self.items[item.name] = item
+            record_write("vault", item.name, value, node, node.call("PUT", item.path, encode(value)), scope=item.name)
+
     def delete(self, item: Item, node: Node) -> None:
         """The grants end with the object, for certain if its owner deletes it. Released nodes keep them."""
         grantees, item.grantees = item.grantees, []

@@ -25,7 +25,7 @@ package protocol ChannelFiles {
     mutating func reopenLog(pendingCount: Int) throws(Failure) -> ChannelDamage?
     /// Appends records, and creates the log if there is none.
     mutating func commit(_ records: [Channel.Stable.Record]) throws(Failure)
-    /// Removes the log, the withdrawn edits and the damaged logs.
+    /// Removes the log, the damaged logs, and all side files but the membership and the roster.
     mutating func discard() throws(Failure)
 
     /// Frees the space that earlier processes left unused.
@@ -59,6 +59,8 @@ package enum ChannelSideFile: UInt8, Sendable {
     case roster
     /// The ``WithdrawnEdits`` of a closed channel, if there are any.
     case withdrawn
+    /// An empty file, which says that the creator had sealed all edits of this node when it removed it.
+    case sealed
 }
 
 /// What is in the place of a channel's log.

@@ -17,6 +17,8 @@ struct ChannelStore<Files: ChannelFiles> {
     private(set) var roster: KeptRoster?
     private var hasRosterFile: Bool = false
     private(set) var withdrawn: WithdrawnEdits = WithdrawnEdits()
+    /// Whether the node is removed with all its edits sealed; no member would send it the seal again.
+    private(set) var isSealed: Bool = false
     /// What a node without files would have stored of a closed channel, to find the batches that are withdrawn.
     private var unstored: Channel.Stable = Channel.Stable()
     var pending: [Channel.Stable.Record] = []
@@ -51,6 +53,7 @@ struct ChannelStore<Files: ChannelFiles> {
                 throw .explained("\(path) is damaged; remove it to continue without the withdrawn edits")
             }
             withdrawn = edits.value ?? withdrawn
+            isSealed = try files?.read(.sealed) != nil
         }
         let expectsRecords = membership?.phase == .stored
         let finding = try files?.openLog()
@@ -206,6 +209,16 @@ struct ChannelStore<Files: ChannelFiles> {
         guard new != withdrawn else { return }
         try files?.replace(.withdrawn, with: new.isEmpty ? nil : new.encoded)
         withdrawn = new
+    }
+
+    /// Changes ``isSealed`` durably.
+    mutating func save(isSealed new: Bool) throws(Failure) {
+        guard new != isSealed else { return }
+        #if MUTANTS
+        if RuntimeMutant.sealForgotten.isEnabled { return }
+        #endif
+        try files?.replace(.sealed, with: new ? [] : nil)
+        isSealed = new
     }
 }
 

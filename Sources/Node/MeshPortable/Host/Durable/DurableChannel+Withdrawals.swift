@@ -32,7 +32,7 @@ extension DurableChannel {
 
     /// Whether this node was removed, and has an edit that no batch of the creator depends on.
     private var isRemovedWithUnsealedEdits: Bool {
-        guard isLoaded, machine.hasRemoved(machine.id) else { return false }
+        guard isLoaded, machine.hasRemoved(machine.id), !storage.isSealed else { return false }
         if let known = unsealedEdits, known.stateHash == machine.stateHash { return known.exist }
         return WithdrawnEdits.hasUnsealedEdits(in: machine, stored: storage.batches)
     }
@@ -70,7 +70,9 @@ extension DurableChannel {
     mutating func reviewWithdrawals(at now: Instant) throws(FileFailure) {
         guard closed != nil else { return }
         if !storage.withdrawn.isEmpty { try storage.updateWithdrawn { [machine] in $0.remove(presentIn: machine) } }
-        if machine.hasRemoved(machine.id) { unsealedEdits = (machine.stateHash, isRemovedWithUnsealedEdits) }
+        let isRemoved = machine.hasRemoved(machine.id)
+        if isRemoved { unsealedEdits = (machine.stateHash, isRemovedWithUnsealedEdits) }
+        try storage.save(isSealed: isRemoved && storage.hasRecords && !isRemovedWithUnsealedEdits)
         let warning = withdrawalWarning
         guard warning != nil, raised[.editsWithdrawn] == nil else {
             withdrawalTime = nil
