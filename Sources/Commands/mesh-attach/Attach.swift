@@ -142,7 +142,7 @@ enum Attach {
         }
         let database = try SharedDatabase(options.path)
         guard try !database.sharedTables.isEmpty else { throw UsageError("no table is shared yet") }
-        let (count, skipped) = try database.revert(to: backup)
+        let (count, skipped) = try database.revert(to: backup, of: options["--name"])
         for table in skipped { Console.print("\(table) stays as it is, because its rows can only be added") }
         Console.print(
             "went back to \(backup) with \(Console.count(count, "write")), which the attachment sends to all machines")

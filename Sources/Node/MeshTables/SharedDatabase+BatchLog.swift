@@ -16,10 +16,9 @@ extension SharedDatabase {
             guard try progress.covers(compactedBatches()) else { return nil }
             var (batches, count): ([Batch], Int) = ([], 0)
             for entry in try logEntries(after: progress) where count < limit || batches.isEmpty {
-                let bytes = try entry.log.value("SELECT batch FROM mesh_log WHERE n = ?", [.integer(entry.number)])?
-                    .bytes
-                batches.append(try Batch(stored: bytes ?? Bytes()))
-                count += bytes?.count ?? 0
+                let batch = try entry.log.loggedBatch(at: entry.number)
+                batches.append(batch)
+                count += batch.bytes.count
             }
             return batches
         }
@@ -64,7 +63,7 @@ extension SharedDatabase {
         let hasWork = try withCurrentState { () throws(TablesError) in
             try compactedBatches().covers(shared) ? try hasFreeableRows : true
         }
-        guard hasWork else { return }
+        guard hasWork else { return try removeUnusedParts() }
         try withTransaction { () throws(TablesError) in
             for (author, stamp) in shared.stamps {
                 let values = WriteVersion(stamp: stamp, author: author).values
@@ -78,6 +77,7 @@ extension SharedDatabase {
             }
             try freeDeletedRows()
         }
+        try removeUnusedParts()
     }
 
     /// The batches that are not in the log, because of ``compact(heldBy:)`` or ``resync(with:)``.

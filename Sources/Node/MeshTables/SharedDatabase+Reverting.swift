@@ -12,11 +12,15 @@ extension SharedDatabase {
 
     /// Gives the shared tables the rows that they have in a backup, in one transaction.
     ///
+    /// - Parameter name: The group of the backup, if that is not the file's.
     /// - Returns: The number of writes, and the append-only tables, which stay as they are.
     @_optimize(none)
-    package func revert(to path: String) throws -> (count: Int, skipped: [String]) {
-        let backup = try Connection(path, isReadOnly: true)
-        try backup.run("BEGIN")
+    package func revert(to path: String, of name: String? = nil) throws -> (count: Int, skipped: [String]) {
+        let (backup, theirs) = try Self.openBackup(path)
+        if let theirs, let own = try group?.name, theirs != name ?? own {
+            let advice = "add --name \(theirs) if all machines of \(own) are to have its rows"
+            throw RevertError(description: "\(path) is a backup of \(theirs), not of \(name ?? own); \(advice)")
+        }
         let shared = try withCurrentState { tables.filter { $0.isShared && $0.description.presence == .present } }
         var layouts: [TableLayout] = []
         for table in shared where !table.isAppendOnly {
@@ -45,6 +49,19 @@ extension SharedDatabase {
             throw RevertError(description: "triggers or constraints keep the tables from taking the backup's rows")
         }
         return (count, shared.filter { $0.isAppendOnly }.map { $0.name })
+    }
+
+    /// Begins to read a backup, and returns the name of its group if it has one.
+    private static func openBackup(_ path: String) throws(RevertError) -> (Connection, group: String?) {
+        do throws(TablesError) {
+            let backup = try Connection(path, isReadOnly: true)
+            try backup.run("BEGIN")
+            return (
+                backup, try backup.bookkeepingTables().contains("mesh_state") ? backup.setting("group").string : nil
+            )
+        } catch {
+            throw RevertError(description: "the backup \(path) cannot be read: \(error)")
+        }
     }
 
     /// Returns the number of writes.

@@ -48,6 +48,11 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
     for key, label, customer, meant in tables["orders"]:
         is_listed_orphan = meant in deleted and customer not in labels and f"orders {key} refers to" in listed
         found += [] if labels.get(customer) == meant or is_listed_orphan else [f"wrong-row: order {label}"]
+    # The statements of an ORM may delete a customer's orders although the last one finds no customer.
+    cancelled = {label: (write, meant) for write in everything for label, meant in write.get("orders", {}).items()}
+    for label, (write, meant) in cancelled.items():
+        found += [] if meant == write["meant"] else [f"wrong-row: order {label} was deleted with {write['meant']}"]
+        found += [f"resurrected: order {label}"] if write["is_certain"] and label in orders else []
     changes = [write for write in writes if write["action"] == "note"]
     # A later write replaces the value that it has seen, and resolves the conflicts of those that lost against that.
     replaced = {
@@ -67,7 +72,7 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
         if action == "delete":
             keys = [key for key, label in labels.items() if label == row]
             found += [f"resurrected: customer {row}" for key in keys if f"customers {key}: {STAYS}" not in listed]
-        elif row not in deleted:
+        elif row not in deleted and value not in cancelled:
             is_kept = {"customer": row in notes, "order": value in orders, "note": notes.get(row) == value}[action]
             if not is_kept and (action != "note" or value not in replaced and value not in listed):
                 found.append(f"lost: {action} {value} of {write['host']}")

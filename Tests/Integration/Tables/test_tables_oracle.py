@@ -51,6 +51,14 @@ class OracleTests(unittest.TestCase):
         copied[0]["tables"]["customers"].append([2, "ann", None])
         self.check("doubled", copied)
 
+    def test_a_deletion_that_misses_its_customer_may_delete_the_orders_of_no_other(self):
+        def deletion(meant):
+            return write("delete", "d", meant="ann", reached="ann", rows=0, is_stale=True, orders={"o": meant})
+
+        self.check("", change("order", "o") + deletion("ann") + audit())
+        self.check("wrong-row", change("order", "o") + deletion("bob") + audit())
+        self.check("resurrected", change("order", "o") + deletion("ann") + audit(orders=[[1, "o", 1, "ann"]]))
+
     def test_a_refused_write_may_precede_a_restore(self):
         names = ("backup", "refused", "restore")
         backup, refused, restore = ([{"event": name, "host": "n1", "value": "o"}] for name in names)

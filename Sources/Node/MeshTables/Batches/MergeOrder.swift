@@ -23,10 +23,8 @@ struct MergeOrder {
         var highest: [Int64: (id: Int64, change: Changes.Change)] = [:]
         try changes.forEachRow { change throws(TablesError) in
             guard tablesWithIDs.contains(change.table) else { return }
-            let (key, origins) = try change.id.parts(count: 1)
-            unvisited.formUnion(origins)
-            let ids = change.entries.compactMap { $0.kind == .number ? $0.value.integer : nil }
-            let id = ids.reduce(key[0].integer ?? .min, max)
+            unvisited.formUnion(try change.id.parts(count: 1).origins)
+            let id = change.automaticID
             if isEarly(change), id > highest[change.table]?.id ?? .min { highest[change.table] = (id, change) }
         }
         for (_, first) in highest.sorted(by: { $0.key < $1.key }) { try visit(first.change, body) }
@@ -54,5 +52,13 @@ struct MergeOrder {
             unvisited.remove(own)
             pending += children.removeValue(forKey: own)?.reversed() ?? []
         }
+    }
+}
+
+extension Changes.Change {
+    /// The highest id that a row of a table with automatic ids has had.
+    var automaticID: Int64 {
+        let first: Int64 = (try? id.parts(count: 1))?.key[0].integer ?? .min
+        return entries.reduce(first) { $1.kind == .number ? max($0, $1.value.integer ?? .min) : $0 }
     }
 }

@@ -33,6 +33,16 @@ extension ChangeCollector {
         return hasNotes
     }
 
+    /// Shares the deletion of a row that was gone before its capture, so that its id stays unused like any other.
+    func deleteUnsentRow(_ touch: TouchedRows.Touch, of table: Table) throws(TablesError) {
+        guard let origin = touch.origin,
+            case let row = try database.row(.init(touch.key, origins: [origin]), of: table),
+            row.state.entries.isEmpty
+        else { return }
+        try database.write([Entry(kind: .deletion, version: database.version())], to: row)
+        try database.save(row)
+    }
+
     /// Returns the row that a noted reference means if its id is a former one; the projection then corrects the table.
     func followFormerID(_ key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
         guard isNoted, let layout = table.layout, let row = try renumberedRow(formerly: key, of: table),

@@ -177,8 +177,10 @@ final class ChangeCollector {
         begin(touch, of: table)
         let (shown, unshown) = stored
         guard let values else {
-            if touch.origin != nil, layout.usesSequence { try database.reserveUnsentID(touch.key[0], of: table) }
-            guard let shown else { return try database.recordUndoneInsertion(touch, of: table) }
+            guard let shown else {
+                if layout.usesSequence { try deleteUnsentRow(touch, of: table) }
+                return try database.recordUndoneInsertion(touch, of: table)
+            }
             // The row may only have moved to the table that replaces a paused one.
             guard table.rival == nil else { return }
             try delete(shown)

@@ -66,6 +66,16 @@ extension SharedDatabase {
         return true
     }
 
+    /// Copies the long batches of the journal to the file in parts, ahead of the transaction that logs them there.
+    func moveLongBatches() throws(TablesError) {
+        guard let journal = journal, try hasDeferredFirstShare, try journal.matches(connection) else { return }
+        let query = "SELECT batch FROM mesh_log WHERE length(batch) > ?"
+        for found in try journal.connection.all(query, [SQLValue(pace.partSize)]) {
+            let batch = try Batch(stored: found[0].bytes)
+            journal.movedBatches[batch.version] = try storeParts(of: batch.bytes)
+        }
+    }
+
     /// Whether the journal has a first share, as of the last transaction.
     var hasDeferredFirstShare: Bool {
         get throws(TablesError) { try overlay?.setting(Self.tablesSetting) ?? .null != .null }

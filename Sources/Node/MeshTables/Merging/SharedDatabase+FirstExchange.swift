@@ -13,6 +13,13 @@ extension SharedDatabase {
         case snapshot(Snapshot)
     }
 
+    /// What the last slice of a snapshot deletes.
+    private struct Deletions {
+        var freed: [FreedRow] = []
+        /// By table ID: the ids of those rows; a row that has taken one waits, or the two would seem to collide.
+        var ids: [Int64: Set<Int64>] = [:]
+    }
+
     var hasUnfinishedMerge: Bool {
         get throws(TablesError) { try connection.setting(Self.mergeSetting) != .null }
     }
@@ -45,13 +52,13 @@ extension SharedDatabase {
         guard batch.bytes.count > pace.rowCount, !batch.isLegacy, batch.stamp > transaction.progress[batch.author],
             case let changes = try batch.changes(), !changes.isRepair, try isLong(changes, \.isPreexisting)
         else { return false }
-        let context = try batch.body().context
+        let (context, long) = (try batch.body().context, try storeParts(of: batch.bytes))
         return try withTransaction(peer: context.only(batch.author)) { () throws(TablesError) in
             guard batch.previous == transaction.progress[batch.author], try missingDependency(of: batch) == nil else {
                 return false
             }
             try matchReusedNames(in: others)
-            try store(batch.bytes, batch.version.values, context: context)
+            try store(try name(ifWhole: long) ?? .blob(batch.bytes), batch.version.values, context: context)
             return true
         }
     }
@@ -59,12 +66,13 @@ extension SharedDatabase {
     /// Stores a snapshot for ``finishMerge()``, or returns false if it is short or not the first.
     func beginMerge(of snapshot: Snapshot, _ bytes: Bytes) throws(TablesError) -> Bool {
         guard worksInSlices, !snapshot.isLegacy, try isLong(snapshot.changes, \.isAlive) else { return false }
+        let long = try storeParts(of: bytes)
         return try withTransaction(peer: snapshot.progress) { () throws(TablesError) in
             let compacted = snapshot.compaction.compacted.stamps
             guard !transaction.progress.covers(snapshot.progress),
                 compacted.allSatisfy({ transaction.progress[$0.key] == .zero })
             else { return false }
-            try store(bytes, [.null, .null], context: snapshot.progress)
+            try store(try name(ifWhole: long) ?? .blob(bytes), [.null, .null], context: snapshot.progress)
             return true
         }
     }
@@ -76,8 +84,8 @@ extension SharedDatabase {
         return weight > pace.rowCount
     }
 
-    private func store(_ bytes: Bytes, _ version: [SQLValue], context: SyncProgress) throws(TablesError) {
-        try connection.run("INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", version + [.blob(bytes)])
+    private func store(_ content: SQLValue, _ version: [SQLValue], context: SyncProgress) throws(TablesError) {
+        try connection.run("INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", version + [content])
         try connection.set(Self.mergeSetting, to: .integer(try connection.integer("SELECT max(n) FROM mesh_log")))
         // The writes between the slices may concern these rows, but have not seen all of them. An empty batch makes
         // peers wait for the rows, and the writes themselves then count as concurrent with them.
@@ -90,44 +98,43 @@ extension SharedDatabase {
 
     /// Merges what is stored; after an interruption, the rows that were merged before change nothing.
     func finishMerge() throws(TablesError) {
-        var (position, source): (SQLValue, Source?) = (.null, nil)
-        var (localIDs, unsentIDs): ([Int64: Int64], [Int64: Int64]) = ([:], [:])
-        var (changes, context) = (Changes(), SyncProgress())
-        try withSlice { () throws(TablesError) in
-            position = try connection.setting(Self.mergeSetting)
-            guard let found = try connection.all("SELECT author, batch FROM mesh_log WHERE n = ?", [position]).first
-            else { return _ = try connection.remove(Self.mergeSetting) }
-            if found[0] == .null {
-                let snapshot = try Snapshot(found[1].bytes)
-                (source, changes, context) = (.snapshot(snapshot), snapshot.changes, snapshot.progress)
-            } else {
-                let batch = try Batch(stored: found[1].bytes)
-                (source, changes, context) = (.batch(batch), try batch.changes(), try batch.body().context)
-            }
-            localIDs = try mappings(for: changes).mapValues { $0.table.id }
-            for table in tables { unsentIDs[table.id] = try highestUnsentID(of: table) }
-        }
-        guard let source else { return }
+        let stored = try withReadTransaction(collects: false, readMerge)
+        let (position, source) = if let stored { stored } else { try withSlice(readMerge) }
         /// Returns false if another process has finished the merge.
         func slice(_ body: () throws(TablesError) -> Void) throws(TablesError) -> Bool {
             try withSlice { () throws(TablesError) in
                 guard try connection.setting(Self.mergeSetting) == position else { return false }
-                transaction.unsentIDs = unsentIDs
                 try body()
                 return true
             }
         }
-        var (isSnapshot, freed): (Bool, [FreedRow]) = (false, [])
+        let (changes, context): (Changes, SyncProgress)
+        switch source {
+        case .batch(let batch)?: (changes, context) = (try batch.changes(), try batch.body().context)
+        case .snapshot(let snapshot)?: (changes, context) = (snapshot.changes, snapshot.progress)
+        case nil: return _ = try slice { () throws(TablesError) in try connection.remove(Self.mergeSetting) }
+        }
+        var localIDs: [Int64: Int64] = [:]
+        let isBegun = try slice { () throws(TablesError) in
+            localIDs = try mappings(for: changes).mapValues { $0.table.id }
+        }
+        guard isBegun, let source else { return }
+        var (isSnapshot, deletions): (Bool, Deletions) = (false, Deletions())
         if case .snapshot(let snapshot) = source {
-            func find() throws(TablesError) -> [FreedRow] { try freedRows(of: snapshot, localIDs: localIDs) }
+            func find() throws(TablesError) -> Deletions { try self.deletions(in: snapshot, localIDs: localIDs) }
             let found = try withReadTransaction(collects: false, find)
-            freed = if let found { found } else { try withSlice(find) }
+            deletions = if let found { found } else { try withSlice(find) }
             isSnapshot = true
         }
         var (pace, rows, weight, isOpen): (Pace, [Changes.Change], Int, Bool) = (pace, [], 0, true)
         let withIDs = localIDs.filter { table($0.value)?.layout?.hasAutomaticIDs == true }
         var order = MergeOrder(changes, tablesWithIDs: Set(withIDs.keys))
-        let rest = try order.visit(where: { isSnapshot ? $0.isAlive : $0.isPreexisting }) { row throws(TablesError) in
+        func isEarly(_ row: Changes.Change) -> Bool {
+            guard isSnapshot else { return row.isPreexisting }
+            guard let ids = withIDs[row.table].flatMap({ deletions.ids[$0] }) else { return row.isAlive }
+            return row.isAlive && !ids.contains(row.automaticID)
+        }
+        let rest = try order.visit(where: isEarly) { row throws(TablesError) in
             guard isOpen else { return }
             rows.append(row)
             weight += row.weight
@@ -141,8 +148,35 @@ extension SharedDatabase {
         }
         _ = try slice { () throws(TablesError) in
             try connection.remove(Self.mergeSetting)
-            try complete(source, with: changes.with(rows + rest), freed: freed, at: position)
+            try complete(source, with: changes.with(rows + rest), freed: deletions.freed, at: position)
         }
+        if isSnapshot { try removeUnusedParts() }
+    }
+
+    @_optimize(none)
+    private func deletions(in snapshot: Snapshot, localIDs: [Int64: Int64]) throws(TablesError) -> Deletions {
+        var result = Deletions(freed: try freedRows(of: snapshot, localIDs: localIDs))
+        func add(_ id: EncodedKey, of tableID: Int64?) throws(TablesError) {
+            guard let table = tableID.flatMap(table), let shown = try row(id, of: table).shownKey?[0].integer else {
+                return
+            }
+            result.ids[table.id, default: []].insert(shown)
+        }
+        for row in result.freed { try add(row.id, of: row.table) }
+        guard try connection.hasRows("SELECT 1 FROM mesh_rows LIMIT 1") else { return result }
+        try snapshot.changes.forEachRow { row throws(TablesError) in
+            if !row.isAlive { try add(row.id, of: localIDs[row.table]) }
+        }
+        return result
+    }
+
+    private func readMerge() throws(TablesError) -> (position: SQLValue, source: Source?) {
+        let position = try connection.setting(Self.mergeSetting)
+        guard let found = try connection.all("SELECT author, batch FROM mesh_log WHERE n = ?", [position]).first else {
+            return (position, nil)
+        }
+        let bytes = try connection.loggedBytes(found[1])
+        return (position, found[0] == .null ? .snapshot(try Snapshot(bytes)) : .batch(try Batch(stored: bytes)))
     }
 
     private func complete(_ source: Source, with rest: Changes, freed: [FreedRow], at position: SQLValue)
@@ -153,7 +187,7 @@ extension SharedDatabase {
             let context = try batch.body().context
             try listForgottenWrites(replacedBy: rest, of: batch, context: context)
             try merge(rest, context: context)
-            try advanceProgress(to: batch)
+            try advanceProgress(to: batch.version)
             try publish()
             try applyBuffered()
         case .snapshot(var snapshot):

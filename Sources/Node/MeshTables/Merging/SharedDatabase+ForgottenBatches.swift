@@ -11,7 +11,7 @@ extension SharedDatabase {
         // A forgotten batch may also arrive after the one that has taken its place.
         var forgotten = batch.stamp < transaction.progress[batch.author] ? [batch] : []
         for found in try connection.all("SELECT batch FROM mesh_log WHERE stamp > ? AND author = ?", after) {
-            forgotten.append(try Batch(stored: found[0].bytes))
+            forgotten.append(try Batch(stored: try connection.loggedBytes(found[0])))
         }
         for earlier in forgotten where !earlier.isLegacy {
             let changes = try earlier.changes()

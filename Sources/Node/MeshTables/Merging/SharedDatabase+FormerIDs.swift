@@ -28,18 +28,6 @@ extension SharedDatabase {
         }
     }
 
-    /// Records an id whose row was gone before its capture, so that no other database knows of it.
-    ///
-    /// Only the highest is kept, because a table that serves as a queue has any number of them.
-    func reserveUnsentID(_ id: SQLValue, of table: Table) throws(TablesError) {
-        guard try id.integer ?? 0 > highestUnsentID(of: table) else { return }
-        try set("unsent \(table.id)", to: id)
-    }
-
-    func highestUnsentID(of table: Table) throws(TablesError) -> Int64 {
-        try setting("unsent \(table.id)").integer ?? 0
-    }
-
     /// Records the highest id among the freed rows of a table, of which nothing else remains.
     func reserveFreedID(_ id: Int64, of table: Table) throws(TablesError) {
         if try id > highestFreedID(of: table) { try connection.set("freed id \(table.id)", to: .integer(id)) }
@@ -73,13 +61,6 @@ extension SharedDatabase {
         // Only with `AUTOINCREMENT` can an application expect that the id of a deleted row stays unused.
         guard layout.usesSequence, let context = row.remoteContext else { return false }
         let isRenumbered = row.state.has(.number, Entry.wholeRow)
-        if let claim = row.claim, claim.rank == .write, !transaction.earlierProgress.includes(claim.version),
-            let number = id.integer, number > 0, try row.id.hasOrigin,
-            case let unsent = try highestUnsentID(of: row.table),
-            number <= transaction.unsentIDs?[row.table.id] ?? unsent
-        {
-            return true
-        }
         if row.shownKey == nil, let number = id.integer, number > 0, try number <= highestFreedID(of: row.table),
             let author = row.claim?.version.author, try row.id.hasOrigin
         {

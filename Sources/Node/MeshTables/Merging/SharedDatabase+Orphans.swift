@@ -155,8 +155,7 @@ extension SharedDatabase {
         if let ids = transaction.unseenDeletions[context] { return ids.contains(row.id) }
         var ids: Set<EncodedKey> = []
         for (log, number, _) in try logEntries(after: context) {
-            let stored = try log.value("SELECT batch FROM mesh_log WHERE n = ?", [.integer(number)])
-            let batch = try Batch(stored: stored?.bytes ?? Bytes())
+            let batch = try log.loggedBatch(at: number)
             guard !batch.isLegacy else { return true }
             try batch.changes().forEachRow { change in
                 if change.entries.contains(where: { $0.kind == .deletion }) { ids.insert(change.id) }

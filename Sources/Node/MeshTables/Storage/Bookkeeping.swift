@@ -136,18 +136,20 @@ extension SharedDatabase {
     }
 
     /// Appends a batch to the log.
-    func log(_ batch: Batch) throws(TablesError) {
-        try store.run(
-            "INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", batch.version.values + [.blob(batch.bytes)])
-        try advanceProgress(to: batch)
+    func log(_ batch: Batch) throws(TablesError) { try log(.blob(batch.bytes), as: batch.version) }
+
+    /// - Parameter content: The bytes of a batch, or its name as a ``LongValue``.
+    func log(_ content: SQLValue, as version: WriteVersion) throws(TablesError) {
+        try store.run("INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", version.values + [content])
+        try advanceProgress(to: version)
     }
 
-    func advanceProgress(to batch: Batch) throws(TablesError) {
-        transaction.progress[batch.author] = max(batch.stamp, transaction.progress[batch.author])
+    func advanceProgress(to version: WriteVersion) throws(TablesError) {
+        transaction.progress[version.author] = max(version.stamp, transaction.progress[version.author])
         guard !transaction.isDeferred else { return }
         try connection.run(
             "INSERT INTO mesh_authors (stamp, author) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET stamp = max(stamp, ?1)",
-            batch.version.values)
+            version.values)
     }
 }
 

@@ -19,6 +19,8 @@ final class Journal {
     /// The number of the last note that was collected into the journal; zero if the journal is empty.
     private(set) var lastNote: Int64 = 0
     private var wasCleared: Bool = false
+    /// The long batches whose parts this process has copied to the file.
+    var movedBatches: [WriteVersion: LongValue] = [:]
 
     init(_ path: String) throws(TablesError) {
         self.connection = try Connection(path)
@@ -78,7 +80,7 @@ final class Journal {
     }
 
     /// Empties the journal as of its commit.
-    func clear() { (lastNote, wasCleared) = (0, true) }
+    func clear() { (lastNote, wasCleared, movedBatches) = (0, true, [:]) }
 }
 
 extension SharedDatabase {
@@ -145,14 +147,18 @@ extension SharedDatabase {
     func takeJournal(hasLostNotes: Bool) throws(TablesError) {
         guard let journal, !journal.isEmpty else { return }
         guard try journal.matches(connection, hasLostNotes: hasLostNotes) else { return journal.clear() }
-        for row in try journal.connection.all("SELECT batch FROM mesh_log ORDER BY n") {
-            try log(try Batch(stored: row[0].bytes))
+        for row in try journal.connection.all("SELECT stamp, author, n FROM mesh_log ORDER BY n") {
+            let version = WriteVersion(stamp: .init(row[0].unsigned), author: NodeID(row[1].unsigned))
+            if let name = try name(ifWhole: journal.movedBatches[version]) {
+                try log(name, as: version)
+            } else {
+                try log(try journal.connection.loggedBatch(at: row[2].integer ?? 0))
+            }
         }
         try moveRemainingRows(of: journal)
         let settings = """
             SELECT name, value FROM mesh_state
-            WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %' OR name LIKE 'unsent %'
-                OR name LIKE 'waiting %'
+            WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %' OR name LIKE 'waiting %'
             """
         for row in try journal.connection.all(settings) { try connection.set(row[0].string ?? "", to: row[1]) }
         if !hasLostNotes { try connection.run("DELETE FROM mesh_notes WHERE n <= ?", [.integer(journal.lastNote)]) }

@@ -8,6 +8,8 @@ package struct Pace {
 
     /// The rows of the first slice, which take about ``target``; work of no more rows is not divided.
     package var rowCount: Int = 4_000
+    /// The bytes of a ``LongValue`` that one slice writes or deletes, which takes less than ``target`` at 100 MB/s.
+    package var partSize: Int = 4 << 20
     /// Runs after a slice that took some time, and returns the rows of the next one.
     package var pause: (_ rowCount: Int, _ duration: Interval) throws(TablesError) -> Int = Pace.sleep
 

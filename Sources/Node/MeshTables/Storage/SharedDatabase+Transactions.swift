@@ -59,7 +59,8 @@ extension SharedDatabase {
     }
 
     private func moveFirstShare() throws(TablesError) {
-        var (pace, isMoving) = (pace, try hasDeferredFirstShare)
+        guard try hasDeferredFirstShare else { return }
+        var (pace, isMoving) = (pace, true)
         while isMoving {
             let rowCount = pace.rowCount
             isMoving = try pace.run { () throws(TablesError) in
@@ -72,6 +73,7 @@ extension SharedDatabase {
                 return true
             }
         }
+        try moveLongBatches()
     }
 
     /// Like ``withTransaction(peer:_:)``, also in the middle of a merge.

@@ -68,8 +68,6 @@ final class Transaction {
     var formerNumbers: [(table: Table, number: SQLValue)] = []
     /// By table ID: the rows that may have reused ids, if any; no entry until it is needed.
     var doubtfulRows: [Int64: DoubtfulRows?] = [:]
-    /// In a first exchange, by table ID: the highest unsent id when it began, since later ones exceed all of its ids.
-    var unsentIDs: [Int64: Int64]?
     /// Whether any row was ever renumbered; `nil` until it is needed.
     var hasNumbers: Bool?
     /// Whether `mesh_deleted` has rows; `nil` until it is needed.

@@ -56,8 +56,13 @@ class Application:
         found = self.find("id", key)
         label, old = found or self.find("label", meant)
         arguments = {"order": [value, meant], "note": [value], "delete": []}[action]
+        before = self.orders() if action == "delete" else set()
         count = getattr(self.store, action)(customer, *arguments)
-        return {"action": action, "meant": meant, "reached": label, "old": old, "is_stale": not found, "rows": count}
+        write = {"action": action, "meant": meant, "reached": label, "old": old, "is_stale": not found, "rows": count}
+        return write | {"orders": dict(sorted(before - self.orders())) if before else {}}
+
+    def orders(self) -> set[tuple[str, str]]:
+        return set(self.database.execute("SELECT label, meant FROM orders"))
 
     def step(self) -> None:
         weights = {"customer": 8, "order": 6, "note": 8, "count": 6, "read": 4, "delete": 2, "backup": 1, "restore": 1}

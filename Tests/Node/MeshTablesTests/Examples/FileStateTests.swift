@@ -78,4 +78,20 @@ struct FileStateTests {
         #expect(throws: RevertError.self) { try computers["a"].revert(to: computers.path("backup")) }
         try computers.expect("SELECT count(*) FROM t", "3")
     }
+
+    @Test func `Reverting refuses a file that is no backup of this group, unless its group is named`() throws {
+        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY)", ["t"])
+        let (database, backup, junk) = (try computers["a"], computers.path("backup"), computers.path("junk"))
+        try database.join(DatabaseGroup(name: "test", fileName: "a"))
+        try database.copy(to: backup)
+        try database.join(DatabaseGroup(name: "production", fileName: "a"))
+        try computers.commit("a", "INSERT INTO t VALUES ('kept')")
+        try String(repeating: "junk", count: 500).write(toFile: junk, atomically: false, encoding: .utf8)
+        for path in [backup, junk] {
+            let error = #expect(throws: RevertError.self) { try database.revert(to: path) }
+            #expect(error?.description.contains(path) == true)
+        }
+        try computers.expect("SELECT * FROM t", "kept")
+        #expect(try database.revert(to: backup, of: "test").count == 1)
+    }
 }

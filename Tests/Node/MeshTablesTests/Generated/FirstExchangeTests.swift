@@ -18,10 +18,12 @@ struct FirstExchangeTests {
         if run.hasCopy { try run.computers.copy("a", over: "b") } else { try run.fill("b", count: run.draw(2) * 5) }
         try run.meet(["a", "b"])
         // The third needs a snapshot, and the fourth may get the third's writes before it has one.
-        try run.computers.compact()
+        try run.compact(["a", "b"])
         for name in ["c", "d"] { try run.fill(name, count: run.draw(2) * 4) }
         try run.meet(["a", "b", "c", "d"])
         try run.check()
+        try run.computers.compact()
+        try run.computers.expect("SELECT count(*) FROM mesh_log", "0")
     }
 
     @Test(arguments: [false, true]) func `No slice has many more rows than the pace asks for`(isSnapshot: Bool) throws {
@@ -50,6 +52,62 @@ struct FirstExchangeTests {
         try computers.expect("SELECT count(*), sum(boss - id) FROM t", "100|99")
         #expect(counts["a"] == Array(stride(from: 10, through: 100, by: 10)))
         #expect(counts["b"] == counts["a"])
+    }
+
+    @Test(arguments: [false, true]) func `No transaction stores or deletes more than one part`(isSnapshot: Bool) throws
+    {
+        let computers = try Computers()
+        for name in ["a", "b"] { try computers.run(name, "CREATE TABLE t (id INT PRIMARY KEY, body)") }
+        try computers.run(
+            "a",
+            """
+            WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 100)
+            INSERT INTO t SELECT i, randomblob(100) FROM s
+            """)
+        var sizes: [String: [Int]] = ["a": [0], "b": [0]]
+        func measure(_ name: String) {
+            let size = computers.text(name, "SELECT coalesce(sum(length(batch)), 0) FROM mesh_log")
+            sizes[name]?.append(Int(size) ?? -1)
+        }
+        for name in ["a", "b"] {
+            let database = try computers[name]
+            (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 10)
+            database.pace.partSize = 1_000
+            database.pace.pause = { count, _ in
+                measure(name)
+                return count
+            }
+            try database.share(["t"])
+        }
+        if isSnapshot { try computers["a"].compact(heldBy: [computers["a"].progress]) }
+        try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
+        try computers.compact()
+        for name in ["a", "b"] {
+            measure(name)
+            computers.close(name)
+            let all = try #require(sizes[name])
+            #expect(all.contains { $0 > 10_000 } && all.last == 0)
+            #expect(zip(all, all.dropFirst()).allSatisfy { abs($1 - $0) < 1_200 }, "\(all)")
+        }
+    }
+
+    @Test(arguments: [false, true]) func `An old copy does not displace the rows that have taken its ids`(isFreed: Bool)
+        throws
+    {
+        let computers = try Computers()
+        let fill = "INSERT INTO t (label) VALUES ('x'), ('y'), ('z')"
+        try computers.run("a", "CREATE TABLE t (id INTEGER PRIMARY KEY, label); \(fill)")
+        try computers.copy("a", over: "b")
+        let a = try computers["a"]
+        try a.share(["t"])
+        let shared = try a.progress
+        try computers.commit("a", "DELETE FROM t; INSERT INTO t (label) VALUES ('p'), ('q'), ('r')")
+        try a.compact(heldBy: [isFreed ? a.progress : shared])
+        let b = try computers["b"]
+        (b.worksInSlices, b.pace.rowCount, b.pace.pause) = (true, 1, { count, _ in count })
+        try b.share(["t"])
+        try b.resync(with: a.snapshot())
+        try computers.expect("SELECT * FROM t", "1|p 2|q 3|r")
     }
 }
 
@@ -139,6 +197,7 @@ private final class FirstExchangeRun {
                 let database = try computers[name]
                 if started.insert(name).inserted {
                     (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 3)
+                    database.pace.partSize = 200
                     database.pace.pause = { [unowned self] count, _ throws(TablesError) in
                         try pause(name)
                         return count
@@ -180,6 +239,11 @@ private final class FirstExchangeRun {
             look(at: target)
         }
         Issue.record("the exchange does not end")
+    }
+
+    func compact(_ names: [String]) throws {
+        let progress = try names.map { try attached($0) { try $0.progress } }
+        for name in names { try attached(name) { try $0.compact(heldBy: progress) } }
     }
 
     func check() throws {

@@ -70,6 +70,14 @@ struct StableIDTests {
         try computers.expect("SELECT * FROM t", "2|other")
     }
 
+    @Test func `Another machine does not choose the id of a row that was gone before its capture`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, label TEXT)", ["t"])
+        try computers.commit("a", "INSERT INTO t (label) VALUES ('gone'); DELETE FROM t")
+        try computers.expect("SELECT count(*) FROM t", "0")
+        try computers.commit("b", "INSERT INTO t (label) VALUES ('other')")
+        #expect(computers.text("b", "SELECT * FROM t") == "2|other")
+    }
+
     @Test func `Rows come to rest although two machines keep inserting`() throws {
         let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, label TEXT)", ["t"])
         let (a, b) = (try computers["a"], try computers["b"])
