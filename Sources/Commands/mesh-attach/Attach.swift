@@ -79,16 +79,12 @@ enum Attach {
             return false
         }
         Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")
-        let verdicts = try TableVerdict.all(of: copy.sharedTables, in: options.path)
-        report(verdicts)
-        return options["--strict"] == nil || verdicts.allSatisfy { $0.risks.isEmpty }
-    }
-
-    private static func report(_ verdicts: [TableVerdict]) {
+        let verdicts = try TableVerdict.all(of: copy.sharedTables, counted: copy.tablesWithCounters, in: options.path)
         for verdict in verdicts {
             if verdict.risks.isEmpty { Console.print("\(verdict.table) is safe") }
-            for risk in verdict.risks { Console.print("\(verdict.table) is at risk: \(risk)") }
+            for line in RiskLog.lines(of: verdict) { Console.print(line) }
         }
+        return options["--strict"] == nil || verdicts.allSatisfy { $0.risks.isEmpty }
     }
 
     private static func share(_ tables: [SharedTable], in database: SharedDatabase) throws {
@@ -111,14 +107,8 @@ enum Attach {
         }
         let former = try database.group
         let group = try options.group(remembered: former)
-        if options.action == nil {
-            let names = try tables.map { $0.name } + database.sharedTables
-            let risky = try TableVerdict.all(of: names, in: path).filter { !$0.risks.isEmpty }
-            report(risky)
-            guard options["--strict"] == nil || risky.isEmpty else {
-                throw UsageError("--strict refuses \(risky.map { $0.table }.joined(separator: ", "))")
-            }
-        }
+        let risks = options.action == nil ? RiskLog(path: path, isStrict: options["--strict"] != nil) : nil
+        try risks?.update(database, adding: tables)
         try share(tables, in: database)
         try database.renameFormerJournal()
         // Taking the write lock now spares the application's first commit.
@@ -132,7 +122,9 @@ enum Attach {
             Console.print("\(path) now syncs as \(group.name), not \(former.name)")
         }
         let channel = SyncChannel(folder: options.folder, name: group.name)
-        return SyncLoop(database, path: path, group: group, channel: channel, verifyInterval: verifyInterval)
+        let loop = SyncLoop(database, path: path, group: group, channel: channel, verifyInterval: verifyInterval)
+        loop.risks = risks
+        return loop
     }
 
     private static func revert(_ options: AttachOptions) throws {
@@ -142,10 +134,11 @@ enum Attach {
         }
         let database = try SharedDatabase(options.path)
         guard try !database.sharedTables.isEmpty else { throw UsageError("no table is shared yet") }
-        let (count, skipped) = try database.revert(to: backup, of: options["--name"])
-        for table in skipped { Console.print("\(table) stays as it is, because its rows can only be added") }
-        Console.print(
-            "went back to \(backup) with \(Console.count(count, "write")), which the attachment sends to all machines")
+        let result = try database.revert(to: backup, of: options["--name"])
+        for table in result.skipped { Console.print("\(table) stays as it is, because its rows can only be added") }
+        let writes =
+            "\(Console.count(result.count, "write")), including \(Console.count(result.deletionCount, "deletion"))"
+        Console.print("went back to \(backup) with \(writes), which the attachment sends to all machines")
     }
 
     /// Takes a lock that prevents a second process from writing the same keys, and holds it until the process exits.

@@ -20,6 +20,8 @@ final class SyncLoop {
     private var exchange: Exchange
     private let verifier: Verifier
     private let log: StatusLog = StatusLog()
+    /// `nil` if the database is only attached for a verification.
+    var risks: RiskLog?
     private var socket: ControlSocket?
     /// The clients that wait for the current verification, and those that wait for the next one.
     private var verifyingClients: [ControlSocket.Client] = []
@@ -128,6 +130,7 @@ final class SyncLoop {
         let remembered = try database.group
         if let name = remembered?.name, name != group.name { throw OtherGroup(own: group.name, other: name) }
         if remembered != group { try database.join(group) }
+        try risks?.update(database)
         try exchange.detectRestore()
         // Local changes are sent even if remote ones cannot be applied.
         let application = Result { try exchange.applyReceived() }
@@ -174,6 +177,7 @@ final class SyncLoop {
     private func restartExchange() {
         exchange = Exchange(database, path: path, channel: channel)
         verifier.fileChanged()
+        risks?.fileChanged()
         log.tablesChanged()
         stepTime = 0
     }

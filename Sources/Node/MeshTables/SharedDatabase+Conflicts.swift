@@ -53,7 +53,7 @@ extension SharedDatabase {
     }
 
     /// Tells the process that collects a restored row that these values of its counters are not increments.
-    private func noteRestoration(of counters: [Int: Int64], at key: [SQLValue], in table: Table) throws(TablesError) {
+    func noteRestoration(of counters: [Int: Int64], at key: [SQLValue], in table: Table) throws(TablesError) {
         for (column, value) in counters.sorted(by: { $0.key < $1.key }) {
             try addNote(.restoration, key + [SQLValue(column), .integer(value)], of: table)
         }

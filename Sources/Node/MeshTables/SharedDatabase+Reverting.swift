@@ -5,87 +5,166 @@ package struct RevertError: Error, CustomStringConvertible {
     package let description: String
 }
 
+/// What going back to a backup has done.
+package struct Reversion {
+    /// The number of writes, and of the deletions among them.
+    package fileprivate(set) var count: Int = 0
+    package fileprivate(set) var deletionCount: Int = 0
+    /// The append-only tables, which stay as they are.
+    package fileprivate(set) var skipped: [String] = []
+}
+
 /// Going back to a backup by ordinary writes, which reach all machines.
+///
+/// The writes come from a temporary copy of the backup in which each row has its present id, so a row that both have is
+/// updated in its place, and keeps its children in unshared tables.
 extension SharedDatabase {
     /// How often the tables are compared; the application's triggers and `OR REPLACE` can undo an earlier write.
     private static let revertPasses: Int = 4
 
-    /// Gives the shared tables the rows that they have in a backup, in one transaction.
+    /// Gives the shared tables the rows that they have in a backup, in one transaction unless rows are parked.
     ///
-    /// - Parameter name: The group of the backup, if that is not the file's.
-    /// - Returns: The number of writes, and the append-only tables, which stay as they are.
+    /// - Parameter name: The group of the backup, if that is not the file's; the file's if it was never attached.
     @_optimize(none)
-    package func revert(to path: String, of name: String? = nil) throws -> (count: Int, skipped: [String]) {
-        let (backup, theirs) = try Self.openBackup(path)
-        if let theirs, let own = try group?.name, theirs != name ?? own {
-            let advice = "add --name \(theirs) if all machines of \(own) are to have its rows"
-            throw RevertError(description: "\(path) is a backup of \(theirs), not of \(name ?? own); \(advice)")
-        }
+    package func revert(to path: String, of name: String? = nil) throws -> Reversion {
+        try checkGroup(ofBackup: path, name)
+        let backup = try SharedDatabase(copyOf: path)
         let shared = try withCurrentState { tables.filter { $0.isShared && $0.description.presence == .present } }
-        var layouts: [TableLayout] = []
-        for table in shared where !table.isAppendOnly {
-            guard let layout = table.writableLayout else {
-                throw RevertError(description: "\(table.name) waits for \(table.obstacle ?? "a migration")")
-            }
-            let old = try TableDefinition(table.name, backup)
-            guard old?.columns.map({ $0.name.folded }).sorted() == layout.fields.map({ $0.name.folded }).sorted(),
-                old?.keyNames.map({ $0.folded }) == layout.definition.keyNames.map({ $0.folded })
-            else {
-                let reason = old == nil ? "has no table \(table.name)" : "has other columns in \(table.name)"
-                throw RevertError(description: "the backup \(reason); run your migrations on a copy of it first")
-            }
-            layouts.append(layout)
-        }
-        let checksKeys = connection.checksForeignKeys
-        connection.checksForeignKeys = false
-        defer { connection.checksForeignKeys = checksKeys }
-        let count = try write { _ in
-            var total = 0
-            for _ in 0..<Self.revertPasses {
-                let count = try layouts.reduce(0) { try $0 + revert($1, to: backup) }
-                if count == 0 { return total }
-                total += count
-            }
-            throw RevertError(description: "triggers or constraints keep the tables from taking the backup's rows")
-        }
-        return (count, shared.filter { $0.isAppendOnly }.map { $0.name })
+        let targets = shared.filter { !$0.isAppendOnly }
+        for table in targets { try checkColumns(of: table, in: backup.connection) }
+        try backup.takeNumbers(try connection.all("SELECT origin, number FROM mesh_numbers"))
+        var result = Reversion(skipped: shared.filter { $0.isAppendOnly }.map { $0.name })
+        let parked = try parkedRows
+        try revert(targets, to: backup.connection, except: parked.map { ($0.table, $0.row) }, &result)
+        guard !parked.isEmpty else { return result }
+        // Most parked rows have now returned, whether or not the backup has them.
+        try deleteParkedRows(of: targets, unlessParkedIn: backup, &result)
+        try revert(targets, to: backup.connection, except: [], &result)
+        return result
     }
 
-    /// Begins to read a backup, and returns the name of its group if it has one.
-    private static func openBackup(_ path: String) throws(RevertError) -> (Connection, group: String?) {
+    /// Refuses a file that would replace the rows of all machines by those of some other database.
+    @_optimize(none)
+    private func checkGroup(ofBackup path: String, _ name: String?) throws {
+        let (wasAttached, theirs): (Bool, String?)
         do throws(TablesError) {
             let backup = try Connection(path, isReadOnly: true)
-            try backup.run("BEGIN")
-            return (
-                backup, try backup.bookkeepingTables().contains("mesh_state") ? backup.setting("group").string : nil
-            )
+            let isAttached = try backup.bookkeepingTables().contains("mesh_state")
+            (wasAttached, theirs) = (isAttached, isAttached ? try backup.setting("group").string : nil)
         } catch {
             throw RevertError(description: "the backup \(path) cannot be read: \(error)")
         }
+        guard let own = try group?.name, theirs.map({ $0 != name ?? own }) ?? (!wasAttached && name != own) else {
+            return
+        }
+        let fact = theirs.map { "is a backup of \($0), not of \(name ?? own)" } ?? "was never attached"
+        let advice = "add --name \(theirs ?? own) if all machines of \(own) are to have only its rows"
+        throw RevertError(description: "\(path) \(fact); \(advice)")
     }
 
-    /// Returns the number of writes.
     @_optimize(none)
-    private func revert(_ layout: TableLayout, to backup: Connection) throws(TablesError) -> Int {
-        var count = 0
+    private func checkColumns(of table: Table, in backup: Connection) throws {
+        guard let layout = table.writableLayout else {
+            throw RevertError(description: "\(table.name) waits for \(table.obstacle ?? "a migration")")
+        }
+        let old = try TableDefinition(table.name, backup)
+        guard old?.columns.map({ $0.name.folded }).sorted() == layout.fields.map({ $0.name.folded }).sorted(),
+            old?.keyNames.map({ $0.folded }) == layout.definition.keyNames.map({ $0.folded })
+        else {
+            let reason = old == nil ? "has no table \(table.name)" : "has other columns in \(table.name)"
+            throw RevertError(description: "the backup \(reason); run your migrations on a copy of it first")
+        }
+    }
+
+    /// Gives rows the ids of another database's `mesh_numbers`, after finishing any first exchange.
+    @_optimize(none)
+    private func takeNumbers(_ found: [[SQLValue]]) throws(TablesError) {
+        let numbers = Dictionary(found.map { ($0[0].unsigned, $0[1]) }) { first, _ in first }
+        try withTransaction { () throws(TablesError) in
+            for table in tables where !numbers.isEmpty && table.layout?.hasAutomaticIDs == true {
+                var moves: [(row: Row, number: SQLValue)] = []
+                try forEachRow(of: table) { row throws(TablesError) in
+                    guard row.state.isAlive,
+                        let number = try row.id.parts(count: 1).origins.first.flatMap({ numbers[$0] }),
+                        try key(of: row) != [number]
+                    else { return }
+                    moves.append((row, number))
+                }
+                for (row, number) in moves { try renumber(row, to: number) }
+            }
+        }
+    }
+
+    /// Deletes and lists rows that the application has not seen.
+    @_optimize(none)
+    private func deleteParkedRows(of targets: [Table], unlessParkedIn backup: SharedDatabase, _ result: inout Reversion)
+        throws(TablesError)
+    {
+        let kept = Set(try backup.connection.all("SELECT k FROM mesh_parked").map { EncodedKey($0[0]) })
+        let count = try withTransaction { () throws(TablesError) in
+            var count = 0
+            for table in tables where targets.contains(where: { $0.id == table.id }) {
+                for row in try liveParkedRows(of: table) where !kept.contains(row.id) {
+                    try recordLostRow(try values(of: row.state, table), row, state: row.state)
+                    try write(row.state.deletion(), to: row)
+                    transaction.markChanged(row)
+                    count += 1
+                }
+            }
+            return count
+        }
+        (result.count, result.deletionCount) = (result.count + count, result.deletionCount + count)
+    }
+
+    @_optimize(none)
+    private func revert(
+        _ targets: [Table], to backup: Connection, except parked: [(table: String, row: [SQLValue])],
+        _ result: inout Reversion
+    ) throws {
+        let checksKeys = connection.checksForeignKeys
+        connection.checksForeignKeys = false
+        defer { connection.checksForeignKeys = checksKeys }
+        try write { _ in
+            for _ in 0..<Self.revertPasses {
+                let count = result.count
+                for table in targets {
+                    try revert(
+                        table, to: backup, except: parked.filter { $0.table == table.name }.map { $0.row }, &result)
+                }
+                if result.count == count { return }
+            }
+            throw RevertError(description: "triggers or constraints keep the tables from taking the backup's rows")
+        }
+    }
+
+    @_optimize(none)
+    private func revert(_ table: Table, to backup: Connection, except parked: [[SQLValue]], _ result: inout Reversion)
+        throws(TablesError)
+    {
+        guard let layout = table.writableLayout else { return }
         for key in try connection.all(layout.select(layout.definition.keyNames)) where !key.contains(.null) {
             guard try backup.row(key, layout) == nil else { continue }
             try connection.run("DELETE FROM \(layout.quotedName) WHERE \(layout.keyCondition)", key)
-            count += 1
+            (result.count, result.deletionCount) = (result.count + 1, result.deletionCount + 1)
         }
+        let parkedKeys = Set(parked.map(layout.key(of:)))
         try backup.rows(layout.selectAll) { found throws(TablesError) in
             let (old, key) = (found.row, layout.key(of: found.row))
-            guard !key.contains(.null), case let current = try connection.row(key, layout), current != old else {
-                return
+            guard !key.contains(.null), case let current = try connection.row(key, layout), current != old,
+                current != nil || !parkedKeys.contains(key)
+            else { return }
+            result.count += 1
+            if let current {
+                let changed = layout.cells.filter { current[$0] != old[$0] }
+                let assignments = changed.map { layout.fields[$0].name }.assignments
+                try connection.run(
+                    "UPDATE OR REPLACE \(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)",
+                    changed.map { old[$0] } + key)
+            } else {
+                try connection.run("INSERT OR REPLACE \(layout.insertion)", old)
             }
-            count += 1
-            guard let current else { return try connection.run("INSERT OR REPLACE \(layout.insertion)", old) }
-            let changed = layout.cells.filter { current[$0] != old[$0] }
-            let assignments = changed.map { layout.fields[$0].name }.assignments
-            try connection.run(
-                "UPDATE OR REPLACE \(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)",
-                changed.map { old[$0] } + key)
+            // The counters then count once, even if several machines go back.
+            try noteRestoration(of: layout.counters(in: old), at: key, in: table)
         }
-        return count
     }
 }

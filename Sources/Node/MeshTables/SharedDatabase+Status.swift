@@ -46,6 +46,18 @@ extension SharedDatabase {
         }
     }
 
+    /// The names of the shared tables that have counters.
+    package var tablesWithCounters: [String] {
+        get throws(TablesError) {
+            try withCurrentState { tables.filter { $0.layout?.counters.isEmpty == false }.map { $0.name } }
+        }
+    }
+
+    /// A number that changes with the schema.
+    package var schemaVersion: Int64 {
+        get throws(TablesError) { try connection.integer("PRAGMA schema_version") }
+    }
+
     /// The remote changes that wait, in the order of their reasons.
     package var waitingChanges: [WaitingChanges] {
         get throws(TablesError) {

@@ -74,7 +74,7 @@ extension TablesError: CustomStringConvertible {
         case .unsupported(let table, let what): "the table \(table) has \(what), which cannot be shared"
         case .noColumn(let table, let column): "the table \(table) has no column \(column)"
         case .otherRules(let table):
-            "the table \(table) is already shared with different rules; stop sharing it first"
+            "the table \(table) is already shared with different rules; repeat those, or stop sharing it to change them"
         case .noMerge(let table, let column, let reason): "values of \(table).\(column) cannot be merged: \(reason)"
         case .appendOnly(let table): "rows of \(table) can only be added"
         case .schemaAndRows(let table):

@@ -16,7 +16,7 @@ class ChoiceTests(ClusterTest):
                 """
                 PRAGMA journal_mode = WAL;
                 CREATE TABLE tags (id INTEGER PRIMARY KEY, name TEXT UNIQUE);
-                CREATE TABLE posts (title TEXT PRIMARY KEY, tag REFERENCES tags, views INT)""",
+                CREATE TABLE posts (title TEXT PRIMARY KEY NOT NULL, tag REFERENCES tags, views INT)""",
             )
 
     def post(self, name):
@@ -38,6 +38,18 @@ class ChoiceTests(ClusterTest):
         for action, status in (["--dry-run"], 1), ([], 2):
             report = self.command("a", *tables, "--counters", "posts.views", *action, status=status)
             self.assertIn("already shared with different rules", report)
+
+    def test_a_migration_that_adds_a_risk_is_reported_and_stops_a_strict_attachment(self):
+        for name in self.names:
+            self.execute(name, "CREATE TABLE trees (name TEXT PRIMARY KEY NOT NULL)")
+        self.attach_all("--tables", "trees", "--strict")
+        self.execute("a", "ALTER TABLE trees ADD COLUMN tag REFERENCES tags; INSERT INTO trees VALUES ('oak', 1)")
+        self.await_log("a", "trees is at risk: tag refers to tags")
+        self.await_log("a", "--strict refuses trees")
+        self.assertIn("error: --strict refuses trees", self.command("a", "--status"))
+        self.assertEqual(self.rows("b", "SELECT name FROM trees"), [])
+        self.execute("a", "ALTER TABLE trees DROP COLUMN tag")
+        self.await_rows("SELECT name FROM trees", [("oak",)])
 
     def test_a_file_stays_in_its_group(self):
         self.attach_all("--tables", "tags,posts")

@@ -67,6 +67,7 @@ extension SharedDatabase {
     /// - Returns: The tables whose first share was postponed.
     private func takeNotes(into collector: ChangeCollector) throws(TablesError) -> [Table] {
         var new: [Table] = []
+        var lead: Int64 = 0
         var last: (number: Int64, time: SQLValue)?
         var current: (id: Int64, rows: TouchedRows, keyCount: Int)?
         var newKeys: [(rows: TouchedRows, key: [SQLValue], isInherited: Bool)] = []
@@ -80,6 +81,7 @@ extension SharedDatabase {
             else { return }
             if event == .firstShare { return new += tables.filter { $0.id == id } }
             let milliseconds = Self.unixMilliseconds(time)
+            lead = max(lead, milliseconds - now)
             // A note from the future was written before the clock was corrected, and so before the restore.
             let isInherited = inheritedUntil.map { milliseconds <= $0 || milliseconds > now + 1 } ?? false
             let key = (0..<current.keyCount).map { note[4 + $0] }
@@ -110,6 +112,10 @@ extension SharedDatabase {
             rows.add(.newKey, key, tag: 0, isInherited: isInherited)
         }
         guard let last else { return [] }
+        if lead > Self.clockTolerance.nanoseconds / 1_000_000 {
+            notify(
+                "writes were made by a clock that is \(lead / 1_000) s ahead of the present one, and count as made now")
+        }
         transaction.lastNoteTime = Self.unixMilliseconds(last.time)
         if transaction.isDeferred {
             try journal?.record(note: last.number, time: last.time)

@@ -16,24 +16,49 @@ extension SharedDatabase {
     package func mergeDuplicates(in names: [String]) throws(TablesError) -> Int {
         try withTransaction { () throws(TablesError) in
             if let name = names.first(where: { sharedTable(named: $0)?.writableLayout == nil }) { throw .noTable(name) }
-            var count = 0
-            // Merging parents can make duplicates of their children.
-            for table in tablesFromParents where names.contains(where: { sharedTable(named: $0) === table }) {
-                guard let layout = table.writableLayout else { continue }
-                let writer = TableWriter(self, table, layout)
-                for row in try liveParkedRows(of: table) {
-                    let target = try writer.target(of: row)
-                    guard let rival = try writer.rival(of: target) else { continue }
-                    try merge(target, into: writer.shownValues(of: rival), layout)
-                    count += 1
+            var (count, earlierCount) = (0, -1)
+            // Merging parents can make duplicates of their children, which are merged too.
+            while count > exchange(&earlierCount, with: count) {
+                for table in tablesFromParents {
+                    let isNamed = names.contains { sharedTable(named: $0) === table }
+                    count += try mergeDuplicates(in: table, isNamed: isNamed)
                 }
-                try project()
             }
             return count
         }
     }
 
-    private func liveParkedRows(of table: Table) throws(TablesError) -> [Row] {
+    @_optimize(none)
+    private func mergeDuplicates(in table: Table, isNamed: Bool) throws(TablesError) -> Int {
+        guard let layout = table.writableLayout else { return 0 }
+        let writer = TableWriter(self, table, layout)
+        var count = 0
+        for row in try liveParkedRows(of: table) where row.state.isAlive {
+            let target = try writer.target(of: row)
+            guard let rival = try writer.rival(of: target),
+                isNamed || !transaction.redirectedRows.isDisjoint(with: [row.reference, rival.reference])
+            else { continue }
+            try merge(target, into: writer.shownValues(of: rival), of: rival, layout)
+            count += 1
+        }
+        if count > 0 { try project() }
+        return count
+    }
+
+    /// Returns the key of the row into which a deleted one was merged, unless that is deleted too.
+    func keyOfHeir(of row: Row) throws(TablesError) -> [SQLValue]? {
+        for entry in row.state[Entry.wholeRow] where entry.kind == .deletion {
+            guard case .blob(let bytes) = entry.value else { continue }
+            var reader = WireReader(bytes)
+            guard let id = try? SQLValue(from: &reader), case let heir = try self.row(EncodedKey(id), of: row.table),
+                heir.state.isAlive
+            else { continue }
+            return try key(of: heir)
+        }
+        return nil
+    }
+
+    func liveParkedRows(of table: Table) throws(TablesError) -> [Row] {
         var rows: [Row] = []
         for found in try connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]) {
             rows.append(try row(EncodedKey(found[0]), of: table))
@@ -42,13 +67,20 @@ extension SharedDatabase {
     }
 
     /// Deletes a parked row, after making its children refer to the row with other values.
+    ///
+    /// The deletion names that heir, so that each database can move the children in its unshared tables.
     @_optimize(none)
-    private func merge(_ parked: TableWriter.Target, into kept: [SQLValue], _ layout: TableLayout) throws(TablesError) {
+    private func merge(_ parked: TableWriter.Target, into kept: [SQLValue], of heir: Row, _ layout: TableLayout)
+        throws(TablesError)
+    {
         let row = parked.row
         if layout.cells.contains(where: { parked.values[$0] != kept[$0] }) {
             try recordLostRow(try values(of: row.state, row.table), row, state: row.state)
         }
-        try write(row.state.deletion(), to: row)
+        var (deletion, name) = (row.state.deletion(), WireWriter())
+        heir.id.value.encode(into: &name)
+        for index in deletion.indices { deletion[index].value = .blob(Bytes(name.bytes)) }
+        try write(deletion, to: row)
         transaction.markChanged(row)
         for link in links where link.parent === row.table {
             let (old, new) = (link.parentFields.map { parked.values[$0] }, link.parentFields.map { kept[$0] })
@@ -61,14 +93,6 @@ extension SharedDatabase {
                 }
                 try redirect(target, Array(zip(link.childFields, new)), writer)
             }
-        }
-        for key in foreignKeys
-        where layout.hasAutomaticIDs && key.parent == row.table.name.folded && sharedTable(named: key.child) == nil {
-            guard key.parentColumns == layout.definition.keyNames.map({ $0.folded }) else { continue }
-            try connection.run(
-                "UPDATE OR IGNORE main.\(quoted(key.child)) SET \(key.childColumns.assignments) "
-                    + "WHERE \(key.childColumns.condition)",
-                layout.key(of: kept) + [Self.placeholder(forParked: row)])
         }
     }
 
@@ -95,6 +119,7 @@ extension SharedDatabase {
         if !entries.isEmpty { try write(entries, to: child.row) }
         transaction.markChanged(child.row)
         let successor = try row(EncodedKey(key, origins: origins), of: writer.table)
+        transaction.redirectedRows.insert(successor.reference)
         guard successor.id != child.row.id else { return }
         if !successor.state.isAlive {
             entries = [Entry(kind: .insertion, version: version(), tag: randomNumber())]
@@ -111,6 +136,6 @@ extension SharedDatabase {
             try write(entries, to: successor)
             transaction.markChanged(successor)
         }
-        try merge(child, into: try writer.target(of: successor).values, layout)
+        try merge(child, into: try writer.target(of: successor).values, of: successor, layout)
     }
 }

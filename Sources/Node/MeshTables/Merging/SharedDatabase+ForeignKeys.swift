@@ -20,6 +20,8 @@ struct ParentChange {
     var orphan: Row.Reference?
     /// Whether the row was parked or has returned, which only concerns tables that were never shared.
     var isParking: Bool = false
+    /// The key of the row into which the deleted one was merged, and to which the rows of unshared tables move.
+    var heir: [SQLValue]?
     /// The shared row whose change this is, or has caused this one.
     var row: Row?
 
@@ -161,6 +163,8 @@ extension SharedDatabase {
         let old = parentIndices.map { change.old[$0] }
         var action = change.new == nil ? key.onDelete : key.onUpdate
         if change.isRenumbering { action = .cascade } else if change.isArrival { action = .none }
+        let heir = shared == nil && parentIndices == change.table.key ? change.heir : nil
+        if heir != nil { action = .cascade } else if change.isParking, change.new == nil { return [] }
         var isTaken = false
         if let shared {
             isTaken = try connection.hasRows(
@@ -172,7 +176,7 @@ extension SharedDatabase {
         }
         var (reference, alternative): ([SQLValue]?, [SQLValue]?)
         switch action {
-        case .cascade: reference = change.new.map { new in parentIndices.map { new[$0] } }
+        case .cascade: reference = heir ?? change.new.map { new in parentIndices.map { new[$0] } }
         case .setNull: reference = old.map { _ in .null }
         case .setDefault:
             reference = []

@@ -155,7 +155,10 @@ final class TableWriter {
                 try recordParentChange(of: row, to: nil)
                 row.shownKey = nil
             }
-            if try unpark(row) { _ = try database.takeOrphanMark(of: row) }
+            if try unpark(row) {
+                _ = try database.takeOrphanMark(of: row)
+                try recordMerge(ofParked: row)
+            }
             try database.save(row)
         }
     }
@@ -350,6 +353,7 @@ final class TableWriter {
         change.row = row
         change.isRenumbering = values.map { layout.key(of: $0) != row.shownKey } == true && !successors.contains(row.id)
         if layout.hasAutomaticIDs, values == nil { change.origin = try row.id.parts(count: 1).origins.first ?? 0 }
+        if values == nil { change.heir = try database.keyOfHeir(of: row) }
         parentChanges.append(change)
         if let values, change.isRenumbering { try recordArrival(of: row, values, isRenumbered: true) }
     }
@@ -362,6 +366,16 @@ final class TableWriter {
         var change = ParentChange(
             layout.definition, old: isReturn ? absent : values, new: isReturn ? values : absent, context: nil)
         (change.isRenumbering, change.isParking, change.row) = (true, true, row)
+        parentChanges.append(change)
+    }
+
+    private func recordMerge(ofParked row: Row) throws(TablesError) {
+        guard isParent, let heir = try database.keyOfHeir(of: row) else { return }
+        let key = layout.hasAutomaticIDs ? [SharedDatabase.placeholder(forParked: row)] : try database.key(of: row)
+        var old = [SQLValue](repeating: .null, count: layout.fields.count)
+        for (index, value) in zip(layout.key, key) { old[index] = value }
+        var change = ParentChange(layout.definition, old: old, new: nil, context: nil)
+        (change.heir, change.isParking, change.row) = (heir, true, row)
         parentChanges.append(change)
     }
 

@@ -6,10 +6,16 @@ package struct TableVerdict: Sendable {
     /// Each risk with the change that removes it; empty if the table is safe.
     package let risks: [String]
 
-    /// Returns the verdicts on tables of a file, without changing it.
+    /// Returns the verdicts on tables of a file, which depend only on its schema.
+    ///
+    /// - Parameter counted: The tables that have counters.
     @_optimize(none)
-    package static func all(of names: [String], in path: String) throws(TablesError) -> [TableVerdict] {
-        let schema = try SchemaReview(try Connection(path, isReadOnly: true), shared: names)
+    package static func all(of names: [String], counted: [String] = [], in path: String) throws(TablesError)
+        -> [TableVerdict]
+    {
+        let connection = try Connection(path, isReadOnly: true)
+        try connection.run("BEGIN")
+        let schema = try SchemaReview(connection, shared: names, counted: counted)
         var verdicts: [TableVerdict] = []
         for table in schema.shared {
             verdicts.append(TableVerdict(table: table.name, risks: try schema.risks(of: table)))
@@ -23,10 +29,11 @@ private struct SchemaReview {
     private let connection: Connection
     private let keys: [ForeignKey]
     private let all: [TableDefinition]
+    private let counted: [String]
     let shared: [TableDefinition]
 
     @_optimize(none)
-    init(_ connection: Connection, shared names: [String]) throws(TablesError) {
+    init(_ connection: Connection, shared names: [String], counted: [String]) throws(TablesError) {
         var all: [TableDefinition] = []
         for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name") {
             if !Bookkeeping.columns.contains(where: { $0.table == name }),
@@ -36,25 +43,28 @@ private struct SchemaReview {
             }
         }
         (self.connection, self.all, self.keys) = (connection, all, try ForeignKey.all(connection))
+        self.counted = counted.map { $0.folded }
         self.shared = all.filter { table in !table.key.isEmpty && names.contains { $0.folded == table.name.folded } }
     }
 
     @_optimize(none)
     func risks(of table: TableDefinition) throws(TablesError) -> [String] {
         var risks = idRisks(of: table) + referenceRisks(of: table) + uniquenessRisks(of: table) + checkRisks(of: table)
-        if try table.readError(connection) == nil, case let count = try table.nullKeyCount(connection), count > 0 {
-            risks.append("rows with NULL in their key are not shared, and it has \(count); declare the key NOT NULL")
+        risks += try triggerRisks(of: table)
+        let nullable = table.key.filter { !table.columns[$0].isNotNull }.map { table.columns[$0].name }
+        if !table.hasRowidKey, !nullable.isEmpty {
+            risks.append(
+                "rows with NULL in their key are not shared; declare \(nullable.joined(separator: ", ")) NOT NULL")
         }
         return risks
     }
 
     private func isShared(_ name: String) -> Bool { shared.contains { $0.name.folded == name.folded } }
 
-    /// Returns the columns of a table that are neither a foreign key nor its whole primary key.
+    /// Returns the columns of a table that could be references, but are in no foreign key.
     private func undeclaredColumns(of table: TableDefinition) -> [String] {
-        table.columns.filter { $0.affinity != .real }.map { $0.name }.filter { name in
-            [name] != table.keyNames && keys.source(of: name, in: table.name) == (table.name.folded, name.folded)
-        }
+        let declared = keys.filter { $0.child == table.name.folded }.flatMap { $0.childColumns }
+        return table.columns.filter { $0.affinity != .real && !declared.contains($0.name.folded) }.map { $0.name }
     }
 
     /// Whether a column is named like a reference to a table, as `owner_id` or `owner` is to `app_owners`.
@@ -88,20 +98,42 @@ private struct SchemaReview {
 
     @_optimize(none)
     private func referenceRisks(of table: TableDefinition) -> [String] {
-        let numbered = shared.filter(keys.hasAutomaticIDs)
-        let undeclared = undeclaredColumns(of: table).filter { name in
-            let isID = name.folded.hasSuffix("_id") || name.hasSuffix("Id") || name.hasSuffix("ID")
-            let isNumber = table.index(of: name).map { table.columns[$0].affinity != .text } == true
-            return numbered.contains { isID || isNumber && isNamed(name, after: $0) }
-        }
-        let unshared = keys.filter { $0.child == table.name.folded && !isShared($0.parent) }
-        return undeclared.map {
-            "\($0) does not follow a row that gets a new id; if it holds one, declare it with REFERENCES"
-        }
-            + unshared.map {
-                "\($0.childColumns.joined(separator: ", ")) refers to \($0.parent), so on another machine it may mean "
-                    + "another row, or none; share \($0.parent) too"
+        var risks: [String] = undeclaredColumns(of: table).compactMap { undeclaredRisk(of: $0, in: table) }
+        for key in keys where key.child == table.name.folded {
+            let columns = key.childColumns.joined(separator: ", ")
+            if !isShared(key.parent) {
+                risks.append(
+                    "\(columns) refers to \(key.parent), so on another machine it may mean another row, or none; "
+                        + "share \(key.parent) too")
+            } else if key.childColumns.contains(where: { table.index(of: $0) == nil }) {
+                risks.append(
+                    "\(columns) is generated, so its action misses a row that is written concurrently; "
+                        + "make it an ordinary column")
             }
+        }
+        return risks
+    }
+
+    /// Only its name suggests that a column is a reference.
+    @_optimize(none)
+    private func undeclaredRisk(of name: String, in table: TableDefinition) -> String? {
+        let isKey = [name] == table.keyNames
+        let isID = name.folded.hasSuffix("_id") || name.hasSuffix("Id") || name.hasSuffix("ID")
+        let isNumber = table.index(of: name).map { table.columns[$0].affinity != .text } == true
+        let parent = all.first { other in
+            other.key.count == 1 && !(isKey && other.name == table.name) && isNamed(name, after: other)
+                && (isID || isNumber && keys.hasAutomaticIDs(other))
+        }
+        if let parent, !isShared(parent.name) {
+            return "\(name) may refer to \(parent.name), so on another machine it may mean another row, or none; "
+                + "if it does, declare it with REFERENCES, and share \(parent.name) too"
+        }
+        if let parent, !keys.hasAutomaticIDs(parent) {
+            return "\(name) may refer to a row of \(parent.name) that another machine deletes, which nothing reports; "
+                + "if it does, declare it with REFERENCES"
+        }
+        guard parent != nil || isID && !isKey && shared.contains(where: keys.hasAutomaticIDs) else { return nil }
+        return "\(name) does not follow a row that gets a new id; if it holds one, declare it with REFERENCES"
     }
 
     @_optimize(none)
@@ -135,46 +167,57 @@ private struct SchemaReview {
     /// Columns merge one by one, so only a constraint on several of them can fail after a merge.
     @_optimize(none)
     private func checkRisks(of table: TableDefinition) -> [String] {
-        var (risks, named): ([String], Set<Int>) = ([], [])
-        var (depth, checkDepth): (Int, Int?) = (0, nil)
-        for token in Self.tokens(of: table.sql) {
-            if token == "check" { checkDepth = checkDepth ?? depth }
-            depth += token == "(" ? 1 : token == ")" ? -1 : 0
-            guard checkDepth != nil else { continue }
-            if let column = table.index(of: token), !table.key.contains(column) { named.insert(column) }
-            guard token == ")", depth == checkDepth else { continue }
-            if named.count > 1 {
-                let columns = named.sorted().map { table.columns[$0].name }.joined(separator: ", ")
-                risks.append(
-                    "if changes of \(columns) on two machines together violate their CHECK, the row is parked; "
-                        + "keep these values in one column, or drop the constraint")
-            }
-            (named, checkDepth) = ([], nil)
+        let definitions = SQLTokens(table.sql).definitions
+        // By generated column: the words of its expression.
+        var expressions: [String: [String]] = [:]
+        for item in definitions where table.generatedColumns.contains(where: { $0.folded == item.first }) {
+            expressions[item[0]] = SQLTokens.groups(after: "as", in: item).first
         }
-        return risks
+        var constraints: [(kind: String, words: [String])] = []
+        for item in definitions {
+            constraints += SQLTokens.groups(after: "check", in: item).map { ("CHECK", $0) }
+            if let name = item.first, expressions[name] != nil,
+                zip(item, item.dropFirst()).contains(where: { $0 == "not" && $1 == "null" })
+            {
+                constraints.append(("NOT NULL in \(name)", [name]))
+            }
+        }
+        return constraints.compactMap { kind, words in
+            var named = Set(words)
+            for _ in expressions { named.formUnion(named.flatMap { expressions[$0] ?? [] }) }
+            let columns = Set(named.compactMap { table.index(of: $0) }).subtracting(table.key).sorted()
+            guard columns.count > 1 else { return nil }
+            return "if changes of \(columns.map { table.columns[$0].name }.joined(separator: ", ")) on two machines "
+                + "together violate their \(kind), the row is parked; keep these values in one column, or drop the "
+                + "constraint"
+        }
     }
 
-    /// Returns the words, quoted names and parentheses of SQL.
+    /// A trigger decides by the rows of one machine, and neither refuses a remote change nor repeats its writes for it.
     @_optimize(none)
-    private static func tokens(of sql: String) -> [String] {
-        let closers: [Character: Character] = ["'": "'", "\"": "\"", "`": "`", "[": "]"]
-        func isWord(_ character: Character) -> Bool { character.isLetter || character.isNumber || character == "_" }
-        var (tokens, rest): ([String], Substring) = ([], sql[...])
-        while let first = rest.popFirst() {
-            if let closer = closers[first] {
-                let inner = rest.prefix { $0 != closer }
-                rest = rest.dropFirst(inner.count + 1)
-                if first != "'" { tokens.append(String(inner)) }
-            } else if first == "-", rest.first == "-" {
-                rest = rest.drop { !$0.isNewline }
-            } else if isWord(first) {
-                let tail = rest.prefix(while: isWord)
-                rest = rest.dropFirst(tail.count)
-                tokens.append(String(first) + tail)
-            } else if first == "(" || first == ")" {
-                tokens.append(String(first))
+    private func triggerRisks(of table: TableDefinition) throws(TablesError) -> [String] {
+        let query = "SELECT name, sql FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE"
+        return try connection.all(query + " ORDER BY name", [SQLValue(table.name)]).compactMap { found in
+            guard let name = found[0].string, CaptureTriggers.Name(name) == nil else { return nil }
+            let words = SQLTokens(found[1].string ?? "").all
+            let body = words.drop { $0 != "begin" }
+            func targets(of verb: String) -> [String] {
+                body.indices.filter { body[$0] == verb }.compactMap { index in
+                    let rest = body[(index + 1)...]
+                    return rest.dropFirst(rest.first == "or" ? 2 : rest.first == "from" ? 1 : 0).first
+                }
+            }
+            let readsRows = zip(words, words.dropFirst()).contains { $0 != "delete" && $1 == "from" }
+            if words.contains("raise") && readsRows || targets(of: "delete").contains(where: isShared) {
+                return
+                    "the trigger \(name) sees only the rows of one machine, so concurrent writes can break its rule; "
+                    + "express that in keys and foreign keys, or drop the trigger"
+            }
+            let other = targets(of: "update").first { isShared($0) && $0 != table.name.folded && !counted.contains($0) }
+            return other.map {
+                "if the trigger \(name) updates one row of \($0) on two machines, only the later value stays; "
+                    + "name a total in --counters, or compute it in a view"
             }
         }
-        return tokens
     }
 }

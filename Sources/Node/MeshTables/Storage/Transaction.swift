@@ -54,6 +54,8 @@ final class Transaction {
     var touchedTables: Set<Int64> = []
     /// The rows that are no longer parked, whose parents may have been deleted meanwhile.
     var returnedRows: [Row] = []
+    /// The rows whose parents were merged into others.
+    var redirectedRows: Set<Row.Reference> = []
     /// The references that the deletions in a snapshot had not seen, although its version vector includes them.
     var lateChildren: Set<UInt64> = []
     /// By their new key: copies of the orphans whose key has just got a placeholder.

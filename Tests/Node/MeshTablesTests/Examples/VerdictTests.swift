@@ -4,31 +4,61 @@ import Testing
 
 struct VerdictTests {
     private static let numbered = "CREATE TABLE items (id INTEGER PRIMARY KEY);"
+    private static let key = "k TEXT PRIMARY KEY NOT NULL"
+    private static let keyed = "CREATE TABLE items (\(key), total);"
+
+    private static func trigger(_ body: String) -> String {
+        keyed + "CREATE TABLE t (\(key), a); CREATE TABLE local (a); "
+            + "CREATE TRIGGER g BEFORE INSERT ON t BEGIN \(body); END"
+    }
 
     /// A schema, and a part of each risk of its table `t`.
     private static let cases: [(String, [String])] = [
-        ("CREATE TABLE t (id TEXT PRIMARY KEY, a CHECK (a > 0), b DEFAULT 'check (a, b)', UNIQUE (id, a))", []),
-        ("CREATE TABLE t (id INT PRIMARY KEY, owner_id)", []),
-        ("CREATE TABLE t (id INTEGER PRIMARY KEY)", ["both rows get new ones"]),
-        (numbered + "CREATE TABLE t (k TEXT PRIMARY KEY, item_id REFERENCES items, valid INT)", []),
         (
-            numbered + "CREATE TABLE t (k TEXT PRIMARY KEY, entity_id, ownerId, item INT)",
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, a CHECK (a > 0), b DEFAULT 'check (a, b)', UNIQUE (id, a))",
+            []
+        ),
+        ("CREATE TABLE t (id INT PRIMARY KEY NOT NULL, owner_id)", []),
+        ("CREATE TABLE t (id INTEGER PRIMARY KEY)", ["both rows get new ones"]),
+        (numbered + "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, item_id REFERENCES items, valid INT)", []),
+        (
+            numbered + "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, entity_id, ownerId, item INT)",
             ["entity_id", "ownerId", "item "]
         ),
         ("CREATE TABLE t (id INTEGER PRIMARY KEY); CREATE TABLE local (t_id)", ["both rows", "local.t_id"]),
         (
-            "CREATE TABLE t (k TEXT PRIMARY KEY, l REFERENCES local); CREATE TABLE local (k PRIMARY KEY)",
+            "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, l REFERENCES local); CREATE TABLE local (k PRIMARY KEY)",
             ["share local too"]
         ),
-        ("CREATE TABLE t (k TEXT PRIMARY KEY, a UNIQUE)", ["the same a, one is parked until"]),
-        ("CREATE TABLE t (k TEXT PRIMARY KEY, a); CREATE UNIQUE INDEX i ON t (a)", ["the same a, one is parked until"]),
-        ("CREATE TABLE t (k TEXT PRIMARY KEY, a); CREATE UNIQUE INDEX i ON t (lower(a))", ["the same value in i"]),
+        ("CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, a UNIQUE)", ["the same a, one is parked until"]),
         (
-            "CREATE TABLE t (k TEXT PRIMARY KEY, a UNIQUE); CREATE TABLE items (k TEXT PRIMARY KEY REFERENCES t)",
+            "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, a); CREATE UNIQUE INDEX i ON t (a)",
+            ["the same a, one is parked until"]
+        ),
+        (
+            "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, a); CREATE UNIQUE INDEX i ON t (lower(a))",
+            ["the same value in i"]
+        ),
+        (
+            "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, a UNIQUE); CREATE TABLE items (k TEXT PRIMARY KEY NOT NULL REFERENCES t)",
             ["rows of items"]
         ),
-        ("CREATE TABLE t (k TEXT PRIMARY KEY, a, \"b c\", CHECK (abs(a) < [b c]))", ["changes of a, b c"]),
-        ("CREATE TABLE t (k TEXT PRIMARY KEY); INSERT INTO t VALUES (NULL)", ["NULL in their key"]),
+        ("CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, a, \"b c\", CHECK (abs(a) < [b c]))", ["changes of a, b c"]),
+        ("CREATE TABLE t (k TEXT PRIMARY KEY)", ["NULL in their key"]),
+        ("CREATE TABLE t (k TEXT PRIMARY KEY) WITHOUT ROWID", []),
+        ("CREATE TABLE t (k TEXT PRIMARY KEY) STRICT", []),
+        ("CREATE TABLE t (\(key), user_id INT); CREATE TABLE users (id INTEGER PRIMARY KEY)", ["share users too"]),
+        (numbered + "CREATE TABLE t (item_id INT PRIMARY KEY NOT NULL)", ["item_id does not follow"]),
+        (numbered + "CREATE TABLE t (t_id INT PRIMARY KEY NOT NULL)", []),
+        (keyed + "CREATE TABLE t (\(key), item_id TEXT, item TEXT)", ["item_id may refer to a row of items"]),
+        ("CREATE TABLE t (\(key), a, b, c AS (abs(b) - a), d AS (c) CHECK (d > 0))", ["changes of a, b"]),
+        ("CREATE TABLE t (\(key), a, b, c AS (coalesce(a, b)) NOT NULL)", ["their NOT NULL in c"]),
+        ("CREATE TABLE t (\(key), a /* CHECK (a < b) */, b, c AS (a + b), d AS (a) NOT NULL)", []),
+        (keyed + "CREATE TABLE t (\(key), a, b AS (a) REFERENCES items)", ["b is generated"]),
+        (trigger("SELECT RAISE(ABORT, 'taken') FROM t WHERE a = NEW.a"), ["break its rule"]),
+        (trigger("DELETE FROM t WHERE a = NEW.a"), ["break its rule"]),
+        (trigger("UPDATE OR IGNORE items SET total = total + 1"), ["one row of items"]),
+        (trigger("UPDATE t SET a = 1; DELETE FROM local; SELECT RAISE(ABORT, 'no') WHERE NEW.a < 0"), []),
     ]
 
     @Test(arguments: cases) func `A table has exactly the risks of its schema`(schema: String, parts: [String]) throws {
