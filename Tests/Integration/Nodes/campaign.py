@@ -19,6 +19,8 @@ from oracle import Oracle, Violation
 
 # A careless operator sometimes destroys all that there was to read. More such runs than this test too little.
 UNTESTED_SHARE = 0.2
+# The last two seeds damage the log of a removed member, and stop a node whose first edit has failed.
+SAMPLE = "1..10,524,829"
 # Whether these rules hold can depend on a warning that takes time to begin or to end, or on edits in transit.
 SLOW_RULES = {"unreported-loss", "backup-incomplete", "disagreement", "dwindled", "lasting-warning", "silently-stuck"}
 
@@ -106,7 +108,7 @@ def seed_range(text: str) -> list[int]:
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="Tests/Integration/Nodes/run", description=__doc__)
-    parser.add_argument("--seeds", type=seed_range, default="1..10", metavar="A..B", help="default: 1..10")
+    parser.add_argument("--seeds", type=seed_range, default=SAMPLE, metavar="A..B", help=f"default: {SAMPLE}")
     parser.add_argument("--jobs", type=int, default=1, help="the number of runs at a time")
     parser.add_argument("--simulator", required=True, metavar="EXECUTABLE", help="default: mesh in MESH_BUILD")
     parser.add_argument("--node", metavar="EXECUTABLE", help="what the nodes run; default: the simulator")

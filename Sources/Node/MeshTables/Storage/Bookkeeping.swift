@@ -4,6 +4,8 @@ import MeshCore
 enum Bookkeeping {
     /// The value of `format` in `mesh_state`; format 1 has none.
     static let format: Int64 = 2
+    /// The value while the log has a ``LongValue`` or an unfinished merge, which builds of format 2 would misread.
+    static let slicedFormat: Int64 = 3
 
     /// The tables that a ``Journal`` also has.
     static let overlaidTables: String = """
@@ -74,7 +76,7 @@ extension Connection {
         var found: Set<String> = []
         for (table, columns) in Bookkeeping.columns where names.contains(table) {
             guard try compilationError("SELECT \(columns) FROM \(table)") == nil else { throw .nameClash(table) }
-            if table == "mesh_state", let format = try setting("format").integer, format > Bookkeeping.format {
+            if table == "mesh_state", let format = try setting("format").integer, format > Bookkeeping.slicedFormat {
                 throw .newerFormat(Int(format))
             }
             found.insert(table)
@@ -124,6 +126,13 @@ extension SharedDatabase {
             notify("created again, after a drop: \(missing.joined(separator: ", "))")
         }
         return !found.contains("mesh_notes")
+    }
+
+    /// Records the lowest format that describes the file.
+    func saveFormat() throws(TablesError) {
+        let isSliced = try hasUnfinishedMerge ? true : hasLongValues
+        let format = SQLValue.integer(isSliced ? Bookkeeping.slicedFormat : Bookkeeping.format)
+        if try connection.setting("format") != format { try connection.set("format", to: format) }
     }
 
     // MARK: - The log

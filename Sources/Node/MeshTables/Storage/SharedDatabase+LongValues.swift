@@ -24,6 +24,14 @@ extension Connection {
 }
 
 extension SharedDatabase {
+    /// Whether an entry of the log has its bytes in parts; an index answers that unless there are any.
+    var hasLongValues: Bool {
+        get throws(TablesError) {
+            guard try connection.hasRows("SELECT 1 FROM mesh_log WHERE author >= '' LIMIT 1") else { return false }
+            return try connection.hasRows("SELECT 1 FROM mesh_log WHERE typeof(batch) = 'text' LIMIT 1")
+        }
+    }
+
     /// Writes each part of a value in a transaction of its own; `nil` if the value is short.
     func storeParts(of bytes: Bytes) throws(TablesError) -> LongValue? {
         guard bytes.count > pace.partSize else { return nil }

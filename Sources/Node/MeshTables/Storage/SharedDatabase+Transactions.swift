@@ -97,6 +97,7 @@ extension SharedDatabase {
                 try publish()
                 try saveRowCounts()
                 try saveTables()
+                try saveFormat()
                 try connection.run("COMMIT")
                 try finish()
                 return result

@@ -81,7 +81,10 @@ struct FirstExchangeTests {
         }
         if isSnapshot { try computers["a"].compact(heldBy: [computers["a"].progress]) }
         try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
+        let format = "SELECT value FROM mesh_state WHERE name = 'format'"
+        try computers.expect(format, isSnapshot ? "2" : "3")
         try computers.compact()
+        try computers.expect(format, "2")
         for name in ["a", "b"] {
             measure(name)
             computers.close(name)
