@@ -79,7 +79,7 @@ enum Attach {
             return false
         }
         Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")
-        let verdicts = try TableVerdict.all(of: copy.sharedTables, counted: copy.tablesWithCounters, in: options.path)
+        let verdicts = try TableVerdict.all(of: copy.sharedTables, merged: copy.columnsWithRules, in: options.path)
         for verdict in verdicts {
             if verdict.risks.isEmpty { Console.print("\(verdict.table) is safe") }
             for line in RiskLog.lines(of: verdict) { Console.print(line) }
@@ -139,6 +139,8 @@ enum Attach {
         let writes =
             "\(Console.count(result.count, "write")), including \(Console.count(result.deletionCount, "deletion"))"
         Console.print("went back to \(backup) with \(writes), which the attachment sends to all machines")
+        let counts = try RowCounts(database)
+        if counts.orphans + counts.parkedRows > 0 { Console.print("now \(counts.summary); --conflicts lists them") }
     }
 
     /// Takes a lock that prevents a second process from writing the same keys, and holds it until the process exits.

@@ -33,6 +33,7 @@ extension SharedDatabase {
         let targets = shared.filter { !$0.isAppendOnly }
         for table in targets { try checkColumns(of: table, in: backup.connection) }
         try backup.takeNumbers(try connection.all("SELECT origin, number FROM mesh_numbers"))
+        try vacateReusedIDs(of: targets, in: backup)
         var result = Reversion(skipped: shared.filter { $0.isAppendOnly }.map { $0.name })
         let parked = try parkedRows
         try revert(targets, to: backup.connection, except: parked.map { ($0.table, $0.row) }, &result)
@@ -91,6 +92,29 @@ extension SharedDatabase {
                     moves.append((row, number))
                 }
                 for (row, number) in moves { try renumber(row, to: number) }
+            }
+        }
+    }
+
+    /// Gives fresh ids to the rows of a backup whose own SQLite has since chosen for other rows.
+    @_optimize(none)
+    private func vacateReusedIDs(of targets: [Table], in backup: SharedDatabase) throws(TablesError) {
+        try withCurrentState { () throws(TablesError) in
+            try backup.withTransaction { () throws(TablesError) in
+                for table in targets {
+                    guard let layout = table.layout, layout.hasAutomaticIDs, !layout.usesSequence,
+                        let old = backup.sharedTable(named: table.name), let oldLayout = old.layout
+                    else { continue }
+                    var displaced: [Row] = []
+                    try backup.forEachRow(of: old) { row throws(TablesError) in
+                        guard let key = row.shownKey, let holder = try shownRow(key, of: table), holder.id != row.id,
+                            try row.id.hasOrigin, try holder.id.hasOrigin, holder.state.insertion?.rank == .write
+                        else { return }
+                        displaced.append(row)
+                    }
+                    let highest = max(try highestID(of: table, layout), try backup.highestID(of: old, oldLayout))
+                    try backup.move(displaced, above: highest)
+                }
             }
         }
     }

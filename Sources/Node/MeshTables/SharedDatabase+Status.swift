@@ -46,10 +46,14 @@ extension SharedDatabase {
         }
     }
 
-    /// The names of the shared tables that have counters.
-    package var tablesWithCounters: [String] {
+    /// The shared columns that are counters or sets, or have a custom merge rule.
+    package var columnsWithRules: [(table: String, column: String)] {
         get throws(TablesError) {
-            try withCurrentState { tables.filter { $0.layout?.counters.isEmpty == false }.map { $0.name } }
+            try withCurrentState {
+                tables.flatMap { table in
+                    (table.layout?.fields ?? []).filter { $0.rule != .lastWriterWins }.map { (table.name, $0.name) }
+                }
+            }
         }
     }
 

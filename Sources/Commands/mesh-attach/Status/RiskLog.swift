@@ -25,9 +25,12 @@ final class RiskLog {
     func update(_ database: SharedDatabase, adding new: [SharedTable] = []) throws {
         if case let version = try database.schemaVersion, version != schemaVersion {
             let names = try new.map { $0.name } + database.sharedTables
-            let counted = try new.filter { !$0.counters.isEmpty }.map { $0.name } + database.tablesWithCounters
+            let rules = new.flatMap { table in
+                (table.counters + table.sets + table.merges.keys).map { (table: table.name, column: $0) }
+            }
+            let merged = try rules + database.columnsWithRules
             let known = Set(risky.flatMap(Self.lines))
-            risky = try TableVerdict.all(of: names, counted: counted, in: path).filter { !$0.risks.isEmpty }
+            risky = try TableVerdict.all(of: names, merged: merged, in: path).filter { !$0.risks.isEmpty }
             schemaVersion = version
             for line in risky.flatMap(Self.lines) where !known.contains(line) { Console.print(line) }
         }

@@ -9,16 +9,18 @@ extension SharedDatabase {
 
     /// Gives the children of each parked row to the row that has its unique value, and deletes it.
     ///
-    /// A deleted row is listed as a conflict if it had other values.
+    /// A deleted row is listed as a conflict if it had other values. Two databases may show different ones of two rows,
+    /// and would delete both, so a row is only ever merged into one that was inserted later.
     ///
     /// - Returns: The number of deleted rows.
     @_optimize(none)
     package func mergeDuplicates(in names: [String]) throws(TablesError) -> Int {
         try withTransaction { () throws(TablesError) in
             if let name = names.first(where: { sharedTable(named: $0)?.writableLayout == nil }) { throw .noTable(name) }
-            var (count, earlierCount) = (0, -1)
+            var (count, earlierSteps) = (0, -1)
             // Merging parents can make duplicates of their children, which are merged too.
-            while count > exchange(&earlierCount, with: count) {
+            while count + transaction.promotedRows.count > earlierSteps {
+                earlierSteps = count + transaction.promotedRows.count
                 for table in tablesFromParents {
                     let isNamed = names.contains { sharedTable(named: $0) === table }
                     count += try mergeDuplicates(in: table, isNamed: isNamed)
@@ -32,30 +34,43 @@ extension SharedDatabase {
     private func mergeDuplicates(in table: Table, isNamed: Bool) throws(TablesError) -> Int {
         guard let layout = table.writableLayout else { return 0 }
         let writer = TableWriter(self, table, layout)
-        var count = 0
+        var (count, outgoing): (Int, Set<EncodedKey>) = (0, [])
         for row in try liveParkedRows(of: table) where row.state.isAlive {
             let target = try writer.target(of: row)
             guard let rival = try writer.rival(of: target),
                 isNamed || !transaction.redirectedRows.isDisjoint(with: [row.reference, rival.reference])
             else { continue }
-            try merge(target, into: writer.shownValues(of: rival), of: rival, layout)
-            count += 1
+            guard !outgoing.contains(rival.id) else { continue }
+            let kept = writer.shownValues(of: rival)
+            if row.isYounger(than: rival), transaction.promotedRows.insert(row.reference).inserted {
+                try promote(target, to: kept, layout)
+                outgoing.insert(rival.id)
+            } else {
+                try merge(target, into: kept, of: rival, layout)
+                count += 1
+            }
         }
-        if count > 0 { try project() }
+        if count > 0 || !outgoing.isEmpty { try project() }
         return count
     }
 
-    /// Returns the key of the row into which a deleted one was merged, unless that is deleted too.
-    func keyOfHeir(of row: Row) throws(TablesError) -> [SQLValue]? {
-        for entry in row.state[Entry.wholeRow] where entry.kind == .deletion {
-            guard case .blob(let bytes) = entry.value else { continue }
-            var reader = WireReader(bytes)
-            guard let id = try? SQLValue(from: &reader), case let heir = try self.row(EncodedKey(id), of: row.table),
-                heir.state.isAlive
-            else { continue }
-            return try key(of: heir)
+    /// Writes the values of the visible row to a parked one, which thereby takes its place and parks it.
+    @_optimize(none)
+    private func promote(_ parked: TableWriter.Target, to values: [SQLValue], _ layout: TableLayout) throws(TablesError)
+    {
+        let (row, collector) = (parked.row, ChangeCollector(self))
+        collector.version = version()
+        let cells = layout.cells.filter { layout.fields[$0].rule == .lastWriterWins }
+        if cells.contains(where: { parked.values[$0] != values[$0] }) {
+            try recordLostRow(try self.values(of: row.state, row.table), row, isReplaced: true)
         }
-        return nil
+        var entries: [Entry] = []
+        for index in cells {
+            collector.overwrite(layout.fields[index].id, in: row.state, &entries)
+            entries.append(try collector.entry(values[index], layout.fields[index]))
+        }
+        if !entries.isEmpty { try write(entries, to: row) }
+        transaction.markChanged(row)
     }
 
     func liveParkedRows(of table: Table) throws(TablesError) -> [Row] {
@@ -137,5 +152,13 @@ extension SharedDatabase {
             transaction.markChanged(successor)
         }
         try merge(child, into: try writer.target(of: successor).values, of: successor, layout)
+    }
+}
+
+extension Row {
+    /// An order of live rows that does not depend on their later writes.
+    fileprivate func isYounger(than other: Row) -> Bool {
+        let (own, theirs) = (state.insertion?.version ?? .none, other.state.insertion?.version ?? .none)
+        return own == theirs ? other.id.value.precedes(id.value) : own > theirs
     }
 }

@@ -20,7 +20,7 @@ struct ParentChange {
     var orphan: Row.Reference?
     /// Whether the row was parked or has returned, which only concerns tables that were never shared.
     var isParking: Bool = false
-    /// The key of the row into which the deleted one was merged, and to which the rows of unshared tables move.
+    /// The key of the row into which the deleted one was merged, and to which its remaining children move.
     var heir: [SQLValue]?
     /// The shared row whose change this is, or has caused this one.
     var row: Row?
@@ -163,7 +163,7 @@ extension SharedDatabase {
         let old = parentIndices.map { change.old[$0] }
         var action = change.new == nil ? key.onDelete : key.onUpdate
         if change.isRenumbering { action = .cascade } else if change.isArrival { action = .none }
-        let heir = shared == nil && parentIndices == change.table.key ? change.heir : nil
+        let heir = parentIndices == change.table.key ? change.heir : nil
         if heir != nil { action = .cascade } else if change.isParking, change.new == nil { return [] }
         var isTaken = false
         if let shared {

@@ -76,8 +76,13 @@ extension SharedDatabase {
             }
         }
         try noteLateChildren(among: rows)
-        changes += try mistakenParents(of: transaction.takeChangedRows { _ in true })
-        changes += try missingParentsOfReturnedRows()
+        let changed = transaction.takeChangedRows { _ in true }
+        let merges = try mergedParents(of: changed)
+        let following = Set(merges.map { $0.orphan })
+        changes += try (mistakenParents(of: changed) + missingParentsOfReturnedRows()).filter {
+            !following.contains($0.orphan)
+        }
+        changes += merges
         changes += try takeReusedIDs()
         try publish()
         // The triggers have noted the writes above, whereas the following ones are local changes.

@@ -88,7 +88,7 @@ extension SharedDatabase {
     }
 
     /// Gives rows new ids; replicas with the same rows choose the same ones.
-    private func move(_ rows: [Row], above highest: Int64) throws(TablesError) {
+    func move(_ rows: [Row], above highest: Int64) throws(TablesError) {
         var next = highest
         // Replicas with other rows choose ranges that overlap, again and again. As in Ethernet's backoff, a second
         // attempt is therefore spread, over enough ids that most ranges miss each other.

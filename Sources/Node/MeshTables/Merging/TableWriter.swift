@@ -147,6 +147,7 @@ final class TableWriter {
             try recordParentChange(of: row, to: nil)
         }
         for row in deleted {
+            try database.noteMerge(ofDeleted: row)
             if let key = row.shownKey {
                 if let actual = try connection.row(key, layout) {
                     try run(deletion, key)

@@ -1,4 +1,4 @@
-/// The words, quoted names, parentheses and commas of SQL, without its strings and comments.
+/// The words, quoted names, parentheses, commas and semicolons of SQL, without its strings and comments.
 struct SQLTokens {
     private(set) var all: [String] = []
 
@@ -22,7 +22,7 @@ struct SQLTokens {
                 let tail = rest.prefix(while: isWord)
                 rest = rest.dropFirst(tail.count)
                 all.append(String(first) + tail)
-            } else if "(),".contains(first) {
+            } else if "(),;".contains(first) {
                 all.append(String(first))
             }
         }
@@ -36,6 +36,16 @@ struct SQLTokens {
             if token == ",", depth == 0 { items.append([]) } else { items[items.count - 1].append(token) }
         }
         return items
+    }
+
+    /// The statements of a trigger that begin with `update` or `delete`, with the tables that they write.
+    func statements(_ verb: String) -> [(table: String, words: [String])] {
+        all.drop { $0 != "begin" }.dropFirst().split(separator: ";").filter { $0.first == verb }.compactMap { words in
+            let rest = words.dropFirst()
+            return rest.dropFirst(rest.first == "or" ? 2 : rest.first == "from" ? 1 : 0).first.map {
+                ($0, Array(words))
+            }
+        }
     }
 
     /// Returns what is in the parentheses after each occurrence of a keyword.

@@ -8,14 +8,15 @@ package struct TableVerdict: Sendable {
 
     /// Returns the verdicts on tables of a file, which depend only on its schema.
     ///
-    /// - Parameter counted: The tables that have counters.
+    /// - Parameter merged: The columns that have merge rules.
     @_optimize(none)
-    package static func all(of names: [String], counted: [String] = [], in path: String) throws(TablesError)
+    package static func all(of names: [String], merged: [(table: String, column: String)] = [], in path: String)
+        throws(TablesError)
         -> [TableVerdict]
     {
         let connection = try Connection(path, isReadOnly: true)
         try connection.run("BEGIN")
-        let schema = try SchemaReview(connection, shared: names, counted: counted)
+        let schema = try SchemaReview(connection, shared: names, merged: merged)
         var verdicts: [TableVerdict] = []
         for table in schema.shared {
             verdicts.append(TableVerdict(table: table.name, risks: try schema.risks(of: table)))
@@ -29,11 +30,13 @@ private struct SchemaReview {
     private let connection: Connection
     private let keys: [ForeignKey]
     private let all: [TableDefinition]
-    private let counted: [String]
+    private let merged: [(table: String, column: String)]
     let shared: [TableDefinition]
 
     @_optimize(none)
-    init(_ connection: Connection, shared names: [String], counted: [String]) throws(TablesError) {
+    init(_ connection: Connection, shared names: [String], merged: [(table: String, column: String)])
+        throws(TablesError)
+    {
         var all: [TableDefinition] = []
         for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name") {
             if !Bookkeeping.columns.contains(where: { $0.table == name }),
@@ -43,7 +46,7 @@ private struct SchemaReview {
             }
         }
         (self.connection, self.all, self.keys) = (connection, all, try ForeignKey.all(connection))
-        self.counted = counted.map { $0.folded }
+        self.merged = merged.map { ($0.table.folded, $0.column.folded) }
         self.shared = all.filter { table in !table.key.isEmpty && names.contains { $0.folded == table.name.folded } }
     }
 
@@ -60,6 +63,16 @@ private struct SchemaReview {
     }
 
     private func isShared(_ name: String) -> Bool { shared.contains { $0.name.folded == name.folded } }
+
+    private func isMerged(_ column: String, in table: String) -> Bool {
+        merged.contains { $0 == (table.folded, column.folded) }
+    }
+
+    /// Returns the columns outside the key that SQL names, as often as it does; a function is no column.
+    private func cells(of table: TableDefinition, in words: some Collection<String>) -> [Int] {
+        zip(words, words.dropFirst() + [""]).compactMap { $1 == "(" ? nil : table.index(of: $0) }
+            .filter { !table.key.contains($0) }
+    }
 
     /// Returns the columns of a table that could be references, but are in no foreign key.
     private func undeclaredColumns(of table: TableDefinition) -> [String] {
@@ -109,6 +122,10 @@ private struct SchemaReview {
                 risks.append(
                     "\(columns) is generated, so its action misses a row that is written concurrently; "
                         + "make it an ordinary column")
+            } else if cells(of: table, in: key.childColumns).count > 1 {
+                risks.append(
+                    "if two machines change different ones of \(columns), the row may refer to no row or to another; "
+                        + "refer to \(key.parent) by one column")
             }
         }
         return risks
@@ -164,7 +181,7 @@ private struct SchemaReview {
         return Set(risks).sorted()
     }
 
-    /// Columns merge one by one, so only a constraint on several of them can fail after a merge.
+    /// Columns merge one by one, so only a constraint on several of them, or on a combined value, can fail afterwards.
     @_optimize(none)
     private func checkRisks(of table: TableDefinition) -> [String] {
         let definitions = SQLTokens(table.sql).definitions
@@ -185,8 +202,13 @@ private struct SchemaReview {
         return constraints.compactMap { kind, words in
             var named = Set(words)
             for _ in expressions { named.formUnion(named.flatMap { expressions[$0] ?? [] }) }
-            let columns = Set(named.compactMap { table.index(of: $0) }).subtracting(table.key).sorted()
-            guard columns.count > 1 else { return nil }
+            let all = [words] + named.sorted().compactMap { expressions[$0] }
+            let columns = Set(all.flatMap { cells(of: table, in: $0) }).sorted()
+            guard columns.count > 1 else {
+                return columns.map { table.columns[$0].name }.first { isMerged($0, in: table.name) }.map {
+                    "if the merged value of \($0) violates its \(kind), the row is parked; drop the constraint"
+                }
+            }
             return "if changes of \(columns.map { table.columns[$0].name }.joined(separator: ", ")) on two machines "
                 + "together violate their \(kind), the row is parked; keep these values in one column, or drop the "
                 + "constraint"
@@ -196,28 +218,34 @@ private struct SchemaReview {
     /// A trigger decides by the rows of one machine, and neither refuses a remote change nor repeats its writes for it.
     @_optimize(none)
     private func triggerRisks(of table: TableDefinition) throws(TablesError) -> [String] {
-        let query = "SELECT name, sql FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE"
-        return try connection.all(query + " ORDER BY name", [SQLValue(table.name)]).compactMap { found in
+        let query = "SELECT name, tbl_name, sql FROM sqlite_schema WHERE type = 'trigger' ORDER BY name"
+        return try connection.all(query).compactMap { found in
             guard let name = found[0].string, CaptureTriggers.Name(name) == nil else { return nil }
-            let words = SQLTokens(found[1].string ?? "").all
-            let body = words.drop { $0 != "begin" }
-            func targets(of verb: String) -> [String] {
-                body.indices.filter { body[$0] == verb }.compactMap { index in
-                    let rest = body[(index + 1)...]
-                    return rest.dropFirst(rest.first == "or" ? 2 : rest.first == "from" ? 1 : 0).first
-                }
-            }
-            let readsRows = zip(words, words.dropFirst()).contains { $0 != "delete" && $1 == "from" }
-            if words.contains("raise") && readsRows || targets(of: "delete").contains(where: isShared) {
+            let sql = SQLTokens(found[2].string ?? "")
+            let readsRows = zip(sql.all, sql.all.dropFirst()).contains { $0 != "delete" && $1 == "from" }
+            let condition = cells(of: table, in: sql.all.drop { $0 != "on" }.dropFirst(2))
+            let isRule = sql.all.contains("raise") && (readsRows || Set(condition).count > 1)
+            let deletes = sql.statements("delete").contains { isShared($0.table) }
+            if found[1].string?.folded == table.name.folded, isRule || deletes {
                 return
-                    "the trigger \(name) sees only the rows of one machine, so concurrent writes can break its rule; "
+                    "the trigger \(name) sees only the writes of one machine, so concurrent ones can break its rule; "
                     + "express that in keys and foreign keys, or drop the trigger"
             }
-            let other = targets(of: "update").first { isShared($0) && $0 != table.name.folded && !counted.contains($0) }
-            return other.map {
-                "if the trigger \(name) updates one row of \($0) on two machines, only the later value stays; "
-                    + "name a total in --counters, or compute it in a view"
+            let updates = sql.statements("update").filter { $0.table == table.name.folded }
+            return updates.compactMap { computedColumn(of: table, in: $0.words) }.first.map {
+                "the trigger \(name) computes \($0) from the values on one machine, so it is wrong after concurrent "
+                    + "writes; name it in --counters if it is a sum, or compute it in a view"
             }
         }
+    }
+
+    /// Returns the column without a merge rule that an update computes from itself, other rows or several columns.
+    ///
+    /// A constant, or a function of one other column, is written together with what it depends on.
+    private func computedColumn(of table: TableDefinition, in update: [String]) -> String? {
+        let used = cells(of: table, in: update.drop { $0 != "set" })
+        guard let first = used.first, !isMerged(table.columns[first].name, in: table.name) else { return nil }
+        let isComputed = used.dropFirst().contains(first) || Set(used).count > 2 || update.contains("from")
+        return isComputed ? table.columns[first].name : nil
     }
 }

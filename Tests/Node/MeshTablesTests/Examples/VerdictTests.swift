@@ -7,9 +7,9 @@ struct VerdictTests {
     private static let key = "k TEXT PRIMARY KEY NOT NULL"
     private static let keyed = "CREATE TABLE items (\(key), total);"
 
-    private static func trigger(_ body: String) -> String {
-        keyed + "CREATE TABLE t (\(key), a); CREATE TABLE local (a); "
-            + "CREATE TRIGGER g BEFORE INSERT ON t BEGIN \(body); END"
+    private static func trigger(_ body: String, on table: String = "t") -> String {
+        keyed + "CREATE TABLE t (\(key), a, b, c, hits); CREATE TABLE local (a); "
+            + "CREATE TRIGGER g BEFORE INSERT ON \(table) BEGIN \(body); END"
     }
 
     /// A schema, and a part of each risk of its table `t`.
@@ -57,14 +57,23 @@ struct VerdictTests {
         (keyed + "CREATE TABLE t (\(key), a, b AS (a) REFERENCES items)", ["b is generated"]),
         (trigger("SELECT RAISE(ABORT, 'taken') FROM t WHERE a = NEW.a"), ["break its rule"]),
         (trigger("DELETE FROM t WHERE a = NEW.a"), ["break its rule"]),
-        (trigger("UPDATE OR IGNORE items SET total = total + 1"), ["one row of items"]),
+        (trigger("UPDATE OR IGNORE t SET a = a + 1"), ["computes a"]),
+        (trigger("UPDATE t SET a = NEW.b * NEW.c"), ["computes a"]),
+        (trigger("UPDATE t SET a = lower(NEW.b)"), []),
+        (trigger("UPDATE t SET hits = hits + 1"), []),
+        (trigger("UPDATE t SET a = a + 1", on: "local"), ["computes a"]),
+        (trigger("SELECT RAISE(ABORT, 'no') WHERE NEW.a > NEW.b"), ["break its rule"]),
+        ("CREATE TABLE t (\(key), hits CHECK (hits >= 0))", ["merged value of hits"]),
+        ("CREATE TABLE t (\(key), length, a CHECK (length(a) < 9))", []),
+        ("CREATE TABLE t (\(key), a, b, FOREIGN KEY (a, b) REFERENCES t (k, k))", ["different ones of a, b"]),
         (trigger("UPDATE t SET a = 1; DELETE FROM local; SELECT RAISE(ABORT, 'no') WHERE NEW.a < 0"), []),
     ]
 
     @Test(arguments: cases) func `A table has exactly the risks of its schema`(schema: String, parts: [String]) throws {
         let computers = try Computers()
         try computers.run("a", schema)
-        let risks = try #require(TableVerdict.all(of: ["t", "items"], in: computers.path("a")).last).risks
+        let verdicts = try TableVerdict.all(of: ["t", "items"], merged: [("t", "hits")], in: computers.path("a"))
+        let risks = try #require(verdicts.last).risks
         #expect(risks.count == parts.count && zip(risks, parts).allSatisfy { $0.contains($1) }, "\(risks)")
     }
 

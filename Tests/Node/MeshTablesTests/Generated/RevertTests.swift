@@ -66,6 +66,17 @@ struct RevertTests {
         }
     }
 
+    @Test func `A row whose id was reused returns under another, and gets none of the other row's children`() throws {
+        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, name); CREATE TABLE local (parent REFERENCES t)"
+        let computers = try Computers(schema, ["t"])
+        try computers.commit("a", "INSERT INTO t (name) VALUES ('bob')")
+        try computers["a"].copy(to: computers.path("backup"))
+        try computers.commit("a", "DELETE FROM t")
+        try computers.commit("a", "INSERT INTO t (name) VALUES ('eve'); INSERT INTO local VALUES (1)")
+        #expect(try computers["a"].revert(to: computers.path("backup")).deletionCount == 1)
+        try computers.expect("SELECT name, parent FROM t LEFT JOIN local ON parent = id", "bob|")
+    }
+
     @Test func `A backup from the middle of a first exchange counts as complete`() throws {
         let computers = try Computers()
         for name in ["a", "b"] { try computers.run(name, "CREATE TABLE t (id INT PRIMARY KEY)") }
