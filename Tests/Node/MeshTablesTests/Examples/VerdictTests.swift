@@ -40,7 +40,7 @@ struct VerdictTests {
             ["the same value in i"]
         ),
         (
-            "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, a UNIQUE); CREATE TABLE items (k TEXT PRIMARY KEY NOT NULL REFERENCES t)",
+            "CREATE TABLE t (\(key), a UNIQUE); CREATE TABLE items (\(key) REFERENCES t)",
             ["rows of items"]
         ),
         ("CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, a, \"b c\", CHECK (abs(a) < [b c]))", ["changes of a, b c"]),
