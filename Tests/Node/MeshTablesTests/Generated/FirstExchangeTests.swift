@@ -210,9 +210,12 @@ private final class FirstExchangeRun {
                 return try body(database)
             } catch let error as TablesError where error == Self.kill {
                 let isSharing = computers.text(name, "SELECT count(*) FROM mesh_authors") == "0"
+                let hasSentChanges = try computers[name].hasDeferredBookkeeping && !isSharing
                 computers.close(name)
                 started.remove(name)
                 if draw(2) == 0 { continue }
+                // Without both files, the changes that only they record as sent are sent again, as the reference says.
+                if hasSentChanges { continue }
                 // If a first share starts again, the writes so far are from before the sharing, and a copy may win.
                 if isSharing, hasCopy { continue }
                 // Nor is the id of a row known that was deleted by then.
