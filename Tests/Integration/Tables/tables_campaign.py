@@ -30,23 +30,18 @@ LIBRARIES = ["sqlite3", "django", "peewee"]
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
 APPLICATION = "/usr/bin/python3 -S $MESH_FILES/application.py"
 ATTACH = "$MESH_FILES/mesh attach node app.db --tables customers,orders,pages --counters pages.hits"
-# The seconds at which the faults and the writes end.
-CALM, STOP = 14, 16
-# The seconds at which a run ends. The later time lets the other holders of a restored file's batches send them, which
-# they do after 10 s, and includes a compaction.
-EARLY, LATE = 19, 45
-# Idle nodes cost less with these.
-SLOW_TIMERS = "election-timeout 1s\nprobe-interval 2s\nchannel-interval 2s\nchannel-presence 6s\n"
+# The seconds at which the faults and the writes end. The rest lets the other holders of a restored file's batches
+# send them, which they do after 10 s.
+CALM, STOP, AUDIT = 14, 16, 45
 
 
-def scenario(seed: int, files: pathlib.Path, end: int) -> tuple[str, int]:
+def scenario(seed: int, files: pathlib.Path) -> tuple[str, int]:
     """Returns the scenario of a seed, and its number of hosts."""
     rng = random.Random(seed)
     hosts = [f"n{number}" for number in range(1, rng.choice([2, 3]) + 1)]
     # Without AUTOINCREMENT, SQLite itself gives the id of a deleted row to another.
     options = rng.choice(["", "autoincrement", "autoincrement delete"]) + rng.choice(["", " backup restore"])
     options = f"{LIBRARIES[seed % len(LIBRARIES)]} {options} {rng.choice(['', 'unique'])}"
-    create = f"{APPLICATION} create {options}"
     timeline, time = [], 2000
     while (time := time + rng.randint(300, 3000)) + (length := rng.choice([300, 1000, 3000])) < CALM * 1000:
         fault = rng.choice(FAULTS).format(host=rng.choice(hosts), length=length)
@@ -54,12 +49,11 @@ def scenario(seed: int, files: pathlib.Path, end: int) -> tuple[str, int]:
         time += length
         timeline += [f"at {time}ms  {fault.replace('jump ', 'jump -')}"] if "clock" in fault else []
     timeline += [f'at {STOP}s  run "touch /tmp/stop" on {host}' for host in hosts]
-    slow_down = "cat $MESH_FILES/slow-timers >> node/settings && " if rng.random() < 0.85 else ""
-    timeline += [f'at {end}s  run "{APPLICATION} audit" on {host}' for host in hosts]
+    timeline += [f'at {AUDIT}s  run "{APPLICATION} audit" on {host}' for host in hosts]
     lines = [
-        f'scenario "Attached databases, seed {seed}"\nformat 2\nduration {end + 2}s\n\ncluster',
+        f'scenario "Attached databases, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',
         f'nodes {len(hosts)}\n  files "{files}"',
-        f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node && {slow_down}{create}"',
+        f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node && {APPLICATION} create {options}"',
         f'run process "$MESH_FILES/mesh node run node & {ATTACH} & {APPLICATION} run {options} && wait"',
     ]
     return "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n", len(hosts)
@@ -69,7 +63,6 @@ def prepare(files: pathlib.Path, build: pathlib.Path, packages: pathlib.Path) ->
     """Fills the folder that hosts see as $MESH_FILES with the programs, and with a cluster of each size."""
     for path in (build / "mesh", build / "mesh-attach", *pathlib.Path(__file__).parent.glob("hosts/*.py")):
         shutil.copy(path, files)
-    (files / "slow-timers").write_text(SLOW_TIMERS)
     unused = shutil.ignore_patterns("contrib", "LC_MESSAGES", "pip", "setuptools", "sqlalchemy", "alembic", "mako")
     shutil.copytree(packages, files / "packages", ignore=unused)
     compileall.compile_dir(files, quiet=2, invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH)
@@ -87,10 +80,8 @@ def prepare(files: pathlib.Path, build: pathlib.Path, packages: pathlib.Path) ->
             (folder / name / "settings").write_text(re.sub(r"^http .*\n", "", text, flags=re.M))
 
 
-def run(seed: int, files: pathlib.Path, out: pathlib.Path, is_long: bool = False) -> tuple[list[str], Counter[str]]:
-    """One run in ten is long. Any other is repeated as a long one if its databases still differ at its end."""
-    is_long = is_long or seed % 10 == 1
-    text, hosts = scenario(seed, files, LATE if is_long else EARLY)
+def run(seed: int, files: pathlib.Path, out: pathlib.Path) -> tuple[list[str], Counter[str]]:
+    text, hosts = scenario(seed, files)
     with tempfile.NamedTemporaryFile("w", suffix=".mesh") as file:
         print(text, file=file, flush=True)
         command = [str(files / "mesh"), "replay", file.name, "--seed", str(seed), "--output"]
@@ -99,9 +90,6 @@ def run(seed: int, files: pathlib.Path, out: pathlib.Path, is_long: bool = False
     found, counts = judge([json.loads(line) | {"host": host} for host, line in lines], hosts)
     # The scenario has no expectation of its own, so the simulator's best verdict is "unknown", with status 3.
     found += [] if done.returncode in (0, 3) else [f"crash: the simulator has ended with {done.returncode}"]
-    if not is_long and any(text.startswith(("disagreement", "unfinished")) for text in found):
-        return run(seed, files, out, is_long=True)
-    counts.update(long=is_long)
     if found:
         out.mkdir(parents=True, exist_ok=True)
         (out / f"{seed}.log").write_text(text + done.stdout + done.stderr)
@@ -126,7 +114,7 @@ def main() -> int:
             print(f"seed {seed}: " + (f"FAILED, see {options.out}/{seed}.log" if found else "held"), flush=True)
             print("".join(f"  {text}\n" for text in found[:4]), end="")
             totals.update(counts + Counter(["failed" if found else "held"]))
-    print(f"{totals['held']} held, {totals['failed']} failed; {totals['long']} runs were long")
+    print(f"{totals['held']} held, {totals['failed']} failed")
     print(
         f"{totals['checked']} writes were checked, {totals['stale']} of them by a former id; SQLite refused"
         f" {totals['refused']} more, and told the application of {totals['missed']} that they had changed no row"
