@@ -60,6 +60,22 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case documentNotDeleted
     /// Arguments that are not UTF-8 are altered.
     case argumentsAltered
+    /// A closed channel gains no member once its creator is gone.
+    case creatorKeyRefused
+    /// Three silent members block a listing of the vault, however large the cluster is.
+    case vaultListingBlocked
+    /// A snapshot takes one step for each commit, so that large writes outrun it.
+    case snapshotFallsBehind
+    /// A response does not forbid caching.
+    case responsesCacheable
+    /// A page of an allowed origin cannot read the headers of Mesh.
+    case headersNotExposed
+    /// A backup that no majority confirms has only the entries that the node has applied since its start.
+    case unconfirmedBackupOmitsLog
+    /// A restored channel that was deleted counts as lost once the disk is replaced.
+    case deletedChannelStaysListed
+    /// A sync on the creator of a closed channel does not seal the members' edits.
+    case syncDoesNotSeal
 
     // Faults of later builds.
 
@@ -79,6 +95,10 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case dhtRefillPulls
     /// No leader is elected if the last one had begun to demote a voter whose log was lost.
     case demotionBlocksElection
+    /// A sync succeeds while some data has no known copy.
+    case syncIgnoresDoubt
+    /// A node whose departure was cut off stays outside its group if its disk is then emptied.
+    case emptiedOutsiderNotReadmitted
 
     /// The mutant that is enabled for the whole process.
     package nonisolated(unsafe) static var enabled: RuntimeMutant?

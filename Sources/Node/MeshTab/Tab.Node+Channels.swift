@@ -11,7 +11,7 @@ extension Tab.Node {
             return items.append(.done(call.id))
         }
         let name = try Self.qualifiedName(of: arguments["channel"])
-        if !channels.isOpen(name) { stepChannels(.command(.open(name))) }
+        if !channels.contains(name) { stepChannels(.command(.open(name))) }
         switch call.method {
         case "channel.open": break
         case "channel.edit": return try edit(name, call)

@@ -45,7 +45,7 @@ extension Tab.Node {
         if case .probe(let probe) = packet, probe.kind != .question { noteAnswer(probe, from: peer) }
         guard case .message(let name, let message) = packet else { return stepChannels(.receive(packet, from: peer)) }
         // A tab stores only what its application has opened, so it follows no invitation to a closed channel.
-        guard channels.isOpen(name), let allowed = network.screened(message, from: peer) else { return }
+        guard channels.contains(name), let allowed = network.screened(message, from: peer) else { return }
         stepChannels(.receive(.message(channel: name, allowed), from: peer))
     }
 

@@ -16,6 +16,8 @@ Event = dict[str, Any]
 EXPIRY_MARGIN = 1
 # How many nodes know that an item exists, by the guides of the DHT and the vault. Of other kinds, all do.
 WITNESSES = {"dht": 8, "vault": 5, "document": 5}
+# Two snapshots and the log between them, each with room for the writes that arrive meanwhile.
+MOST_COPIES_ON_DISK = 8
 # The problems that may remain in a healthy cluster: they tell of a repaired disk, or of a departed checkpoint author.
 HARMLESS = {"channel-repaired", "service-log-damaged", "channel-not-erased"}
 
@@ -69,7 +71,8 @@ class Oracle:
         for channel in self.all("channel"):
             found += self.check_channel(channel)
         found += self.check_agreement() + self.check_secrecy() + self.check_progress() + self.check_readiness()
-        return list(dict.fromkeys(found + self.check_warnings() + self.check_redundancy()))
+        found += self.check_warnings() + self.check_redundancy() + self.check_headers() + self.check_usage()
+        return list(dict.fromkeys(found))
 
     def audit_of(self, event: Event) -> Event | None:
         """Returns the end of the audit to which an event belongs."""
@@ -224,6 +227,10 @@ class Oracle:
     def check_progress(self) -> list[Violation]:
         """A careful operator never waits in vain. A careless one is at least told what is wrong."""
         found = [Violation("stuck", event["text"]) for event in self.all("stuck", before=self.careless_from)]
+        found += [Violation("stuck", event["text"]) for event in self.all("unrepaired")]
+        for event in self.all("listing"):
+            if event["status"] != 200:
+                found.append(Violation("unavailable", f"vault: {event['node']} lists nothing: {event['text']}"))
         for event in self.all("leaderless"):
             found.append(Violation("leaderless", f"{' '.join(event['nodes'])} were rolled back, but not the leader"))
         for audit in self.all("audited", after=self.careless_from):
@@ -250,6 +257,10 @@ class Oracle:
         for problem in self.all("problem", before=self.second_accident):
             if problem["kind"] == "channel-checkpoint-rejected" and "lacks part of" in problem["text"]:
                 found.append(Violation("split", f"{problem['node']}: {problem['text']}"))
+        for synced in self.all("synced"):
+            for problem in self.all("problem", after=synced["at"], before=self.restored_from):
+                if problem["kind"] == "data-lost" and not self.was_raised(problem, before=synced["at"]):
+                    found.append(Violation("late-warning", f"{problem['node']} synced, and then: {problem['text']}"))
         for event in self.all("unconfirmed", before=self.careless_from):
             found.append(Violation("false-warning", f"backup of a healthy cluster: {event['text']}"))
         for audit in self.all("audited", before=min(self.careless_from, self.restored_from)):
@@ -259,11 +270,16 @@ class Oracle:
                         found.append(Violation("lasting-warning", f"{name} still has {kind} at rest: {text}"))
         return found
 
+    def was_raised(self, problem: Event, before: int) -> bool:
+        """Whether any node has raised such a problem about the same subject."""
+        earlier = self.all("problem", before=before)
+        return any((each["kind"], each["subject"]) == (problem["kind"], problem["subject"]) for each in earlier)
+
     def is_short(self, kind: str, text: str, audit: Event) -> bool:
         """Whether a warning of too few voters or copies may be true."""
         if kind == "voters-missing":
             return min(node["voters"] for node in audit["nodes"].values()) < self.most_voters(audit)
-        # Only its creator, which may be gone, can give a closed channel new members.
+        # The creator of a document may be gone, and the operator adds no node to a channel that it has removed.
         return kind == "copies-missing" and "closed" in text and bool(self.all("discard", before=audit["at"]))
 
     def most_voters(self, audit: Event) -> int:
@@ -289,6 +305,26 @@ class Oracle:
                 if len(channel["copies"]) == 1 and len(authors) > 1 and "copies-missing" not in warnings:
                     found.append(Violation("dwindled", f"one copy of {channel['scope']} is left, and no node warns"))
         return found
+
+    def check_headers(self) -> list[Violation]:
+        """No proxy may keep a response, and a page of an allowed origin can read whatever Mesh says in a header."""
+        found = []
+        for event in self.all("headers"):
+            headers = event["headers"]
+            if "date" not in headers or headers.get("cache-control") != "no-store":
+                found.append(Violation("headers", f"a proxy may cache {event['request']}"))
+            exposed = headers.get("access-control-expose-headers", "").split(", ")
+            hidden = [name for name in headers if name.startswith("mesh-") and name not in exposed]
+            if hidden and event["has_origin"]:
+                found.append(Violation("headers", f"a page cannot read {hidden[0]} of {event['request']}"))
+        return found
+
+    def check_usage(self) -> list[Violation]:
+        return [
+            Violation("bloated", f"{event['node']} uses {event['size']} bytes for {event['live']}")
+            for event in self.all("usage")
+            if event["size"] > MOST_COPIES_ON_DISK * event["live"]
+        ]
 
     def was_recovered(self, audit: Event) -> bool:
         commands = self.all("command", before=audit["at"])

@@ -35,10 +35,10 @@ SECONDS_PER_STEP = 1.5
 def generate(seed: int, has_old: bool = False) -> Plan:
     """With an old release, the cluster begins with some or all nodes on it, and is upgraded one node at a time."""
     rng = random.Random(seed)
-    themes = {mixed: 20, ambush: 0 if has_old else 8, maintenance: 26, incidents: 32, relocation: 5, haste: 5}
-    themes[crowd] = 0 if has_old else 4
+    themes = {mixed: 20, ambush: 8, maintenance: 26, incidents: 28, chore: 4, relocation: 5, haste: 5, crowd: 4}
+    themes |= {ambush: 0, incidents: 32, chore: 0, crowd: 0} if has_old else {}
     theme = rng.choices(list(themes), list(themes.values()))[0]
-    is_bft = theme not in (crowd, haste, ambush) and rng.random() < 0.18
+    is_bft = theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
     plan: Plan = {
@@ -68,11 +68,13 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         snapshot = make_step(rng, "snapshot", True, steps[actions.index("roll-back")]["rolling"])
         steps.insert(rng.randint(0, actions.index("roll-back")) // 2, snapshot)
     plan["steps"] = [make_step(rng, "write", True), *upgrade(rng, plan), *steps]
-    arrivals = ("join", "watch-newcomer", "leave", "remove", "revoke", "recover")
+    arrivals = ("join", "watch-newcomer", "leave", "remove", "revoke", "recover", "replace-creator", "cut-departure")
     plan["hosts"] = size + min(2, sum(action in arrivals for action in actions))
     # These take a Byzantine voter out, or may end in a recovery.
     plan["hosts"] = max(plan["hosts"], size + (is_bft or not plan["careful"]))
     plan.setdefault("faults", faults(rng, plan) if rng.random() < (0.9 if theme is mixed else 0.35) else [])
+    # Whether the clients are web pages of another origin.
+    plan["has_origin"] = rng.random() < 0.03
     return plan
 
 
@@ -154,6 +156,20 @@ def ambush(rng: random.Random, plan: Plan) -> list[Step]:
         plan["faults"] = [fault | {"for": 3}]
     before = {"harm-outsider": "write", "stop-failing": "write", "watch-newcomer": "fill"}.get(action, "snapshot")
     return [make_step(rng, before, True, is_rolling=True), make_step(rng, action, plan["careful"])]
+
+
+def chore(rng: random.Random, plan: Plan) -> list[Step]:
+    """A task of several steps, which a random mix would hardly ever put in that order."""
+    action = rng.choice(["replace-creator", "expel-absent", "cut-departure", "back-up-alone", "overwrite", "empty"])
+    if action == "empty":
+        # The other nodes know of the values whose only copy is lost.
+        plan |= {"careful": False, "kinds": ["dht"], "options": ["few-copies"], "load": 3, "is_patient": True}
+        return [make_step(rng, "sync", True), make_step(rng, action, False, is_rolling=True)]
+    kinds = {"replace-creator": ["closed"], "expel-absent": [rng.choice(["closed", "document"])]}
+    kinds["overwrite"] = ["vault"]
+    plan |= {"careful": action != "cut-departure", "kinds": kinds.get(action, ["store", "gossip"])}
+    plan |= {"latency": 40} if action == "cut-departure" else {"bandwidth": 0}
+    return [make_step(rng, action, plan["careful"]), make_step(rng, "write", True)]
 
 
 def crowd(rng: random.Random, plan: Plan) -> list[Step]:

@@ -210,6 +210,27 @@ class OracleTests(unittest.TestCase):
         self.check("", discard(), *audit(obstacle="not ready", problems=["log-lost"]), event("stuck", text=""))
         self.check("hang", event("hang", text=""))
 
+    def test_an_emptied_node_returns_and_a_large_cluster_lists_its_vault(self):
+        self.check("stuck", discard(), event("unrepaired", text=""))
+        self.check("unavailable", event("listing", node="a", status=504, text=""))
+        self.check("", event("listing", node="a", status=200, text=""))
+
+    def test_a_sync_does_not_pass_before_a_loss_is_reported(self):
+        lost = problem("data-lost", "dht")
+        self.check("late-warning", discard(), event("synced"), lost)
+        self.check("", discard(), lost, event("synced"), lost)
+
+    def test_overwritten_values_do_not_fill_the_disk(self):
+        self.check("bloated", event("usage", node="a", size=90, live=10))
+        self.check("", event("usage", node="a", size=40, live=10))
+
+    def test_a_response_suits_proxies_and_pages(self):
+        good = {"date": "", "cache-control": "no-store", "mesh-confirmed": "true"}
+        exposed = good | {"access-control-expose-headers": "mesh-confirmed"}
+        cases = [("", good, False), ("headers", good, True), ("", exposed, True), ("headers", {"date": ""}, False)]
+        for rules, headers, has_origin in cases:
+            self.check(rules, event("headers", request="", headers=headers, has_origin=has_origin))
+
     def test_a_complete_backup_restores_whole(self):
         saved = [write("1"), event("backup", name="f", closed=[]), write("2")]
         self.check("", *saved, event("restore", name="f", failure=""), *audit(read("1")))

@@ -47,7 +47,8 @@ enum RemoveSubcommand {
         let json = try JSON(parsing: answer)
         let losses = json["losses"]?.strings ?? []
         for loss in losses { Terminal.error("mesh: warning: \(node): \(Mesh.Problem.escaped(loss))") }
-        if json["removed"]?.bool != false, json["losses"]?.array == nil {
+        let wasMember: Bool = json["removed"]?.bool != false || json["wasMember"]?.bool == true
+        if wasMember, json["losses"]?.array == nil {
             for service in FolderInventory.ServiceLog.all(in: folder.logPath) {
                 Terminal.error("mesh: warning: \(service.loss(without: "\(node)"))")
             }
@@ -55,7 +56,7 @@ enum RemoveSubcommand {
         let names = (json["lostChannels"]?.array ?? []).map(ChannelSubcommand.line)
         let count = json["unknownClosedChannels"]?.int ?? 0
         let incomplete = (json["incompleteChannels"]?.array ?? []).map(ChannelSubcommand.line)
-        let isUnasked = json["answered"]?.bool != true && json["removed"]?.bool != false
+        let isUnasked = json["answered"]?.bool != true && wasMember
         let hasWithdrawnEdits = json["withdrawnEdits"]?.bool == true
         guard !(losses + names + incomplete).isEmpty || count > 0 || isUnasked || hasWithdrawnEdits else { return }
         if isUnasked {

@@ -93,6 +93,8 @@ package struct AmnesiaGuard: Sendable {
     /// The linked peers whose logs descend from the same founding as this node's.
     package var peersWithSameLog: [NodeID] { divergence.relatives(in: exchange) }
 
+    package var peersWithEmptyLog: [NodeID] { divergence.emptyPeers(in: exchange) }
+
     /// The range of nanoseconds by which to delay the election timer; `nil` if the node may campaign.
     package var electionDelay: ClosedRange<Int64>? {
         guard hold.isActive else { return nil }

@@ -43,6 +43,11 @@ struct DivergenceGuard: Sendable {
         }
     }
 
+    /// The linked peers whose logs are empty, and so could become part of any cluster.
+    func emptyPeers(in exchange: LogExchange) -> [NodeID] {
+        exchange.peers.compactMap { id, peer in peer.currentReport?.end == LogEnd() ? id : nil }
+    }
+
     mutating func begin(_ status: Raft.Status, _ exchange: inout LogExchange) {
         guard status.lastIndex == .zero else { return }
         // An empty log has no history, even if the file beside it has survived.

@@ -54,6 +54,9 @@ package struct Losses: Procedure {
 
     // MARK: - The result
 
+    /// Whether the node belongs to the cluster, which need not have a Raft group.
+    package var isMember: Bool { view.members.contains(node) }
+
     private var sources: [LossReport] { reports[node].map { [$0] } ?? reports.values }
 
     /// What the node itself says of all kinds of data; `nil` if it has not answered.

@@ -18,7 +18,7 @@ extension ChannelHostMachine {
         var gate: ReconciliationGate = ReconciliationGate()
         private var reachable: [NodeID] = []
         /// The rounds that remain for a channel that only a peer has named; `nil` once the node has joined it.
-        var remainingRounds: Int?
+        private var remainingRounds: Int?
         /// The time for which the timer of the delayed messages is set.
         private var delayTimer: Instant?
         var effects: [Effect<ChannelHostMachine>] = []
@@ -34,7 +34,28 @@ extension ChannelHostMachine {
             signing = ChannelSigning(channel: name, key: key)
         }
 
+        // MARK: - Invitations
+
+        /// The number of rounds that a channel waits for the role which a peer has announced.
+        private static var invitationRounds: Int { 10 }
+
+        var isInvited: Bool { remainingRounds != nil && conditions.phase == nil }
+
+        /// Whether no role has arrived in time, so that the host must close the channel.
+        var hasExpired: Bool { isInvited && remainingRounds ?? 0 < 0 }
+
+        /// Notes that only a peer has named the channel.
+        mutating func markAsInvited() { remainingRounds = Self.invitationRounds }
+
+        /// Notes that the application uses the channel.
+        mutating func markAsUsed() { remainingRounds = nil }
+
         // MARK: - Stepping the machine
+
+        mutating func fire(_ timer: Channel.Timer, at now: ClockReading) {
+            if timer == .round { remainingRounds? -= 1 }
+            if !hasExpired { take(.timer(timer), at: now) }
+        }
 
         mutating func take(_ input: Input<Channel.Node>, at now: ClockReading) {
             let work = step(input, at: now)

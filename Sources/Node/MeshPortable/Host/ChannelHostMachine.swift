@@ -8,11 +8,6 @@ package import MeshCryptography
 package struct ChannelHostMachine: StateMachine {
     package typealias Message = ChannelPacket
 
-    /// The most closed channels that peers have offered and that have stored nothing yet.
-    static var invitationLimit: Int { 64 }
-    /// The number of rounds after which such a channel is forgotten.
-    static var invitationRounds: Int { 10 }
-
     /// An operation that the application is performing.
     private struct Request: Sendable {
         let channel: Bytes
@@ -23,7 +18,7 @@ package struct ChannelHostMachine: StateMachine {
     private let key: [UInt8]
     private let settings: Channel.Settings
     private let random: Random
-    private var entries: SortedMap<Bytes, Entry> = SortedMap()
+    var channels: ChannelTable<Entry> = ChannelTable()
     /// The reachable peers, and their keys followed by this node's own.
     private var linked: [NodeID] = []
     private var identities: [Channel.Identity] = []
@@ -46,14 +41,14 @@ package struct ChannelHostMachine: StateMachine {
     }
 
     /// The machine of a channel that is open on this node.
-    package subscript(name: Bytes) -> Channel.Node? {
-        let (index, isPresent) = entries.position(of: name)
-        return isPresent ? entries.values[index].machine : nil
-    }
+    package subscript(name: Bytes) -> Channel.Node? { channels[name]?.machine }
+
+    package func contains(_ name: Bytes) -> Bool { isOpen(name) }
 
     /// The channels that the node has joined, in ascending order.
     package var names: [Bytes] {
-        entries.keys.indices.filter { entries.values[$0].remainingRounds == nil }.map { entries.keys[$0] }
+        let invited: [Bytes] = channels.invited
+        return channels.names.filter { !invited.contains($0) }
     }
 
     package mutating func restore(_ stable: Stable) {
@@ -72,7 +67,7 @@ package struct ChannelHostMachine: StateMachine {
         case .command(.peers(let keys)): handlePeers(keys, at: now)
         case .command(.answer(let id, let result)): handleAnswer(result, to: id, at: now)
         case .persisted: break
-        case .restarted: for name in entries.keys { start(name, at: now) }
+        case .restarted: for name in channels.names { start(name, at: now) }
         }
         for effect in effects { outbox.append(effect) }
         effects = []
@@ -90,7 +85,7 @@ package struct ChannelHostMachine: StateMachine {
             name, on: id, key: key, settings: settings, random: Random(seed: random.bits(.hostedChannel, openedCount)))
         if let stable { entry.machine.restore(stable) }
         entry.conditions.phase = stable == nil ? .empty : .stored
-        entries[name] = entry
+        channels.insert(entry)
         return true
     }
 
@@ -103,10 +98,11 @@ package struct ChannelHostMachine: StateMachine {
     }
 
     private mutating func handleCommand(_ command: Channel.Command?, for name: Bytes, at now: ClockReading) {
-        open(name, at: now)
+        open(name, isInvited: false, at: now)
         guard isOpen(name) else { return effects.append(.output(.invalidName(name))) }
         update(name) {
-            ($0.remainingRounds, $0.conditions.phase) = (nil, $0.conditions.phase ?? .empty)
+            $0.markAsUsed()
+            $0.conditions.phase = $0.conditions.phase ?? .empty
             if let command { $0.perform(command, at: now) }
         }
     }
@@ -116,7 +112,7 @@ package struct ChannelHostMachine: StateMachine {
         linked = []
         for other in others { linked.insertInOrder(other.id) }
         identities = others + Self.identities(of: [key])
-        for name in entries.keys {
+        for name in channels.names {
             update(name) { [identities, linked] in
                 $0.conditions.identities = identities
                 $0.update(ChannelAudience(reachable: linked), at: now)
@@ -126,15 +122,13 @@ package struct ChannelHostMachine: StateMachine {
     }
 
     private mutating func handleTimer(_ timer: Timer, at now: ClockReading) {
-        var isExpired = false
+        var hasExpired = false
         update(timer.channel) {
             guard let kind = timer.kind else { return $0.handleDelayTimer(at: now) }
-            if kind == .round, let rounds = $0.remainingRounds {
-                ($0.remainingRounds, isExpired) = (rounds - 1, rounds == 0)
-            }
-            if !isExpired { $0.take(.timer(kind), at: now) }
+            $0.fire(kind, at: now)
+            hasExpired = $0.hasExpired
         }
-        if isExpired { entries[timer.channel] = nil }
+        if hasExpired { channels.remove(timer.channel) }
     }
 
     private mutating func handleAnswer(_ result: Bytes?, to id: UInt64, at now: ClockReading) {
@@ -145,10 +139,8 @@ package struct ChannelHostMachine: StateMachine {
     /// Changes a channel in place, if it is open, and collects its effects.
     @inline(never)
     private mutating func update(_ name: Bytes, _ change: (inout Entry) -> Void) {
-        let (index, isPresent) = entries.position(of: name)
-        guard isPresent else { return }
         var (emitted, operations) = ([Effect<ChannelHostMachine>](), [ChannelSigning.Operation]())
-        entries.updateValue(at: index) {
+        channels.update(name) {
             change(&$0)
             swap(&emitted, &$0.effects)
             swap(&operations, &$0.operations)
@@ -170,34 +162,33 @@ package struct ChannelHostMachine: StateMachine {
 }
 
 extension ChannelHostMachine: ChannelRouting {
-    package var isPaused: Bool { false }
-    package var knowsAllChannels: Bool { true }
+    var isPaused: Bool { false }
+    var knowsAllChannels: Bool { true }
 
-    package func isOpen(_ name: Bytes) -> Bool { entries.contains(name) }
+    func joinsOnContact(_ name: Bytes) -> Bool { false }
 
-    package func joinsOnContact(_ name: Bytes) -> Bool { false }
+    func joins(_ name: Bytes, for peer: NodeID) -> Bool { false }
 
-    package func joins(_ name: Bytes, for peer: NodeID) -> Bool { false }
-
-    package mutating func open(_ name: Bytes, at now: ClockReading) {
-        if !isOpen(name), add(name, restoring: nil) { start(name, at: now) }
-    }
-
-    package mutating func openInvited(_ name: Bytes, at now: ClockReading) {
-        guard entries.count - names.count < Self.invitationLimit, add(name, restoring: nil) else { return }
-        update(name) { ($0.remainingRounds, $0.conditions.phase) = (Self.invitationRounds, nil) }
+    mutating func open(_ name: Bytes, isInvited: Bool, at now: ClockReading) {
+        guard !isOpen(name), add(name, restoring: nil) else { return }
+        if isInvited {
+            update(name) {
+                $0.markAsInvited()
+                $0.conditions.phase = nil
+            }
+        }
         start(name, at: now)
     }
 
-    package mutating func deliver(_ packet: ChannelPacket, from peer: NodeID, at now: ClockReading) {
+    mutating func deliver(_ packet: ChannelPacket, from peer: NodeID, at now: ClockReading) {
         update(packet.channel) { $0.handle(packet, from: peer, at: now) }
     }
 
-    package mutating func send(_ message: Channel.Message, of name: Bytes, to peer: NodeID) {
+    mutating func send(_ message: Channel.Message, of name: Bytes, to peer: NodeID) {
         effects.append(.send(.message(channel: name, message), to: peer))
     }
 
-    package mutating func send(_ answer: ChannelProbe, for question: ChannelProbe, to peer: NodeID) {
+    mutating func send(_ answer: ChannelProbe, for question: ChannelProbe, to peer: NodeID) {
         effects.append(.send(.probe(answer), to: peer))
     }
 }

@@ -17,6 +17,9 @@ package struct MembershipChanges: Sendable {
     package var clusterID: UInt64 = 0
     /// The linked peers whose logs descend from this cluster's, which the driver updates when ``isCheckDue(at:)``.
     package var peersWithSameLog: [NodeID] = []
+    package var peersWithEmptyLog: [NodeID] = []
+    /// Those among the peers with an empty log that were members of this group.
+    package private(set) var emptiedFormerMembers: [NodeID] = []
 
     init(initialVoterCount: Int, timeout: Interval, random: Random) {
         readmission = Readmission(timeout: timeout, seed: random.bits(.groupChange, 4))
@@ -98,7 +101,7 @@ package struct MembershipChanges: Sendable {
 
     /// Requests the changes that are due; it reads the Raft state, which copies it, only then.
     ///
-    /// - Returns: The write that stores a new highest number of voters.
+    /// - Returns: The write that stores a new highest number of voters, or notes a former member.
     mutating func advance(
         _ node: borrowing MeshNode, _ running: RunningNodes, at now: Instant, _ effects: inout RequestEffects
     ) -> Gossip.Command? {
@@ -125,10 +128,17 @@ package struct MembershipChanges: Sendable {
             status, record, at: now, isRevoked: { revoked.contains($0) },
             isRunning: { running.contains($0, asSeenBy: node) })
         commands += promotion
-        commands += readmission.advance(status, peers: peersWithSameLog.filter { !revoked.contains($0) }, at: now)
+        emptiedFormerMembers = peersWithEmptyLog.filter { stored("former \($0)", node) != nil }
+        #if MUTANTS
+        if RuntimeMutant.emptiedOutsiderNotReadmitted.isEnabled { emptiedFormerMembers = [] }
+        #endif
+        let relatives: [NodeID] = (peersWithSameLog + emptiedFormerMembers).filter { !revoked.contains($0) }
+        commands += readmission.advance(status, peers: Array(SortedSet(relatives)), at: now)
         effects.reports.append(.voters(count.shortage))
-        guard let highest, node.gossip != nil else { return nil }
-        return .set(key: key("highest"), value: Bytes("\(highest)"))
+        guard node.gossip != nil else { return nil }
+        if let highest { return .set(key: key("highest"), value: Bytes("\(highest)")) }
+        let former: NodeID? = readmission.nextFormerMember(status, revoked: revoked, at: now)
+        return former.map { .set(key: key("former \($0)"), value: "1") }
     }
 
     private func key(_ name: String) -> Bytes { ChunkedGossipValue.key(ofNote: "voters \(clusterID) \(name)") }

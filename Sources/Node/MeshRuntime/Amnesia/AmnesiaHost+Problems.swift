@@ -113,7 +113,8 @@ extension AmnesiaHost {
         return switch impasse {
         case nil: "\(cause); it does not vote until a leader has repaired it"
         case .noLeader:
-            "\(cause), and there is no leader to repair it; start the other voters. If a majority has permanently lost "
+            "\(cause), and there is no leader to repair it; start the other voters. If they have a leader and this "
+                + "node's departure was cut off, wait until that takes it back. If a majority has permanently lost "
                 + "its logs, run \"mesh recover\" on the most up-to-date node, or \"mesh restore\" on a backup"
         case .lostMajority:
             "\(loss), as are those of a majority, and one is empty, so there is no "

@@ -1,10 +1,13 @@
 package import MeshCore
 import MeshHTTP
+import Synchronization
 
 /// Lists the closed channels that a restore has given to only one node, in a file outside that node's log.
 ///
 /// No peer knows of those channels until the node has run beside it, so nothing else would reveal their loss.
-package struct RestoredChannelsFile {
+package struct RestoredChannelsFile: Sendable {
+    /// Keeps concurrent deletions from undoing each other.
+    private static let lock: Mutex<Void> = Mutex(())
     private static let header: String =
         "# The closed channels from \"mesh restore\". Keep this file; it lets the node report their loss.\n"
 
@@ -18,6 +21,13 @@ package struct RestoredChannelsFile {
 
     package init(path: String) { self.path = path }
 
+    private var names: [Bytes] {
+        get throws(FileError) {
+            (try WholeFile.read(path) ?? []).split(separator: UInt8(ascii: "\n"))
+                .map { Bytes(PercentEncoding.decoded($0)) }.filter { ClosedChannelName(qualified: $0) != nil }
+        }
+    }
+
     /// Lists the closed ones among some channels; if there are none, there is no file.
     package func write(_ names: [Bytes]) throws(FileError) {
         let closed = names.filter { ClosedChannelName(qualified: $0) != nil }.sorted()
@@ -28,9 +38,8 @@ package struct RestoredChannelsFile {
 
     /// Compares the list with a log folder, before the node recreates any channel in it; `nil` if nothing has changed.
     package func review(_ folder: String) throws(FileError) -> Review? {
-        guard let content = try WholeFile.read(path) else { return nil }
-        let listed = content.split(separator: UInt8(ascii: "\n")).map { Bytes(PercentEncoding.decoded($0)) }
-            .filter { ClosedChannelName(qualified: $0) != nil }
+        let listed: [Bytes] = try names
+        guard !listed.isEmpty else { return nil }
         // The node itself reports channels that cannot be listed.
         guard let known = try? ChannelStorage.names(in: folder), let inventory = try? FolderInventory(of: folder) else {
             return nil
@@ -41,9 +50,15 @@ package struct RestoredChannelsFile {
         return review.present.count == listed.count ? nil : review
     }
 
-    /// Stops listing the channels that a stopped node has left or deleted, so that its disk can be replaced.
-    package func dropDeleted(from folder: String) throws(FileError) {
-        if let review = try review(folder) { try write(review.present + review.lost) }
+    /// Stops listing a channel that the node has left or deleted; if that fails, the next start does it.
+    func remove(_ name: Bytes) {
+        #if MUTANTS
+        if RuntimeMutant.deletedChannelStaysListed.isEnabled { return }
+        #endif
+        guard ClosedChannelName(qualified: name) != nil else { return }
+        Self.lock.withLock { _ in
+            if let listed = try? names, listed.contains(name) { try? write(listed.filter { $0 != name }) }
+        }
     }
 
     /// Makes a running node warn of the lost channels, and then stops listing them.

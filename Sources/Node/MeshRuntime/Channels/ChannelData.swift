@@ -89,9 +89,9 @@ extension ChannelData {
         }
         let created = list(healthy.filter { $0.isCreator && $0.standing == .member }.map(\.name)).map {
             Obstacle(
-                cause: "no other node can ever add or remove members of \($0)",
-                remedy: "copy the contents to a closed channel of a node that stays, or give the final members their "
-                    + "roles with \"mesh channel add\", and run \"mesh channel leave --creator self\" on this node",
+                cause: "no other node can ever remove members of \($0), and adding one takes this node's key",
+                remedy: "keep that key for \"mesh channel add --key\", make the last removals, and run "
+                    + "\"mesh channel leave --creator self\" on this node",
                 needsOnlyKey: true)
         }
         return [unhealthy, paused].compactMap { $0 } + obstacles(for: unconfirmed) + [created].compactMap { $0 }
@@ -128,7 +128,10 @@ extension ChannelData {
                 "connect to the other members, \(gone)"
             )
         case .noMemberLeft:
-            ("no other member is left to take \(list)", "copy its contents to a new channel, and")
+            (
+                "no other member is left to take \(list)",
+                "add one with \"mesh channel add --key\", or copy its contents to a new channel and"
+            )
         case .withdrawnEdits:
             (
                 "this node has the only copy of its withdrawn edits in \(list)",

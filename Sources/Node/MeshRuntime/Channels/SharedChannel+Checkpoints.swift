@@ -28,10 +28,12 @@ extension SharedChannel {
 extension Channel.Node {
     fileprivate func objectionToCheckpoint(of name: Bytes) -> String? {
         guard let author = settings.checkpointAuthor else {
-            return "channel \(name) does not use checkpoints; name their author in the setting "
-                + "\"channel-checkpoints\" on all nodes"
+            let remedy: String = roster == nil ? "name their author in" : "add \"creator\" to"
+            return
+                "channel \(name) does not use checkpoints; \(remedy) the setting \"channel-checkpoints\" on all nodes"
         }
-        if author != id { return "only \(author) makes the checkpoints of channel \(name); ask that node" }
+        let fallback: String = roster == nil ? "" : "; if it is gone, \(ChannelRefusalText.erasureWithoutCreator)"
+        if author != id { return "only \(author) makes the checkpoints of channel \(name); ask that node\(fallback)" }
         if hasConflictingCheckpoint { return ChannelRefusalText.conflictingCheckpoint(of: name) }
         return batchCount == 0 ? "this node has no edits of channel \(name); check the name" : nil
     }

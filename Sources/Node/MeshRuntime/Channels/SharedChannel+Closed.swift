@@ -99,6 +99,15 @@ extension SharedChannel {
         return try await submit(.assignment(role, to: Channel.Identity(member)), until: .here).count > 0
     }
 
+    /// Adds a member on behalf of the creator, whose key has signed that elsewhere.
+    func add(_ member: PublicKey, as role: Channel.Role, number: UInt64, signature: Bytes) async throws(MeshError)
+        -> Bool
+    {
+        var change = Channel.MembershipChange(Channel.Identity(member), role, number: number)
+        change.signature = ChannelSignature.encoded(signature.storage, key: try closedName().creator.bytes)
+        return try await submit(.signedAssignment(change), until: .here).count > 0
+    }
+
     /// Removes a member from a closed channel that this node has created; see ``add(_:as:)``.
     ///
     /// The member is sent no edit that is made in knowledge of its removal, but its disk keeps what it had.

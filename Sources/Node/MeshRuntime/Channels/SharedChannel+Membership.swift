@@ -17,7 +17,7 @@ extension SharedChannel {
     /// - Returns: Whether the node was a member.
     /// - Throws: ``MeshError/configuration(_:)`` if no other member confirms that in time; nothing is removed then.
     @discardableResult
-    public func leave() async throws(MeshError) -> Bool { try await perform(.leave) }
+    public func leave() async throws(MeshError) -> Bool { try await removeCopy(by: .leave) }
 
     /// Leaves the channel at once, discarding even the edits that no other member has.
     ///
@@ -25,7 +25,13 @@ extension SharedChannel {
     ///
     /// - Returns: Whether the node was a member.
     @discardableResult
-    public func delete() async throws(MeshError) -> Bool { try await perform(.delete) }
+    public func delete() async throws(MeshError) -> Bool { try await removeCopy(by: .delete) }
+
+    private func removeCopy(by action: ChannelHost.Action) async throws(MeshError) -> Bool {
+        let wasMember: Bool = try await perform(action)
+        host.configuration.restoredChannels?.remove(name)
+        return wasMember
+    }
 
     /// Continues with what is left of a channel that is ``Health/Condition/recovering``, if no peer has the rest.
     ///

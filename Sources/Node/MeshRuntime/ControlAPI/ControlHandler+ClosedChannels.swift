@@ -24,14 +24,23 @@ extension ControlHandler {
             let former = isNew ? try await channel.inspect { $0.roster?.entries.map(\.member.id) ?? [] } : []
             return ["created": .flag(isNew), "formerMembers": .list(former.map { .node($0) })]
         },
-        Route("POST /channels/CHANNEL?add=&role=") { handler, request in
+        Route("POST /channels/CHANNEL?add=&role=", options: ["number=", "signature="]) { handler, request in
             guard let role = [Channel.Role.reader, .writer].first(where: { "\($0)" == request.text("role") }) else {
                 throw RequestError("\"role\" must be reader or writer")
             }
             let key = try publicKey(request.text("add"), of: "\"add\"")
+            let signed: (number: UInt64, signature: Bytes)? = try signature(in: request)
             handler.respond {
-                let (isChanged, isBehind) = try await assign(
-                    role, to: key, in: handler.mesh.channel(Bytes(request.path[1])))
+                let channel: SharedChannel = handler.mesh.channel(Bytes(request.path[1]))
+                let (isChanged, isBehind) =
+                    if let signed {
+                        (
+                            try await channel.add(key, as: role, number: signed.number, signature: signed.signature),
+                            false
+                        )
+                    } else {
+                        try await assign(role, to: key, in: channel)
+                    }
                 let peer = try? await handler.mesh.status.peerDetails.first { $0.contact?.key == key }
                 let isSupported = peer?.supportsClosedChannels.map { JSON.flag($0) }
                 return ["changed": .flag(isChanged), "supported": isSupported ?? .null, "incomplete": .flag(isBehind)]
@@ -43,6 +52,14 @@ extension ControlHandler {
             return ["changed": .flag(isChanged), "incomplete": .flag(isBehind)]
         },
     ]
+
+    private static func signature(in request: HTTPRequest) throws -> (number: UInt64, signature: Bytes)? {
+        guard request.has("number") || request.has("signature") else { return nil }
+        guard let number = request.text("number").flatMap({ Int64($0) }).flatMap({ UInt64(exactly: $0) }),
+            let signature = request.text("signature").flatMap({ Bytes(hexadecimalDigits: $0) }), signature.count == 64
+        else { throw RequestError("a signed change needs a \"number\", and a \"signature\" of 128 hexadecimal digits") }
+        return (number, signature)
+    }
 
     /// Changes a role, and returns whether it was another, and whether that may cost edits which this node lacks.
     private static func assign(_ role: Channel.Role, to key: PublicKey, in channel: SharedChannel) async throws

@@ -50,7 +50,7 @@ extension ControlHandler {
                 ("unknownClosedChannels", .count(losses.unknownCount)),
                 ("incompleteChannels", .list(losses.incomplete.map { .bytes($0) })),
                 ("answered", .flag(losses.hasAnswered)), ("withdrawnEdits", .flag(losses.hasWithdrawnEdits)),
-                ("losses", losses.reported.map { .texts($0) } ?? .null),
+                ("losses", losses.reported.map { .texts($0) } ?? .null), ("wasMember", .flag(losses.isMember)),
             ])
         }
     }

@@ -79,8 +79,8 @@ struct HTTPResponse: Sendable {
             (status == 200 ? "HTTP/1.1 200 OK" : "HTTP/1.1 \(status) \(Self.reasonPhrases[status] ?? "Error")").utf8
         output += "\r\nDate: ".utf8
         HTTPDate.append(seconds: SystemClock.now.wall.nanoseconds / 1_000_000_000, to: &output)
-        // A cache would serve a stale value in place of a linearizable read.
-        output += "\r\nCache-Control: no-store\r\nContent-Type: ".utf8
+        output += Self.cacheField.utf8
+        output += "\r\nContent-Type: ".utf8
         output += contentType.utf8
         if source == nil {
             output += "\r\nContent-Length: ".utf8
@@ -98,12 +98,26 @@ struct HTTPResponse: Sendable {
         output += "\r\n".utf8
         if !fields.isEmpty { output += fields.utf8 }
         if !format.fields.isEmpty { output += format.fields.utf8 }
-        if !fields.isEmpty, format.fields.hasPrefix("Access-Control-Allow-Origin:") {
-            let names = fields.split(separator: "\r\n").filter { $0.hasPrefix("Mesh-") }.map { $0.prefix { $0 != ":" } }
-            if !names.isEmpty { output += "Access-Control-Expose-Headers: \(names.joined(separator: ", "))\r\n".utf8 }
-        }
+        if !fields.isEmpty, format.fields.hasPrefix("Access-Control-Allow-Origin:") { output += exposureField.utf8 }
         output += "\r\n".utf8
         if !format.isHead { output += body }
+    }
+
+    /// A cache would serve a stale value in place of a linearizable read.
+    private static var cacheField: String {
+        #if MUTANTS
+        if RuntimeMutant.responsesCacheable.isEnabled { return "" }
+        #endif
+        return "\r\nCache-Control: no-store"
+    }
+
+    /// Lets a page of another origin read the fields of Mesh.
+    private var exposureField: String {
+        #if MUTANTS
+        if RuntimeMutant.headersNotExposed.isEnabled { return "" }
+        #endif
+        let names = fields.split(separator: "\r\n").filter { $0.hasPrefix("Mesh-") }.map { $0.prefix { $0 != ":" } }
+        return names.isEmpty ? "" : "Access-Control-Expose-Headers: \(names.joined(separator: ", "))\r\n"
     }
 
     private static let reasonPhrases: [Int: String] = [

@@ -144,6 +144,7 @@ where Log.Stable == MeshNode.Stable {
         }
         if let amnesiaGuard = restart.amnesiaGuard, handler.tracker.members.isCheckDue(at: now.elapsed) {
             handler.tracker.members.peersWithSameLog = amnesiaGuard.state.peersWithSameLog
+            handler.tracker.members.peersWithEmptyLog = amnesiaGuard.state.peersWithEmptyLog
         }
         let running = RunningNodes(linked: peers.linked, isSparse: transport.isSparse)
         handler.advance(driver.machine, running, at: now.elapsed)
@@ -331,7 +332,9 @@ where Log.Stable == MeshNode.Stable {
             metrics: metrics, peers: peers, revoked: handler.revoked, overview: transport.overview,
             lastSyncs: handler.tracker.lastSyncs,
             applyTimes: handler.applyTimes, runsBFT: handler.bft != nil, bft: handler.bft?.status,
-            isRefilled: copies.isReady, peersWithSameLog: restart.amnesiaGuard?.state.peersWithSameLog ?? [])
+            isRefilled: copies.isReady,
+            peersWithSameLog: (restart.amnesiaGuard?.state.peersWithSameLog ?? [])
+                + handler.tracker.members.emptiedFormerMembers)
     }
 
     /// Why this node may not make the change of trust that a request implies; `nil` if it may.

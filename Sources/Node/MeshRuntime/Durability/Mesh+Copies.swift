@@ -33,6 +33,9 @@ extension Mesh {
             return ["the node is still fetching data\(names) that its peers hold for it"]
         }
         _ = try await copies.audit(isThorough: true, timeout: configuration.operationTimeout)
+        #if MUTANTS
+        if RuntimeMutant.syncIgnoresDoubt.isEnabled { return [] }
+        #endif
         try await copies.wait(atMost: configuration.operationTimeout) { $0.doubtful.isEmpty }
         return copies.doubtful.map { "some data (\($0.name)) has no known copy, and may be lost" }
     }

@@ -24,7 +24,8 @@ extension ProblemRegistry {
                     count.lacking.isEmpty
                     ? "nodes that had them are gone, so copy them to others"
                     : "check the problems, disks and quotas of \(CopyCount.list(count.lacking))"
-                let hint: String = kind == .channels && count.lacking.isEmpty ? " with \"mesh channel join\"" : ""
+                let commands: String = " with \"mesh channel join\", or \"mesh channel add\" for a closed channel"
+                let hint: String = kind == .channels && count.lacking.isEmpty ? commands : ""
                 raise(
                     .copiesMissing, subject: kind.name, severity: .warning,
                     "too few copies of \(count.short.describe(as: kind)); \(remedy)\(hint)")

@@ -30,6 +30,11 @@ struct StoreData: ReplicatedData {
         if let raft = backup.node.raft, backup.isLogConfirmed {
             try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, backup.node.store, to: sink)
         } else if let raft = backup.node.raft {
+            #if MUTANTS
+            if RuntimeMutant.unconfirmedBackupOmitsLog.isEnabled {
+                return try await BackupItem.emitLog(raft, upTo: raft.appliedIndex, backup.node.store, to: sink)
+            }
+            #endif
             // Without a leader, a node that has restarted has applied nothing.
             try await BackupItem.emitLog(raft, upTo: raft.log.lastIndex, nil, to: sink)
         }

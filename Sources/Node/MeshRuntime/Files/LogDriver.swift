@@ -106,6 +106,9 @@ public struct LogDriver<Stable: StableState>: ~Copyable {
         var last = try waitForLane(.log)
         while !log.isIdle { last = try perform(in: .log) ?? last }
         _ = try waitForLane(.image)
+        #if MUTANTS
+        if RuntimeMutant.snapshotFallsBehind.isEnabled { writtenByteCount = 0 }
+        #endif
         for _ in 0...exchange(&writtenByteCount, with: 0) / Self.bytesPerSnapshotStep { _ = try perform(in: .image) }
         return last
     }

@@ -26,7 +26,7 @@ extension Mesh {
                 .editsLost, subject: "withdrawn edits of \(node)",
                 "only the folder of the revoked node \(node) may have its withdrawn edits; no backup contains them")
         }
-        if isChanged, !losses.texts.isEmpty, !losses.hasChannelLoss {
+        if isChanged || losses.isMember, !losses.texts.isEmpty, !losses.hasChannelLoss {
             problems.raiseUntilAcknowledged(
                 .dataLeftBehind, subject: "\(node)",
                 "\(node) was removed although \(losses.texts.joined(separator: "; also, ")); keep its folder")

@@ -25,6 +25,7 @@ extension Mesh {
         public var recordingByteLimit = 256 << 20
         /// The most bytes that the DHT holds for one writer; `nil` for its default.
         package var dhtQuota: Int?
+        package var restoredChannels: RestoredChannelsFile?
         /// The timeout of an operation: 10 s.
         public var operationTimeout: Interval = .seconds(10)
         /// The maximum number of concurrent operations: 8,192; further ones fail with ``MeshError/busy``.

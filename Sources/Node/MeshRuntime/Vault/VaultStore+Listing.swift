@@ -89,6 +89,11 @@ extension VaultStore {
     ) async throws(VaultError) -> Listing {
         var listing = Listing()
         let found = try await findObjects(of: owner, acceptingMinorities: acceptingMinorities)
+        #if MUTANTS
+        if RuntimeMutant.vaultListingBlocked.isEnabled, found.outcome.missing.count >= 3 {
+            throw VaultError(MeshError.outcomeUnknown)
+        }
+        #endif
         listing.isPartial = found.success.isPartial
         listing.isConfirmed = try await forEachObject(in: found, of: owner, reading: kind) { result in
             guard let (success, info) = result else { return listing.corruptCount += 1 }

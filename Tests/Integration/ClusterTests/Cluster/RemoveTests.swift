@@ -29,6 +29,23 @@ struct RemoveTests {
         #expect(wrong.status == 2 && wrong.error.contains("lists the members"), "\(wrong.error)")
     }
 
+    @Test("A removal warns of the DHT also without Raft, but only once")
+    func withoutRaft() throws {
+        let nodes = try NodeProcesses(["a", "b", "c"], starting: [])
+        for name in nodes.names {
+            let path = nodes.path(name) + "/settings"
+            try String(contentsOfFile: path, encoding: .utf8).replacingOccurrences(of: "\nvoters ", with: "\npeers ")
+                .write(toFile: path, atomically: true, encoding: .utf8)
+            try nodes.start(name)
+        }
+        #expect(nodes.eventually { nodes.json("/status", of: "a")?["members"]?.array?.count == 3 })
+        #expect(try nodes.mesh("dht", "put", "a", "k", "v").status == 0)
+        let lost = try id(of: "c", nodes)
+        nodes.kill("c")
+        #expect(try nodes.mesh("remove", "a", lost).error.contains("the DHT was not checked"))
+        #expect(try !nodes.mesh("remove", "a", lost).error.contains("warning"))
+    }
+
     @Test("A node that was removed or has left exits with the reason, also after a restart, and may rejoin")
     func comeBack() throws {
         let nodes = try NodeProcesses(["a", "b", "c", "d", "e"], options: ["--election-timeout", "300ms"])

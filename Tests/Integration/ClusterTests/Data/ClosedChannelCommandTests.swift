@@ -47,6 +47,31 @@ struct ClosedChannelCommandTests {
         }
     }
 
+    @Test("The key of a creator that has left adds members through any member, and takes no right away")
+    func creatorsKey() throws {
+        let nodes = try makeNodes()
+        try run(nodes, "sync a")
+        try run(nodes, "leave a")
+        for mistake in ["", " --key b", " --key c"] {
+            #expect(try run(nodes, "channel add b plans reader c\(mistake)", status: 2).contains("key of its creator"))
+        }
+        #expect(try run(nodes, "channel add b plans reader c --key a/key", status: 2).contains("is not a folder"))
+        #expect(try run(nodes, "channel add c plans reader c --key a", status: 2).contains("not a member"))
+        var client = try ControlClient(folder: nodes.path("b"))
+        let forged =
+            "add=\(try nodes.publicKey(of: "c"))&role=reader&number=1&signature=\(String(repeating: "0", count: 128))"
+        let path = "/closed-channels/\(try nodes.publicKey(of: "a"))/plans"
+        #expect(try client.request("POST", "\(path)?\(forged)").status == 403)
+
+        #expect(try run(nodes, "channel add b plans reader c --key a").contains("is now a reader"))
+        #expect(try run(nodes, "channel add b plans reader c --key a").contains("is already a reader"))
+        try wait(nodes, "channel read c plans s --creator a", for: "top-secret-1")
+        #expect(try run(nodes, "channel add c plans reader b --key a", status: 2).contains("take a right"))
+        #expect(try !run(nodes, "channel add c plans writer c --key a").contains("warning"))
+        try run(nodes, "channel append c plans s second --creator a --held 1")
+        #expect(try run(nodes, "channel read b plans s --creator a") == "top-secret-1\nsecond\n")
+    }
+
     @Test("An outsider is refused and stores nothing")
     func outsider() throws {
         let nodes = try makeNodes()

@@ -9,7 +9,7 @@ from channels import Channels
 from clients import Clients, together
 from cluster import PATIENCE, Cluster, Node, Stuck
 from waiting import insist, leaderless, unhealthy, unready, unsettled, wait
-from wire import now, record
+from wire import now, record, shell
 
 # Seconds until a warning of too few copies begins or ends: a count may take 2 s to start, and is confirmed for 2 s.
 WARNING_DELAY = 4.5
@@ -23,6 +23,8 @@ def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
     # A refill that stalls gives up after 30 s.
     obstacle = wait(cluster, settle, 35 if cluster.was_careless and not is_patient else PATIENCE)
     if not obstacle and (is_patient or cluster.plan["max_peers"]):
+        if is_patient and cluster.was_careless and not unready(cluster):
+            record("synced")
         # Edits are relayed in an overlay, and a node calls data lost only after it has been missing for 15 s.
         time.sleep((18 if cluster.was_careless else 4) if is_patient else 1)
         obstacle = wait(cluster, settle, PATIENCE)
@@ -43,6 +45,7 @@ def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
         raise Stuck(obstacle)
     if not cluster.was_careless:
         read_without_one(cluster, clients, rng)
+        list_without_some(cluster, clients, rng)
 
 
 def warnings(cluster: Cluster) -> str:
@@ -58,6 +61,15 @@ def read_without_one(cluster: Cluster, clients: Clients, rng: random.Random) -> 
         holders = [node for node in cluster.members if node.id in fewest]
         cluster.stop([rng.choice(holders or cluster.members)], kills=True)
         together([partial(dht.insist_on, key, rng.choice(cluster.running)) for key in keys], 16)
+
+
+def list_without_some(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
+    """Lists the vault of a large cluster while three nodes are down, which are most replicas of some objects."""
+    if len(cluster.members) >= 7 and "vault" in cluster.plan["kinds"]:
+        cluster.stop(rng.sample(cluster.running, len(cluster.running) + 3 - len(cluster.members)), kills=True)
+        node = rng.choice(cluster.running)
+        response = node.call("GET", "/vault", timeout=40)
+        record("listing", node=node.name, status=response.status, text=response.body[:300].decode(errors="replace"))
 
 
 def restore_copies(cluster: Cluster, clients: Clients) -> str:
@@ -112,21 +124,28 @@ def back_up(cluster: Cluster, node: Node, name: str) -> bool:
         if status != 0:
             record("unconfirmed", text=output)
     if status == 0:
-        names = node.call("GET", "/closed-channels").json() or []
-        readable = [channel["shortName"] for channel in names if channel["role"] != "outsider"]
-        record("backup", name=name, node=node.name, closed=readable)
+        note_backup(node, name)
     return status == 0
 
 
-def restore(cluster: Cluster, clients: Clients, source: Node, name: str, rng: random.Random) -> None:
+def note_backup(node: Node, name: str) -> None:
+    """Records a backup that must have every acknowledged write."""
+    names = node.call("GET", "/closed-channels").json() or []
+    readable = [channel["shortName"] for channel in names if channel["role"] != "outsider"]
+    record("backup", name=name, node=node.name, closed=readable)
+
+
+def restore(cluster: Cluster, clients: Clients, backup: tuple[Node, str, bool], rng: random.Random) -> None:
     """Replaces the cluster by a new one on the host of the backup, with either consensus."""
+    source, name, is_confirmed = backup
     cluster.stop(cluster.members)
     is_bft = rng.random() < 0.15
     nodes = [cluster.new_node(source.host) for _ in range(4 if is_bft else rng.choice([1, 1, 3]))]
     options = ["--consensus", "bft"] if is_bft else []
     status, output = cluster.command(source, "restore", name, *(node.name for node in nodes), *options)
-    record("restore", name=name, failure=output if status != 0 else "")
-    if status != 0:
+    has_failed = status != (0 if is_confirmed else 1)
+    record("restore", name=name, failure=output if has_failed else "")
+    if has_failed:
         return
     cluster.plan |= {"bft": is_bft, "max_peers": 0}
     cluster.checkpoint_author, cluster.is_restored = "", True
@@ -136,3 +155,15 @@ def restore(cluster: Cluster, clients: Clients, source: Node, name: str, rng: ra
     record("audit")
     clients.audit(rng)
     record("audited", obstacle="", nodes={node.name: summary(node) for node in nodes})
+    if len(nodes) > 1 and not is_bft and not cluster.was_careless:
+        discard_restored(cluster, nodes[0], rng)
+
+
+def discard_restored(cluster: Cluster, node: Node, rng: random.Random) -> None:
+    """Deletes the closed channels that a restore has given to one node, and then replaces its disk."""
+    channels = node.call("GET", "/closed-channels").json() or []
+    paths = [f"/channels/{channel['name'].replace('/', '%2F')}" for channel in channels]
+    if paths and all(node.call("DELETE", path).status == 200 for path in paths):
+        cluster.stop([node], kills=rng.random() < 0.5)
+        shell(node.host, f"rm -rf {node.name}/log")
+        insist(cluster, lambda: unsettled(cluster))

@@ -83,7 +83,7 @@ class Channels:
     def manage(self, node: Node, rng: random.Random) -> None:
         if self.kind == "channel":
             return
-        growing = [channel for channel in self.channels if self.can_grow(channel)]
+        growing = [channel for channel in self.channels if self.can_grow(channel) or self.heirs(channel)]
         if growing and rng.random() < 0.7:
             self.change_role(rng.choice(growing), rng.choice(self.cluster.members))
         elif len(self.channels) < 3:
@@ -97,10 +97,28 @@ class Channels:
     def is_settled(self) -> bool:
         return self.cluster.running == self.cluster.members and not unsettled(self.cluster)
 
-    def change_role(self, channel: Channel, node: Node) -> None:
-        """Removes a member or adds an outsider."""
+    def heirs(self, channel: Channel) -> list[Node]:
+        """The running members of a closed channel whose creator is gone."""
+        is_orphan = channel.has_creator_left or channel.creator not in self.cluster.members
+        running = [node for node in channel.members if node in self.cluster.running]
+        return running if is_orphan and self.kind == "closed" else []
+
+    def add_with_key(self, channel: Channel, node: Node) -> str:
+        """Has an heir add a node with the creator's key, and returns why that has failed."""
+        heir = self.heirs(channel)[0]
+        words = ["channel", "add", heir.name, channel.name, "writer", node.key, "--key", channel.creator.lend_key(heir)]
+        status, output = self.cluster.command(heir, *words)
+        channel.members += [node] if status == 0 else []
+        return "" if status == 0 else f"{heir.name} cannot add {node.name} to {channel.name}: {output}"
+
+    def change_role(self, channel: Channel, node: Node, is_absent: bool = False) -> None:
+        """Removes a member, which may be down meanwhile, or adds an outsider."""
         creator = channel.creator
-        if creator is None or creator not in channel.members or node is creator or node in channel.removed:
+        if creator is None or node is creator or node in channel.removed:
+            return
+        if self.heirs(channel) and node not in channel.members:
+            self.add_with_key(channel, node)
+        if self.heirs(channel) or creator not in channel.members:
             return
         if node not in channel.members:
             if self.role_request(channel, node, adds=True).status == 200:
@@ -108,16 +126,17 @@ class Channels:
         # A removal withdraws the edits that the creator has not seen, so the manual asks for a sync.
         elif len(channel.members) > 2 and self.is_settled():
             channel.members.remove(node)
+            self.cluster.stop([node] if is_absent else [])
             if self.role_request(channel, node, adds=False).status == 200:
                 channel.removed.append(node)
                 record("revoke", kind=self.kind, scope=channel.name, node=node.name, by=creator.name)
 
-    def expel(self, rng: random.Random) -> list[Node]:
+    def expel(self, rng: random.Random, is_absent: bool) -> list[Node]:
         for channel in (channel for channel in self.channels if len(channel.members) > 2):
             node = rng.choice([member for member in channel.members if member is not channel.creator])
             for _ in range(3):
                 self.write(node, rng)
-            self.change_role(channel, node)
+            self.change_role(channel, node, is_absent)
             return [node] if node in channel.removed else []
         return []
 
@@ -159,7 +178,9 @@ class Channels:
             for node in reversed(self.cluster.running):
                 if channel.creator is None and channel.name not in (node.call("GET", "/channels").json() or []):
                     node.call("PUT", channel.path)
-                elif self.can_grow(channel) and node not in channel.members + channel.removed:
+                elif node in (*channel.members, *channel.removed, channel.creator):
+                    continue
+                elif self.can_grow(channel) or self.heirs(channel):
                     self.change_role(channel, node)
                 else:
                     continue
@@ -171,7 +192,7 @@ class Channels:
         return channel.creator in self.cluster.running and channel.creator in channel.members
 
     def bequeath(self, node: Node) -> None:
-        """Has a node leave the closed channels that it has created, which fixes their roles."""
+        """Has a node leave the closed channels that it has created, after which only its key can add members."""
         for channel in self.channels:
             if channel.creator is node and node in channel.members and not self.is_last(channel, node):
                 channel.members.remove(node)

@@ -102,9 +102,9 @@ class Clients:
             if isinstance(kind, Channels) and kind.kind == "channel":
                 kind.open(node)
 
-    def expel(self, rng: random.Random) -> list[Node]:
+    def expel(self, rng: random.Random, is_absent: bool = False) -> list[Node]:
         """Removes a writer from a closed channel of each kind, and returns those nodes."""
-        return [node for kind in self.kinds if isinstance(kind, Channels) for node in kind.expel(rng)]
+        return [node for kind in self.kinds if isinstance(kind, Channels) for node in kind.expel(rng, is_absent)]
 
     def bequeath(self, node: Node) -> None:
         for kind in self.kinds:

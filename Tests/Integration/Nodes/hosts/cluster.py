@@ -12,6 +12,9 @@ from wire import Response, ask, ask_once, http, now, power_failures, record
 
 # Seconds without a fault. TCP's backoff after the longest fault takes about 15 s, and the DHT repairs within a minute.
 PATIENCE = 90
+ORIGIN = "https://app.example"
+# The sets of header names that the journal has already.
+header_names: set[tuple[bytes, ...]] = set()
 
 
 class Stuck(Exception):
@@ -22,6 +25,7 @@ class Stuck(Exception):
 class Node:
     number: int
     host: int
+    has_origin: bool
     executable: str = "mesh"
     key: str = ""
     key_file: str = ""
@@ -50,7 +54,16 @@ class Node:
         return f"10.0.0.{self.host}:{10000 + 100 * self.number + self.moves}"
 
     def call(self, method: str, path: str, body: bytes = b"", timeout: float = 12) -> Response:
-        return http(self.host, 8000 + self.number, method, path, body, timeout)
+        fields = f"Origin: {ORIGIN}\r\n" if self.has_origin else ""
+        response = http(self.host, 8000 + self.number, method, path, body, timeout, fields)
+        lines = response.head.splitlines()[1:]
+        names = tuple(line.partition(b":")[0] for line in lines)
+        # Released nodes have the faults that the oracle looks for.
+        if names and names not in header_names and self.executable == "mesh":
+            header_names.add(names)
+            headers = dict(line.decode().split(": ", 1) for line in lines)
+            record("headers", request=f"{method} {path}", headers=headers, has_origin=self.has_origin)
+        return response
 
     def lend_key(self, reader: "Node") -> str:
         """Copies the key to another node's host, and returns its folder there."""
@@ -88,7 +101,7 @@ class Cluster:
 
     def new_node(self, host: int) -> Node:
         self.created += 1
-        return Node(self.created, host)
+        return Node(self.created, host, self.plan["has_origin"])
 
     def start(self, nodes: list[Node]) -> None:
         """Returns when the nodes answer, or after two seconds."""

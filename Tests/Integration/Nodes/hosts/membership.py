@@ -4,7 +4,7 @@ import random
 import re
 import time
 
-from cluster import Cluster, Node, Stuck
+from cluster import ORIGIN, Cluster, Node, Stuck
 from waiting import insist, unhealthy, unready, wait
 from wire import ask, record, shell
 
@@ -33,6 +33,7 @@ def configure(cluster: Cluster, nodes: list[Node], host: int) -> None:
         text += f"clients 0.0.0.0:{8000 + node.number}\n"
         text += SLOW_TIMERS if cluster.plan["has_slow_timers"] else ""
         text += f"dht-quota {cluster.plan['quota']}\n" if cluster.plan["quota"] else ""
+        text += f"allowed-origins {ORIGIN}\n" if node.has_origin else ""
         if "checkpoints" in cluster.plan["options"]:
             cluster.checkpoint_author = cluster.checkpoint_author or node.key
             text += f"channel-checkpoints {cluster.checkpoint_author}\nchannel-compaction-delay 2s\n"

@@ -7,6 +7,7 @@ import time
 from typing import Any
 
 import audit
+import chores
 import membership
 from channels import OPEN
 from clients import Clients
@@ -25,7 +26,8 @@ class Operator:
         self.rng = random.Random(plan["seed"])
         self.is_careful = True
         self.is_rolling = False
-        self.backup: tuple[Node, str] | None = None
+        # The node and the name of the last backup, and whether the command could confirm it.
+        self.backup: tuple[Node, str, bool] | None = None
         self.picked: list[Node] = []
 
     def run(self) -> None:
@@ -35,7 +37,8 @@ class Operator:
                 record("step", index=index, do=step["do"], careful=step["careful"])
                 self.rng = random.Random(step["seed"])
                 self.is_careful, self.is_rolling = step["careful"], step["rolling"]
-                getattr(self, step["do"].replace("-", "_") + "_step")()
+                name = step["do"].replace("-", "_")
+                getattr(chores, name)(self) if hasattr(chores, name) else getattr(self, name + "_step")()
         except Stuck as reason:
             record("stuck", text=str(reason))
         try:
@@ -43,7 +46,7 @@ class Operator:
             self.outlast_faults()
             audit.audit(self.cluster, self.clients, self.rng)
             if self.backup:
-                audit.restore(self.cluster, self.clients, *self.backup, self.rng)
+                audit.restore(self.cluster, self.clients, self.backup, self.rng)
         except Stuck as reason:
             record("stuck", text=str(reason))
         record("done")
@@ -247,7 +250,7 @@ class Operator:
         if self.rng.random() < 0.6:
             self.give_up(node, "leave")
         elif audit.back_up(self.cluster, node, "hasty.backup"):
-            self.backup = node, "hasty.backup"
+            self.backup = node, "hasty.backup", True
 
     def cut_checkpoint_step(self) -> None:
         """Rolls the author back when its peers may have heard of a checkpoint, but not fetched it."""
@@ -378,7 +381,7 @@ class Operator:
         if self.cluster.running:
             node, name = self.rng.choice(self.cluster.running), f"{self.rng.getrandbits(32)}.backup"
             if audit.back_up(self.cluster, node, name):
-                self.backup = node, name
+                self.backup = node, name, True
 
     def snapshot_step(self) -> None:
         members = self.cluster.members

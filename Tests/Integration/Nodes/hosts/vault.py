@@ -51,6 +51,12 @@ class Vault:
             self.items[item.name] = item
             record_write("vault", item.name, value, node, node.call("PUT", item.path, encode(value)), scope=item.name)
 
+    def overwrite(self, node: Node, size: int, count: int) -> None:
+        item = self.items.setdefault(f"{node.name}-huge", Item(f"{node.name}-huge", node))
+        for _ in range(count):
+            value = new_value(size)
+            record_write("vault", item.name, value, node, node.call("PUT", item.path, encode(value)), scope=item.name)
+
     def delete(self, item: Item, node: Node) -> None:
         """The grants end with the object, for certain if its owner deletes it. Released nodes keep them."""
         grantees, item.grantees = item.grantees, []

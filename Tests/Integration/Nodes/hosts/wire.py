@@ -62,8 +62,8 @@ def exchange(host: int, port: int, request: bytes, timeout: float) -> bytes | No
             return b""
 
 
-def http(host: int, port: int, method: str, path: str, body: bytes = b"", timeout: float = 12) -> Response:
-    request = f"{method} {path} HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body
+def http(host: int, port: int, method: str, path: str, body: bytes, timeout: float, fields: str) -> Response:
+    request = f"{method} {path} HTTP/1.0\r\n{fields}Content-Length: {len(body)}\r\n\r\n".encode() + body
     start = {"since": position(), "began": round(now(), 3)}
     answer = exchange(host, port, request, timeout)
     if answer is None:

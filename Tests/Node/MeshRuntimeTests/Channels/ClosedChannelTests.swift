@@ -48,14 +48,14 @@ struct ClosedChannelTests {
             error?.description.contains(text) == true, "\(String(describing: error))", sourceLocation: sourceLocation)
     }
 
-    @Test("Only members learn of a holding, and the creator is told that no other node can add members")
+    @Test("Only members learn of a holding, and the creator is told that no other node can remove members")
     func holdings() async throws {
         let group = try await Group(3)
         try await group.assign(.reader, to: 1)
         try await group[0].stream("s").append("first", until: .heldBy(1))
         let (creator, member) = (ChannelData(group.nodes[0]), ChannelData(group.nodes[1]))
         #expect(try await creator.holdings().allSatisfy { !$0.replicas.contains(group.nodes[2].id) })
-        #expect(try await creator.dependencies().map { $0.cause.contains("add or remove members") } == [true])
+        #expect(try await creator.dependencies().map { $0.cause.contains("ever remove members") } == [true])
         #expect(try await creator.handOver().isEmpty)
         creator.cancelHandOver()
         #expect(try await member.dependencies().isEmpty)

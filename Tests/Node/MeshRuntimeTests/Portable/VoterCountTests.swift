@@ -91,6 +91,21 @@ struct VoterCountTests {
         #expect(try group.voters == voters)
     }
 
+    @Test("A voter names a removed node once, unless its revocation follows", arguments: [false, true])
+    func formerMember(isRevoked: Bool) throws {
+        var group = try Group(voters: 3, learners: [4])
+        let (leader, outsider) = (try group.leader, NodeID(4))
+        var readmission = Readmission(timeout: .seconds(3), seed: 9)
+        var named: [NodeID?] = []
+        for second in 0..<5 {
+            if second == 1 { group.raft.change(leader, [.remove(outsider)]) }
+            group.run(seconds: 1)
+            let revoked: SortedSet<NodeID> = isRevoked && second > 1 ? [outsider] : []
+            named.append(readmission.nextFormerMember(group.raft[leader].node.status, revoked: revoked, at: group.now))
+        }
+        #expect(named == [nil, nil, isRevoked ? nil : outsider, nil, nil])
+    }
+
     @Test("Replacing every voter by a learner or a voter, in either order, keeps their number", arguments: 0..<8)
     func replacement(choices: Int) throws {
         var group = try Group(voters: 3, learners: choices % 2 == 0 ? [] : [7], seed: UInt64(choices + 1))

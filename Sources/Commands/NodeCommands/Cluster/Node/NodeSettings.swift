@@ -304,6 +304,7 @@ extension NodeSettings {
         configuration.node.peers = Array(Set(voters + known + [id])).sorted()
         configuration.operationTimeout = requestTimeout
         configuration.dhtQuota = dhtQuota
+        configuration.restoredChannels = folder.restoredChannels
         configuration.recording = recording
         configuration.recordingByteLimit = recordingByteLimit
         configuration.storage.segmentBytes = segmentBytes ?? Self.segmentBytes(onDiskOf: folder.path)

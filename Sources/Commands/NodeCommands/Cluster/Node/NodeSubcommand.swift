@@ -100,8 +100,6 @@ enum NodeSubcommand {
         }
         let error = await mesh.waitUntilStopped()
         control.stop()
-        // If this fails, the next start does it.
-        try? folder.restoredChannels.dropDeleted(from: folder.logPath)
         signals.cancel()
         let reason = fatalReason.withLock { $0 } ?? error?.description
         NodeLog.end(reason)

@@ -25,7 +25,30 @@ struct ChannelResolver {
             return name
         }
         guard creator != nil || Self.creatorActions.contains(arguments.operands[0]) else { return name }
-        return ClosedChannelName(name, creator: try key(of: creator ?? "self", &client)).qualified
+        if let creator { return ClosedChannelName(name, creator: try key(of: creator, &client)).qualified }
+        let meant = ClosedChannelName(name, creator: try signerFolder?.publicKey() ?? ownKey)
+        if arguments.operands[0] == "add" { try checkIsNoNamesake(meant, &client) }
+        return meant.qualified
+    }
+
+    /// The folder that `--key` names.
+    var signerFolder: NodeFolder? {
+        get throws {
+            guard let path = arguments.value("--key") else { return nil }
+            guard Files.isFolder(path) == true else {
+                throw UsageError("--key: \(path) is not a folder", hint: "name the folder that has the file \"key\"")
+            }
+            return NodeFolder(path)
+        }
+    }
+
+    /// Refuses a key that has not created a channel of this name, if the node has one of another creator.
+    private func checkIsNoNamesake(_ meant: ClosedChannelName, _ client: inout ControlClient) throws {
+        let closed = try Self.channelNames(&client).compactMap { ClosedChannelName(qualified: $0) }
+        guard !closed.contains(meant), let other = closed.first(where: { $0.shortName == name }) else { return }
+        throw UsageError(
+            "only the key of its creator can add members to the \(other)",
+            hint: "run this on that node, or name a folder that has its key with --key")
     }
 
     /// Warns if the node has both the open channel and a closed one of this name.

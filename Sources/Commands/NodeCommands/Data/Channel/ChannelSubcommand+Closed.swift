@@ -1,3 +1,4 @@
+import Foundation
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -44,9 +45,18 @@ extension ChannelSubcommand {
         // A mistake in any key must change nothing.
         let keys = try words.map(ChannelResolver.key)
         let trusted = role == nil ? [] : try ChannelResolver.trustedKeys(&client)
+        let signer: Identity? = try ChannelResolver(name: request.names[0], arguments: request.arguments).signerFolder?
+            .identity()
+        if let signer, let closed = ClosedChannelName(qualified: request.names[0]), closed.creator != signer.publicKey {
+            throw UsageError(
+                "--key: that folder has the key of \(signer.publicKey.id), which has not created the \(closed)")
+        }
         var status = ExitStatus.success
         for key in keys {
-            let query = ChannelRequest.query([(request.action, "\(key)"), ("role", role)])
+            let signed = signer.map {
+                sign(role == "writer" ? .writer : .reader, for: key, in: request.names[0], as: $0)
+            }
+            let query = ChannelRequest.query([(request.action, "\(key)"), ("role", role)] + (signed ?? []))
             var json = try JSON(parsing: client.expect("POST", request.channel + query))
             let isChanged = json["changed"]?.bool == true
             json.add("key", .text("\(key)"))
@@ -58,7 +68,7 @@ extension ChannelSubcommand {
                         "mesh: warning: \(key.id) runs a release without closed channels, "
                             + "and gets nothing until it is upgraded")
                 }
-                if isChanged, !trusted.contains(key) {
+                if isChanged, !trusted.contains(key), try key != NodeFolder(request.arguments.operands[1]).publicKey() {
                     Terminal.error(
                         "mesh: warning: \(key.id) is not a trusted peer; a node gets the channel once it is trusted, "
                             + "and a tab while it is in this node's room")
@@ -82,6 +92,16 @@ extension ChannelSubcommand {
             }
         }
         return status
+    }
+
+    /// Returns the parameters with which any member accepts a role from the creator's key.
+    private static func sign(_ role: Channel.Role, for key: PublicKey, in channel: Bytes, as creator: Identity)
+        -> [(name: String, value: String?)]
+    {
+        let number: UInt64 = UInt64(max(0, Date().timeIntervalSince1970 * 1_000))
+        let change = Channel.MembershipChange(Channel.Identity(key), role, number: number)
+        let signature: [UInt8] = creator.sign(ChannelSignature.message(of: change.hash, in: channel))
+        return [("number", "\(number)"), ("signature", Bytes(signature).hexadecimalDigits)]
     }
 
     /// Prints the readers and writers of a closed channel.

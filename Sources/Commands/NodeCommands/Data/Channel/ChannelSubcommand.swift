@@ -27,7 +27,9 @@ enum ChannelSubcommand {
             Action(word: "status", operands: "[CHANNEL [STREAM]]", counts: 0...2, run: status),
             Action(word: "members", operands: "CHANNEL", counts: 1...1, run: members),
             Action(word: "create", operands: "CHANNEL", counts: 1...1, run: create),
-            Action(word: "add", operands: "CHANNEL reader|writer KEY...", counts: 3...Int.max, run: assign),
+            Action(
+                word: "add", operands: "CHANNEL reader|writer KEY...", counts: 3...Int.max, options: ["--key"],
+                run: assign),
             Action(word: "remove", operands: "CHANNEL KEY...", counts: 2...Int.max, run: assign),
             Action(word: "join", operands: "CHANNEL", counts: 1...1, options: ["--open"], run: manage),
         ]
@@ -51,6 +53,7 @@ enum ChannelSubcommand {
             Option(name: "--hex", value: nil, summary: "each KEY, TEXT and VALUE operand is in hexadecimal"),
             Option(
                 name: "--creator", value: "NODE", summary: "the closed channel of self, a trusted node id, or a KEY"),
+            Option(name: "--key", value: "FOLDER", summary: "add: on any member, sign with the creator's key in there"),
             Option(name: "--open", value: nil, summary: "join: the open channel, although a closed one has its name"),
         ],
         details: """
@@ -81,6 +84,7 @@ enum ChannelSubcommand {
             members. KEY is what "mesh keys" prints, or the folder of a node. A closed channel is named with --creator,
             even on its creator; a name alone always means the open channel. Only create, add and remove imply
             --creator self. After "leave" or "delete", "join" returns to the members, and "create" removes them.
+            Once the creator is gone, "add --key" still adds members; the node never sees that key.
 
             Each stream has one CRDT of every type, and so has each key of its map. PATH is [map KEY]... TYPE, and
             "log" if omitted. The types and their operations are:

@@ -61,6 +61,7 @@ package struct ChannelComparison: Sendable {
     package private(set) var progress: Answers = Answers()
     /// Whether this node has fetched all batches of a peer that has some.
     package private(set) var hasCaughtUp: Bool = false
+    package private(set) var isExtended: Bool = false
 
     /// - Parameter ticket: A random number, which pairs the answers with this comparison.
     package init(_ goal: Goal, of machine: Channel.Node, ticket: UInt64, at now: Instant, timeout: Interval) {
@@ -74,6 +75,13 @@ package struct ChannelComparison: Sendable {
     /// Discards all answers, because the batches that they name may have been withdrawn.
     package mutating func restart(heads: [Channel.BatchReference], ticket: UInt64) {
         (self.heads, progress, self.ticket) = (heads, Answers(), ticket)
+    }
+
+    /// Starts afresh if the replica has other heads than at the start, and returns whether it did; only once.
+    package mutating func extend(to heads: [Channel.BatchReference], ticket: UInt64) -> Bool {
+        guard !exchange(&isExtended, with: true), heads != self.heads else { return false }
+        restart(heads: heads, ticket: ticket)
+        return true
     }
 
     /// The peers with which all batches were exchanged, in ascending order.

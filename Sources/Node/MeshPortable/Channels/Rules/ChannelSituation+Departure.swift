@@ -38,7 +38,7 @@ extension ChannelSituation {
     package func obstacle(given answers: ChannelComparison.Answers) -> ChannelDepartureObstacle {
         if standing == .restored { return .noMemberLeft }
         let successors = successors(given: answers)
-        // Only the creator could add a member.
+        // Only the creator's key could add a member.
         if successors.isEmpty { return creator == nil || isCreator ? .anyMember : .noMemberLeft }
         return successors.first == creator ? .creator : .allMembers
     }

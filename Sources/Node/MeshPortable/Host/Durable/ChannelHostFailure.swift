@@ -19,6 +19,10 @@ package enum ChannelRefusalText {
     package static var leftSuffix: String { "; to return, edit it or use \"mesh channel join\"" }
     package static var omittedCreatorSuffix: String { "; for the open one, first run \"mesh channel join --open\"" }
 
+    package static var erasureWithoutCreator: String {
+        "copy the contents to a new channel and delete this one, since only its creator makes its checkpoints"
+    }
+
     static var conflictRemedy: String {
         "on the side that has lost data, usually the checkpoint author, save any new edits with \"mesh backup\" and "
             + "then run \"mesh channel delete\" and \"mesh channel join\""
@@ -66,7 +70,15 @@ extension ChannelHostFailure {
     }
 
     package static func notCreator(of channel: ClosedChannelName) -> Self {
-        forbidden("only the creator can change the members of the \(channel)")
+        forbidden(
+            "only the creator can change the members of the \(channel); "
+                + "if it is gone, \"mesh channel add --key\" adds members with its key")
+    }
+
+    static func demotion(in channel: ClosedChannelName) -> Self {
+        forbidden(
+            "only the creator's node can take a right in the \(channel) away; "
+                + "to exclude a node, revoke its key with \"mesh keys --revoke\"")
     }
 
     static func restored(_ channel: ClosedChannelName) -> Self {

@@ -9,6 +9,8 @@ package enum ChannelRequest: Sendable {
         case computed(@Sendable (Channel.Node) -> [Channel.EditRequest])
         /// Changes a role in a closed channel; the result is the number of changes, 0 or 1.
         case assignment(Channel.Role, to: Channel.Identity)
+        /// Does so on any member, for a change that was signed elsewhere with the creator's key.
+        case signedAssignment(Channel.MembershipChange)
         case checkpoint
     }
 
@@ -53,6 +55,8 @@ package enum ChannelRequest: Sendable {
     case reconcile([Bytes], with: NodeID)
 
     package var isAppend: Bool { if case .append = self { true } else { false } }
+
+    var isSignedAssignment: Bool { if case .append(_, .signedAssignment, _, _) = self { true } else { false } }
 }
 
 /// The answer to a ``ChannelRequest``.

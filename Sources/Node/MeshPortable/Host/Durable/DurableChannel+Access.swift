@@ -37,7 +37,7 @@ extension DurableChannel {
         guard let closed, condition == .healthy else { return nil }
         switch standing {
         case .member where !request.isAppend: return nil
-        case .member where machine.role == .reader: return Failure.notWriter(of: closed)
+        case .member where machine.role == .reader && !request.isSignedAssignment: return Failure.notWriter(of: closed)
         // A node that is rejoining holds edits until that ends.
         case .member:
             return storage.roster?.isUnconfirmed == true && phase != .rejoining ? Failure.unconfirmed(closed) : nil

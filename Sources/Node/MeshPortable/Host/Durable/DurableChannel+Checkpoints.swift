@@ -84,7 +84,10 @@ extension DurableChannel {
             guard !clearance.isComplete, let member = clearance.absent.first else { return advice }
             return "this node has not heard from \(member) since it started, so start that; \(advice)"
         }
-        let replacement = "name another member in the setting \"channel-checkpoints\" of all nodes"
+        let replacement: String =
+            closed == nil
+            ? "name another member in the setting \"channel-checkpoints\" of all nodes"
+            : ChannelRefusalText.erasureWithoutCreator
         if peers.revoked.contains(author) { return "its author \(author) has left the cluster, so \(replacement)" }
         if memberships.record(of: name, by: author)?.state == .left {
             return "its author \(author) has left the channel, so run \"mesh channel join\" there, or \(replacement)"
@@ -104,11 +107,15 @@ extension DurableChannel {
             header.number >= machine.checkpointNumber, header != machine.checkpoint
         else { return nil }
         // After a restore, the author of the checkpoint is a node of the old cluster.
-        let advice =
-            peers.revoked.contains(header.author)
-            ? "name a member that has the channel in the setting \"channel-checkpoints\" of all nodes, and run "
-                + "\"mesh channel checkpoint\" there"
-            : "give all nodes the same setting \"channel-checkpoints\""
+        let advice: String =
+            if closed != nil {
+                "add \"creator\" to the setting \"channel-checkpoints\" of all nodes, even if the creator is gone"
+            } else if peers.revoked.contains(header.author) {
+                "name a member that has the channel in the setting \"channel-checkpoints\" of all nodes, and run "
+                    + "\"mesh channel checkpoint\" there"
+            } else {
+                "give all nodes the same setting \"channel-checkpoints\""
+            }
         return "channel \(name) does not sync, because a peer has a checkpoint of \(header.author), and this node "
             + "trusts \(author) to make them; \(advice)"
     }

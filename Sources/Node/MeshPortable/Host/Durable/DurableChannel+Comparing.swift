@@ -130,8 +130,24 @@ extension DurableChannel {
             guard let isReached = comparisons[index].state.outcome(machine, peers.links, at: now.elapsed) else {
                 continue
             }
+            if isReached, extendBySeal(index, at: now) { continue }
             finish(comparisons.remove(at: index), .success(isReached))
         }
+    }
+
+    /// On the creator, has a sync seal the edits that it has fetched, and wait until the members have that seal too.
+    ///
+    /// A member that is removed afterwards thus knows that its edits are kept, even if it is offline by then.
+    private mutating func extendBySeal(_ index: Int, at now: ClockReading) -> Bool {
+        #if MUTANTS
+        if RuntimeMutant.syncDoesNotSeal.isEnabled { return false }
+        #endif
+        let state: ChannelComparison = comparisons[index].state
+        guard isCreator, case .sync = state.goal, !state.isExtended, !state.matchedPeers.isEmpty else { return false }
+        // A round begins with a seal.
+        if machine.heads.contains(where: { $0.author != machine.id }) { take(.timer(.round), maySeal: true, at: now) }
+        let (heads, ticket) = (machine.heads, context.randomBits())
+        return comparisons[index].state.extend(to: heads, ticket: ticket)
     }
 
     private mutating func advance(_ comparison: inout ChannelComparison, at now: ClockReading) {

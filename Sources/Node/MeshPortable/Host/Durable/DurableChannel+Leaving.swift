@@ -59,7 +59,8 @@ extension DurableChannel {
         let missing = handOver.successors.filter { handOver.progress[$0]?.answer != .hasBatches }
         if obstacle(given: handOver.progress) == .noMemberLeft {
             return "no other member is left to take channel \(name), so nothing was removed; "
-                + "copy its contents to a new channel, and discard it with \"mesh channel delete\""
+                + "add one with \"mesh channel add --key\", or copy its contents to a new channel and discard it with "
+                + "\"mesh channel delete\""
         }
         guard let closed, !missing.isEmpty else {
             return "no other member has confirmed that it has all of channel \(name), so nothing was removed; "

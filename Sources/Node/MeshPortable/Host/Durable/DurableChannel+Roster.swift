@@ -47,7 +47,7 @@ extension DurableChannel {
         let entries = machine.roster?.entries ?? []
         var removed = SortedSet<NodeID>()
         for change in changes where kept.isVoid(change, among: entries) && !removed.contains(change.member.id) {
-            guard hasSigned(change) else { break }
+            guard hasSigned(change, by: closed.creator) else { break }
             removed.insert(change.member.id)
             remove(change.member, at: now)
         }
@@ -56,10 +56,10 @@ extension DurableChannel {
         return .roster(hash, changes.filter { !kept.isVoid($0, among: entries) })
     }
 
-    private func hasSigned(_ change: Channel.MembershipChange) -> Bool {
+    private func hasSigned(_ change: Channel.MembershipChange, by creator: PublicKey) -> Bool {
         let signature = Array(change.signature.slice.dropFirst(PublicKey.byteCount))
-        let check = context.plan.key?.check(signature, of: ChannelSignature.message(of: change.hash, in: name))
-        return check.map { context.platform.passes($0) } ?? false
+        let message: [UInt8] = ChannelSignature.message(of: change.hash, in: name)
+        return creator.check(signature, of: message).map { context.platform.passes($0) } ?? false
     }
 
     private mutating func report(_ removed: [NodeID], because reason: String) {
@@ -85,6 +85,33 @@ extension DurableChannel {
         guard let seal = storage.batches.last(where: { $0.hash == latest }) else { return }
         let message: Channel.Message = .closed(before.hash, .push([Channel.SyncItem(seal)]))
         running.held.insert(.send(.message(channel: name, message), to: member.id), at: position)
+    }
+
+    /// Passes a change to the machine as if a peer had sent it, and returns whether the role was another.
+    ///
+    /// It must not take a right away, because only the creator can seal the edits that a removal would withdraw.
+    mutating func adopt(_ change: Channel.MembershipChange, at now: ClockReading) -> Result<Bool, Failure> {
+        guard let closed, let before = machine.roster else { return .failure(.configuration("the channel is open")) }
+        #if MUTANTS
+        if RuntimeMutant.creatorKeyRefused.isEnabled { return .failure(.notCreator(of: closed)) }
+        #endif
+        let (member, role) = (change.member, before.role(of: change.member))
+        guard role.rawValue <= change.role.rawValue else { return .failure(.demotion(in: closed)) }
+        guard hasSigned(change, by: closed.creator) else { return .failure(.notCreator(of: closed)) }
+        guard role != change.role else { return .success(false) }
+        guard !before.entries.contains(where: { $0.member.id == member.id && $0.member != member }) else {
+            return .failure(.configuration("another key with the id \(member.id) has had a role in the \(closed)"))
+        }
+        take(.receive(.roster(.none, [change]), from: machine.id), at: now)
+        guard let roster = machine.roster, roster.role(of: member) == change.role else {
+            let text: String = "the role of \(member.id) was last changed at a later time; check this machine's clock"
+            return .failure(.configuration(text))
+        }
+        // The new member accepts messages only from a node whose role it knows.
+        let greeting: Channel.Message = .roster(
+            roster.hash, roster.entries.filter { $0.member.id == machine.id } + [change])
+        if member.id != machine.id { running.held.append(.send(.message(channel: name, greeting), to: member.id)) }
+        return .success(true)
     }
 
     // MARK: - After a loss

@@ -20,8 +20,8 @@ extension DurableChannel {
         fileprivate var appends: SortedMap<UInt64, Append> = SortedMap()
         /// The appends that the machine has not seen yet, so that they can share a batch and its signature.
         fileprivate var queued: [Channel.Append] = []
-        /// The requests that change nothing, perhaps only because of an edit that is not durable yet.
-        fileprivate var redundant: [Platform.Caller] = []
+        /// The requests that the next commit answers; one that changes nothing may rely on an edit that it stores.
+        fileprivate var decided: [(caller: Platform.Caller, count: Int)] = []
         /// The peers that have offered a conflicting checkpoint since this was last emptied.
         var rejectedPeers: [NodeID] = []
         /// The peers whose snapshots were rejected since one was last installed, and when.
@@ -34,7 +34,7 @@ extension DurableChannel {
         var offeredCheckpoint: (header: Channel.CheckpointHeader, time: Instant)?
 
         /// Whether no append is in progress.
-        var isIdle: Bool { appends.isEmpty && redundant.isEmpty }
+        var isIdle: Bool { appends.isEmpty && decided.isEmpty }
 
         var nextDeadline: Instant? { (timers.map { $0.time } + appends.values.map { $0.deadline }).min() }
     }
@@ -79,7 +79,7 @@ extension DurableChannel {
         for _ in 0..<running.timers.count(where: { $0.time <= now.elapsed }) {
             guard let next = running.timers.min(by: { $0.time < $1.time }), next.time <= now.elapsed else { return }
             running.timers.removeAll { $0.timer == next.timer }
-            step(maySeal: true, at: now) { $0.take(.timer(next.timer), at: now) }
+            step(maySeal: true, at: now) { $0.fire(next.timer, at: now) }
         }
     }
 
@@ -125,14 +125,19 @@ extension DurableChannel {
             submitAppends(at: now)
             requests = compute(machine)
         case .assignment(let role, to: let member):
-            guard machine.roster?.role(of: member) != role else { return running.redundant.append(append.caller) }
+            guard machine.roster?.role(of: member) != role else { return running.decided.append((append.caller, 0)) }
             running.appends[id] = Append(caller: append.caller, deadline: append.deadline, changeCount: 1)
             return assign(role, to: member, id: id, at: now)
+        case .signedAssignment(let change):
+            switch adopt(change, at: now) {
+            case .success(let isNew): return running.decided.append((append.caller, isNew ? 1 : 0))
+            case .failure(let error): return context.fail(append.caller, error)
+            }
         case .checkpoint:
             running.appends[id] = append
             return take(.command(.checkpoint(id: id)), at: now)
         }
-        guard !requests.isEmpty else { return running.redundant.append(append.caller) }
+        guard !requests.isEmpty else { return running.decided.append((append.caller, 0)) }
         running.appends[id] = append
         running.queued.append(Channel.Append(id: id, requests, others: others))
         // Computed positions are valid only in the state that they were computed from.
@@ -158,7 +163,7 @@ extension DurableChannel {
     /// Ends the appends that wait, whose edits may already be stored here or at a peer.
     mutating func failAppends(_ error: Failure) {
         for append in exchange(&running.queued, with: []) { finishAppend(append.id, .failure(error)) }
-        for caller in exchange(&running.redundant, with: []) { context.fail(caller, error) }
+        for (caller, _) in exchange(&running.decided, with: []) { context.fail(caller, error) }
         for id in running.appends.keys { finishAppend(id, .failure(error.isDefinite ? .outcomeUnknown : error)) }
     }
 
@@ -178,7 +183,7 @@ extension DurableChannel {
         if restoreWithdrawnEdits(at: now) { try storage.commit() }
         if running.unsharedSeal?.applies(to: machine) == false { running.unsharedSeal = nil }
         releaseEffects(at: now)
-        for caller in exchange(&running.redundant, with: []) { context.answer(caller, .count(0)) }
+        for (caller, count) in exchange(&running.decided, with: []) { context.answer(caller, .count(count)) }
         for id in running.appends.filter({ $0.value.deadline <= now.elapsed }).map({ $0.key }) {
             finishAppend(id, .failure(.outcomeUnknown))
         }

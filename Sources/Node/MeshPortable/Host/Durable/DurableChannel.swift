@@ -136,10 +136,12 @@ package struct DurableChannel<Platform: ChannelPlatform> {
         hasFiles || closed == nil && (entry.presence != nil || context.platform.isWatched(name) || syncProblem != nil)
     }
 
-    /// Whether the channel was only read, and has not been used for a while.
+    /// Whether the channel was only read and has not been used for a while, or its invitation has expired.
     func isExpired(at now: Instant) -> Bool {
-        phase == nil && now - lastUseTime > Self.checkInterval * 2 && comparisons.isEmpty && !isListed && !isPaused
-            && unadmittedRequests.isEmpty
+        guard phase == nil, entry.isInvited ? entry.hasExpired : now - lastUseTime > Self.checkInterval * 2 else {
+            return false
+        }
+        return comparisons.isEmpty && !isListed && !isPaused && unadmittedRequests.isEmpty
     }
 
     mutating func emit(_ effect: ChannelHostEffect) { lent[0].platform.perform(effect) }
@@ -246,7 +248,7 @@ package struct DurableChannel<Platform: ChannelPlatform> {
         advanceErasure(at: now)
         answerQuestions()
         advanceComparisons(at: now)
-        guard releaseHeldRequests(at: now) else { return }
+        guard releaseHeldRequests(at: now) || !storage.pending.isEmpty else { return }
         submitAppends(at: now)
         settle(at: now)
     }
@@ -261,5 +263,7 @@ package struct DurableChannel<Platform: ChannelPlatform> {
         return deadline
     }
 }
+
+extension DurableChannel: ChannelEntryOwner {}
 
 extension DurableChannel: Sendable where Platform: Sendable, Platform.Files: Sendable {}

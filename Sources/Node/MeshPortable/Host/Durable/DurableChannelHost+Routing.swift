@@ -1,35 +1,32 @@
-package import MeshCore
+import MeshCore
 
 /// Passing the envelopes of peers to the channels, to the relay of records, and between guests and members.
 extension DurableChannelHost: ChannelRouting {
     /// The number of channels from which a node joins no more for its guests.
     private static var guestChannelLimit: Int { 256 }
 
-    package var id: NodeID { context.plan.id }
-    package var isPaused: Bool { peers.isPaused }
-    package var knowsAllChannels: Bool { listingFailure == nil }
+    var id: NodeID { context.plan.id }
+    var isPaused: Bool { peers.isPaused }
+    var knowsAllChannels: Bool { listingFailure == nil }
 
     /// The checkpoint author must be a member of its channels.
-    package func joinsOnContact(_ name: Bytes) -> Bool {
+    func joinsOnContact(_ name: Bytes) -> Bool {
         dormant.contains(name)
             || name.count <= Channel.Address.nameLimit && !left.contains(name)
                 && platform.settings(ofChannel: name).checkpointAuthor == id
     }
 
     /// A guest reaches the other members of an open channel only through this node.
-    package func joins(_ name: Bytes, for peer: NodeID) -> Bool {
+    func joins(_ name: Bytes, for peer: NodeID) -> Bool {
         isGuest(peer) && name.count <= Channel.Address.nameLimit && names.count < Self.guestChannelLimit
     }
 
-    package mutating func open(_ name: Bytes, at now: ClockReading) { try? open(name, rejoins: false, at: now) }
-
-    package mutating func openInvited(_ name: Bytes, at now: ClockReading) {
-        guard !left.contains(name) else { return }
-        open(name, at: now)
-        visit(name) { $0.lastUseTime = now.elapsed - Hosted.checkInterval * 3 }
+    mutating func open(_ name: Bytes, isInvited: Bool, at now: ClockReading) {
+        try? open(name, rejoins: false, at: now)
+        if isInvited { visit(name) { $0.entry.markAsInvited() } }
     }
 
-    package mutating func deliver(_ packet: ChannelPacket, from peer: NodeID, at now: ClockReading) {
+    mutating func deliver(_ packet: ChannelPacket, from peer: NodeID, at now: ClockReading) {
         use(packet.channel) { channel in
             switch packet {
             case .message(_, let message): channel.receive(message, from: peer, at: now)
@@ -38,11 +35,11 @@ extension DurableChannelHost: ChannelRouting {
         }
     }
 
-    package mutating func send(_ message: Channel.Message, of name: Bytes, to peer: NodeID) {
+    mutating func send(_ message: Channel.Message, of name: Bytes, to peer: NodeID) {
         peers.outgoing.append(ChannelEnvelope(message, of: name, to: peer))
     }
 
-    package mutating func send(_ answer: ChannelProbe, for question: ChannelProbe, to peer: NodeID) {
+    mutating func send(_ answer: ChannelProbe, for question: ChannelProbe, to peer: NodeID) {
         peers.send(answer, for: question, to: peer)
     }
 

@@ -2,7 +2,7 @@ package import MeshCore
 
 /// The layer around the channel host for a node whose key outlasts its files, which may fail, be lost or be set back.
 ///
-/// It runs each channel in the same entry and routes packets by the same rules as ``ChannelHostMachine``. It adds a
+/// It shares the table, the entries and the routing with ``ChannelHostMachine``, which keeps all in one log. It adds a
 /// log for each channel, requests that wait, recovery, erasure and hand-overs. Tabs do not instantiate it.
 ///
 /// A step visits only the channels that have input or a due timer, so idle channels do not slow down busy ones.
@@ -26,8 +26,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
 
     /// The context, except while a channel has borrowed it.
     private var lent: [Context]
-    /// Each channel in an array of its own, so that an insertion moves only pointers.
-    private var channels: SortedMap<Bytes, [Hosted]> = SortedMap()
+    var channels: ChannelTable<Hosted> = ChannelTable()
     /// The channels that this node has left.
     var left: SortedMap<Bytes, ChannelMembership> = SortedMap()
     /// The channels that were read and found empty, oldest first; the node joins one if a peer turns out to have data.
@@ -133,39 +132,36 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
 
     // MARK: - The table of channels
 
-    var names: [Bytes] { channels.keys }
-
-    package func isOpen(_ name: Bytes) -> Bool { channels.contains(name) }
+    var names: [Bytes] { channels.names }
 
     /// Returns a copy of a channel that is open, which must not be kept.
     package subscript(name: Bytes) -> Hosted? {
-        guard var copy = channels[name]?[0] else { return nil }
+        guard var copy = channels[name] else { return nil }
         copy.lent = lent
         return copy
     }
 
     /// Reads a channel without its context; `nil` if it is not open.
-    func read<Value>(_ name: Bytes, _ body: (Hosted) -> Value?) -> Value? { channels[name].flatMap { body($0[0]) } }
+    func read<Value>(_ name: Bytes, _ body: (Hosted) -> Value?) -> Value? { channels[name].flatMap(body) }
 
     /// Lends the context to a channel, and drops that if the node has then left it; `nil` if it is not open.
     @discardableResult
     mutating func visit<Value>(_ name: Bytes, _ body: (inout Hosted) -> Value) -> Value? {
-        let (index, isPresent) = channels.position(of: name)
-        guard isPresent else { return nil }
-        var borrowed = exchange(&lent, with: [])
-        let (value, isRemoved): (Value, Bool) = channels.updateValue(at: index) { box in
-            box[0].lent = exchange(&borrowed, with: [])
-            let value = body(&box[0])
-            borrowed = exchange(&box[0].lent, with: [])
-            if var files = box[0].storage.files.take() {
+        var (borrowed, isRemoved) = (exchange(&lent, with: []), false)
+        let value: Value? = channels.update(name) { channel in
+            channel.lent = exchange(&borrowed, with: [])
+            let value = body(&channel)
+            borrowed = exchange(&channel.lent, with: [])
+            if var files = channel.storage.files.take() {
                 borrowed[0].platform.didUse(&files)
-                box[0].storage.files = files
+                channel.storage.files = files
             }
-            return (value, box[0].isRemoved)
+            isRemoved = channel.isRemoved
+            return value
         }
         lent = borrowed
         if isRemoved {
-            left[name] = channels.removeValue(forKey: name)?[0].storage.membership
+            left[name] = channels.remove(name)?.storage.membership
             declareIfLeft(name)
             usageTime = nil
         }
@@ -187,7 +183,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
 
     private mutating func add(_ name: Bytes, at now: ClockReading) {
         let channel = Hosted(name, in: &lent[0], at: now)
-        channels[name] = [channel]
+        channels.insert(channel)
         dormant.removeAll { $0 == name }
     }
 
@@ -197,6 +193,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
     mutating func open(_ name: Bytes, rejoins: Bool, at now: ClockReading) throws(Failure) {
         use(name) { channel in
             channel.lastUseTime = now.elapsed
+            channel.entry.markAsUsed()
             if rejoins { channel.isWanted = true }
             channel.retryIfAllowed(at: now)
         }
@@ -222,7 +219,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
         }
         if hasRejoined { left[name] = nil }
         if let failure {
-            channels[name] = nil
+            channels.remove(name)
             throw .storage(failure)
         }
         // The files say that the node has left.
@@ -242,7 +239,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
 
     /// Advances the channels that are due, and sends their messages.
     mutating func advance(at now: ClockReading) {
-        let isCoalescing = channels.count > Self.coalescing.channelCount
+        let isCoalescing = names.count > Self.coalescing.channelCount
         for name in exchange(&due, with: []) {
             var (isExpired, declared, time): (Bool, (isNew: Bool, hasProgress: Bool), Instant?) =
                 (false, (false, false), nil)
@@ -259,7 +256,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
             if declared.hasProgress { publication.changed.insert(name) }
             if let time { deadlines.insert(Deadline(time: time, name: name)) }
             guard isExpired else { continue }
-            channels[name] = nil
+            channels.remove(name)
             if name.count <= Channel.Address.nameLimit { dormant = dormant.suffix(Self.dormantLimit - 1) + [name] }
         }
         if peers.needsProgressPublished { publishProgress(at: now) }

@@ -85,7 +85,7 @@ extension Bytes {
     }
 
     /// Two hexadecimal digits for each byte.
-    var hexadecimalDigits: String {
+    package var hexadecimalDigits: String {
         String(decoding: slice.flatMap { [hexadecimalDigit($0 >> 4), hexadecimalDigit($0 & 15)] }, as: UTF8.self)
     }
 }
