@@ -34,6 +34,9 @@ enum Attach {
 
     /// Performs the action of a command line, and returns whether its result is positive.
     private static func run(_ options: AttachOptions) throws -> Bool {
+        if options.action != "--dry-run" {
+            try LostSidecar.recover(of: options.path, from: options.folder, waits: options.action == nil)
+        }
         switch options.action {
         case "--dry-run": return try dryRun(options)
         case "--status": return try showStatus(options["--json"] == nil ? .text : .json, options)

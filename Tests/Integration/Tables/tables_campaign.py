@@ -48,13 +48,15 @@ def scenario(seed: int, files: pathlib.Path) -> tuple[str, int]:
         timeline.append(f"at {time}ms  {fault}")
         time += length
         timeline += [f"at {time}ms  {fault.replace('jump ', 'jump -')}"] if "clock" in fault else []
+    # A careless script deletes the files beside the database before each start.
+    cleaning = "rm -f app.db-mesh*; " if rng.random() < 0.25 else ""
     timeline += [f'at {STOP}s  run "touch /tmp/stop" on {host}' for host in hosts]
     timeline += [f'at {AUDIT}s  run "{APPLICATION} audit" on {host}' for host in hosts]
     lines = [
         f'scenario "Attached databases, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',
         f'nodes {len(hosts)}\n  files "{files}"',
         f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node && {APPLICATION} create {options}"',
-        f'run process "$MESH_FILES/mesh node run node & {ATTACH} & {APPLICATION} run {options} && wait"',
+        f'run process "{cleaning}$MESH_FILES/mesh node run node & {ATTACH} & {APPLICATION} run {options} && wait"',
     ]
     return "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n", len(hosts)
 

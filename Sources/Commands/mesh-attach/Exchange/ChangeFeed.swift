@@ -46,6 +46,17 @@ final class ChangeFeed: Sendable {
         }
     }
 
+    /// Reads all keys once.
+    static func currentValues(of channel: SyncChannel) throws -> [(key: String, value: String)] {
+        var client = try ControlClient(folder: channel.folder)
+        var values: [(key: String, value: String)] = []
+        try client.streamLines("\(channel.path)?keys") { line in
+            if let change = change(in: line) { values.append(change) }
+            return true
+        }
+        return values
+    }
+
     /// Returns the key and the value in a line of the feed.
     private static func change(in line: [UInt8]) -> (key: String, value: String)? {
         // A long value is Base64 without escapes, and is not worth the time that the parser needs for it.

@@ -89,7 +89,7 @@ extension Exchange {
         let node = try node ?? channel.node
         self.node = node
         let prefix = Bytes("\(node) ")
-        status.origin = Bytes("\(node) \(path)")
+        status.origin = PeerProgress.origin(node: node, path: path)
         peers.removeInactive(at: Clocks.unixTime) { [own = status.origin, channel] origin in
             guard origin != own, origin.hasPrefix(prefix) else { return origin == own }
             // A file of this node was moved or deleted, unless its attachment runs in another container.

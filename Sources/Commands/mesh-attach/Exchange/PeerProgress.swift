@@ -45,6 +45,8 @@ struct PeerProgress: Equatable, WireCodable {
         progress.without(author).union(with: local.only(author))
     }
 
+    static func origin(node: String, path: String) -> Bytes { Bytes("\(node) \(path)") }
+
     init(location: Bytes) { self.location = location }
 
     func encode(into writer: inout WireWriter) {

@@ -3,7 +3,7 @@ import MeshCore
 /// A change of a row that foreign keys may refer to.
 struct ParentChange {
     let table: TableDefinition
-    let old: [SQLValue]
+    var old: [SQLValue]
     /// The new values; `nil` if the row was deleted.
     let new: [SQLValue]?
     /// What the author of the change had seen; `nil` if that is unknown.
@@ -20,6 +20,8 @@ struct ParentChange {
     var orphan: Row.Reference?
     /// Whether the row was parked or has returned, which only concerns tables that were never shared.
     var isParking: Bool = false
+    /// Whether `old` has an id that the table has never shown, and that only shared children can refer to.
+    var skipsLocalTables: Bool = false
     /// The key of the row into which the deleted one was merged, and to which its remaining children move.
     var heir: [SQLValue]?
     /// The shared row whose change this is, or has caused this one.
@@ -88,6 +90,7 @@ extension SharedDatabase {
             let wasShared = tables.contains { $0.wasCaptured && $0.name.folded == key.child }
             let relevant = changes.filter { change in
                 if change.isParking, wasShared { return false }
+                if change.skipsLocalTables, !onSharedTables || parentIndices != change.table.key { return false }
                 return change.isArrival
                     ? onSharedTables && parentIndices == change.table.key
                     : parentIndices.contains { change.old[$0] != change.new?[$0] }
@@ -262,17 +265,10 @@ extension SharedDatabase {
 
     /// Whether this database had one of the writes of a row before a remote change whose author had not seen it.
     func isAnyConcurrent(_ writes: [Entry], of row: Row, with context: SyncProgress) -> Bool {
-        // A copy of a row from before the sharing is no news to an author that had seen another copy.
-        let copies = row.state.entries.filter { entry in
-            entry.rank < .write && writes.contains { $0.column == entry.column && $0.value == entry.value }
-        }
-        let hasSeenCopy = copies.contains { context.includes($0.version) }
-        return writes.contains { write in
-            guard !(hasSeenCopy && write.rank < .write), transaction.earlierProgress.includes(write.version) else {
-                return false
-            }
-            return !context.includes(write.version)
-                || transaction.lateChildren.contains(CompactionState.hash(of: write, to: row.id))
+        let known: [Entry] = writes.filter { transaction.earlierProgress.includes($0.version) }
+        let unseen: [Entry] = row.writes(among: writes, unseenBy: context)
+        return known.contains {
+            unseen.contains($0) || transaction.lateChildren.contains(CompactionState.hash(of: $0, to: row.id))
         }
     }
 

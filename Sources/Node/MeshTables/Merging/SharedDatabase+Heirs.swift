@@ -48,7 +48,8 @@ extension SharedDatabase {
         return changes
     }
 
-    private func identity(ofParentOf row: Row, _ reference: [SQLValue], _ link: TableLink, _ layout: TableLayout)
+    /// Returns the identity of the row whose key a reference means.
+    func identity(ofParentOf row: Row, _ reference: [SQLValue], _ link: TableLink, _ layout: TableLayout)
         throws(TablesError) -> EncodedKey
     {
         let (key, origins) = try row.id.parts(count: layout.key.count)

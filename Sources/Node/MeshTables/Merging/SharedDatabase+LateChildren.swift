@@ -33,24 +33,29 @@ extension SharedDatabase {
             guard let children = rows[link.child.id], let layout = link.child.writableLayout,
                 let parent = link.parent.writableLayout
             else { continue }
-            let deletions = Set((rows[link.parent.id] ?? []).compactMap { $0.state.isAlive ? nil : $0.remoteContext })
+            let deleted: [Row] = (rows[link.parent.id] ?? []).filter { $0.isNewlyDeleted && !$0.state.isAlive }
+            let contexts = Set(deleted.compactMap { $0.remoteContext })
             let writer = TableWriter(self, link.child, layout)
             let columns = link.childFields.map { layout.fields[$0].id }
             let condition = link.parentFields.map { parent.fields[$0].name }.condition
             let query = "SELECT 1 FROM \(parent.quotedName) WHERE \(condition)"
             for child in children where child.shownKey != nil {
-                guard let context = child.remoteContext, !deletions.isEmpty || !context.covers(earlier) else {
-                    continue
-                }
-                // A deletion that has arrived together with the child may have seen it.
-                let writes = child.writes(of: columns).filter { write in
-                    !earlier.includes(write.version) && !deletions.contains { $0.includes(write.version) }
-                }
+                guard let context = child.remoteContext, !deleted.isEmpty || !context.covers(earlier) else { continue }
+                var writes = child.writes(among: child.writes(of: columns), unseenBy: earlier)
                 let values = writer.shownValues(of: child)
                 let reference = link.childFields.map { values[$0] }
                 guard !writes.isEmpty, !reference.contains(.null), try !connection.hasRows(query, reference) else {
                     continue
                 }
+                // A deletion that has arrived together with the child may have seen it.
+                var seen: Set<SyncProgress> = contexts
+                if link.parentFields == parent.key,
+                    case let meant = try row(try identity(ofParentOf: child, reference, link, layout), of: link.parent),
+                    meant.state.has(.deletion, Entry.wholeRow)
+                {
+                    seen = meant.isNewlyDeleted ? Set([meant.remoteContext].compactMap { $0 }) : []
+                }
+                for context in seen { writes = child.writes(among: writes, unseenBy: context) }
                 for write in writes { try addLateChild(CompactionState.hash(of: write, to: child.id)) }
             }
         }

@@ -223,6 +223,9 @@ extension SharedDatabase {
             try resendFirstValues(of: row, after: entries, context: context)
         }
         if row.remoteContext == nil || entries.first?.kind == .deletion { row.remoteContext = context }
+        if !row.state.isAlive, row.state.has(.deletion, Entry.wholeRow) {
+            row.isNewlyDeleted = row.isNewlyDeleted || before.isAlive || !before.has(.deletion, Entry.wholeRow)
+        }
         transaction.markChanged(row)
         try confirmInherited(entries, of: row)
         if row.state.isAlive, row.state.has(.deletion, Entry.wholeRow),

@@ -356,6 +356,14 @@ final class TableWriter {
         if layout.hasAutomaticIDs, values == nil { change.origin = try row.id.parts(count: 1).origins.first ?? 0 }
         if values == nil { change.heir = try database.keyOfHeir(of: row) }
         parentChanges.append(change)
+        // Shared children follow a new id that arrives together with the deletion.
+        if layout.hasAutomaticIDs, values == nil, case let id = try database.key(of: row)[0],
+            id.referencedID != old[layout.key[0]].referencedID
+        {
+            change.old[layout.key[0]] = id
+            change.skipsLocalTables = true
+            parentChanges.append(change)
+        }
         if let values, change.isRenumbering { try recordArrival(of: row, values, isRenumbered: true) }
     }
 

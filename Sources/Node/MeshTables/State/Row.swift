@@ -31,6 +31,8 @@ final class Row {
     var predecessor: Predecessor?
     /// What the author of the latest remote change had seen.
     var remoteContext: SyncProgress?
+    /// Whether a deletion has just arrived, and the row had none before or was alive.
+    var isNewlyDeleted: Bool = false
 
     init(_ table: Table, _ id: EncodedKey) {
         self.table = table
@@ -78,6 +80,15 @@ final class Row {
             // A row that continues another under a new identity has older values than its insertion.
             return [winner] + insertions.filter { $0.rank == .write && $0.version > winner.version }
         }
+    }
+
+    /// Returns those of some writes that are news to a database; one from before the sharing is not if it has a copy.
+    func writes(among writes: [Entry], unseenBy progress: SyncProgress) -> [Entry] {
+        let hasSeenCopy: Bool = state.entries.contains { entry in
+            entry.rank < .write && progress.includes(entry.version)
+                && writes.contains { $0.column == entry.column && $0.value == entry.value }
+        }
+        return writes.filter { !progress.includes($0.version) && !(hasSeenCopy && $0.rank < .write) }
     }
 
     /// The key in the local table, if it differs from the identity.

@@ -31,6 +31,31 @@ struct FileStateTests {
         try computers.expect("SELECT n FROM t ORDER BY id", "113 3")
     }
 
+    @Test(arguments: 0...3) func `Without both files, the time of the last batch tells what was sent`(sentCount: Int)
+        throws
+    {
+        let computers = try counting()
+        let path = computers.path("a")
+        try computers["a"].join(DatabaseGroup(name: "g", fileName: "a"))
+        var sentUntil: Int64 = 0
+        for count in 0..<3 {
+            usleep(3_000)
+            try computers.commit("a", "UPDATE t SET n = n + 1")
+            guard count < sentCount else { continue }
+            try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
+            sentUntil = SharedDatabase.systemTime().nanoseconds / 1_000_000 + 1
+        }
+        #expect(try LostSidecar(of: path) == nil)
+        computers.close("a")
+        for suffix in ["-mesh", "-mesh-pending"] { try FileManager.default.removeItem(atPath: path + suffix) }
+        usleep(3_000)
+        try computers.run("a", "UPDATE t SET n = n + 10 WHERE id = 'x'")
+        try #require(try LostSidecar(of: path)).replace(sentUntil: sentUntil)
+        _ = try computers["a"].progress
+        try computers.expect("SELECT n FROM t ORDER BY id", "13 3")
+        #expect(try computers["a"].conflicts.isEmpty)
+    }
+
     @Test func `The journal does not replay a change onto a restored file`() throws {
         let computers = try counting()
         try computers["a"].copy(to: computers.path("backup"))

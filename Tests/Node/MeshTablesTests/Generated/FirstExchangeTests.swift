@@ -9,8 +9,8 @@ import Testing
 struct FirstExchangeTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 20
 
-    /// In seed 46, a journal is lost while it holds a first share.
-    @Test(arguments: Set(1...runCount).union([46]).sorted())
+    /// In seed 46 a journal is lost while it holds a first share, and in the others a snapshot brings late children.
+    @Test(arguments: Set(1...runCount).union([24, 46, 48, 106]).sorted())
     func `Every row arrives, and every write reaches the row that it meant`(seed: UInt64) throws {
         let run = try FirstExchangeRun(seed: seed)
         try run.fill("a", count: 12)
@@ -214,7 +214,7 @@ private final class FirstExchangeRun {
                 computers.close(name)
                 started.remove(name)
                 if draw(2) == 0 { continue }
-                // Without both files, the changes that only they record as sent are sent again, as the reference says.
+                // Without both files, only a node knows what was sent; the runs of whole processes have that case.
                 if hasSentChanges { continue }
                 // If a first share starts again, the writes so far are from before the sharing, and a copy may win.
                 if isSharing, hasCopy { continue }

@@ -1,0 +1,51 @@
+import FoundationEssentials
+import Glibc
+import MeshCore
+import MeshRuntime
+import MeshTables
+
+extension LostSidecar {
+    private struct NeedsNode: Error, CustomStringConvertible {
+        let cause: String
+        var description: String {
+            "its file \"-mesh\" is missing, so only the node knows which increments were sent; start it (\(cause))"
+        }
+    }
+
+    /// Replaces a missing sidecar by what the node in a folder has received from the database.
+    ///
+    /// - Parameter waits: Whether to wait for the node, instead of throwing if it does not run.
+    static func recover(of path: String, from folder: String, waits: Bool) throws {
+        guard let lost = try LostSidecar(of: path) else { return }
+        var hasReported: Bool = false
+        while true {
+            do {
+                let stamp = try lost.lastBatch(of: path, in: SyncChannel(folder: folder, name: lost.group))
+                return lost.replace(sentUntil: Int64(stamp.milliseconds))
+            } catch {
+                guard waits else { throw NeedsNode(cause: "\(error)") }
+                if !exchange(&hasReported, with: true) { Console.print("\(path): \(NeedsNode(cause: "\(error)"))") }
+                usleep(500_000)
+            }
+        }
+    }
+
+    /// Returns zero if the author has written from another place, where the original of this file may still be.
+    private func lastBatch(of path: String, in channel: SyncChannel) throws -> HybridLogicalClock.Stamp {
+        let origin: Bytes = PeerProgress.origin(
+            node: try channel.node, path: URL(fileURLWithPath: path).standardizedFileURL.path)
+        var (last, isOwn): (HybridLogicalClock.Stamp, Bool) = (.zero, false)
+        for (key, value) in try ChangeFeed.currentValues(of: channel) {
+            let parts: [Substring] = key.split(separator: "/")
+            if parts.count == 1, let status: PeerProgress = Base64Codec.decode(value) {
+                last = max(last, status.progress[author])
+                if UInt64(key) == author.rawValue { isOwn = status.origin == origin }
+            } else if parts.count == 2, let envelope: Envelope = Base64Codec.decode(value) {
+                for batch in envelope.completedBatchIDs where batch.author == author {
+                    last = max(last, HybridLogicalClock.Stamp(batch.stamp))
+                }
+            }
+        }
+        return isOwn ? last : .zero
+    }
+}
