@@ -61,18 +61,24 @@ extension SharedDatabase {
         // Only with `AUTOINCREMENT` can an application expect that the id of a deleted row stays unused.
         guard layout.usesSequence, let context = row.remoteContext else { return false }
         let isRenumbered = row.state.has(.number, Entry.wholeRow)
-        if row.shownKey == nil, let number = id.integer, number > 0, try number <= highestFreedID(of: row.table),
-            let author = row.claim?.version.author, try row.id.hasOrigin
-        {
-            // The context of a snapshot does not say what a new database had seen when it wrote the row.
-            if try !context.covers(compactedBatches()) || transaction.earlierProgress[author] == .zero { return true }
+        // The context of a snapshot does not say what a new database had seen when it wrote the row.
+        var isStranger: Bool = false
+        if row.shownKey == nil, let author = row.claim?.version.author, try row.id.hasOrigin {
+            isStranger = transaction.earlierProgress[author] == .zero
+            if let number = id.integer, number > 0, try number <= highestFreedID(of: row.table) {
+                if try !context.covers(compactedBatches()) || isStranger { return true }
+            }
         }
-        guard isRenumbered || !context.covers(transaction.earlierProgress) else { return false }
+        // A database without batches has shown no row.
+        isStranger = isStranger && !transaction.earlierProgress.stamps.isEmpty
+        guard isRenumbered || isStranger || !context.covers(transaction.earlierProgress) else { return false }
         return try rows(firstNumbered: id, of: row.table).contains { other in
-            other.id != row.id && !other.state.isAlive && !other.wasDuplicate
-                && other.state[Entry.wholeRow].contains {
-                    $0.kind == .deletion && (isRenumbered || !context.includes($0.version))
-                }
+            let deletions: [Entry] = other.state[Entry.wholeRow].filter { $0.kind == .deletion }
+            guard other.id != row.id, !other.state.isAlive, !other.wasDuplicate else { return false }
+            return deletions.contains { deletion in
+                isRenumbered || !context.includes(deletion.version)
+                    || isStranger && transaction.earlierProgress.includes(deletion.version)
+            }
         }
     }
 

@@ -22,6 +22,15 @@ extension SharedDatabase {
         if try keyOfHeir(of: row) != nil { try connection.set("merged \(row.table.id)", to: 1) }
     }
 
+    /// Lists a row whose deletion has no effect, because it was concurrent with its merge into another.
+    func listDeletionDuringMerge(of row: Row, before: RowState, joined entries: [Entry]) throws(TablesError) {
+        guard !before.isAlive, before.has(.deletion, Entry.wholeRow), entries.first?.kind == .deletion else { return }
+        let sides: [[Entry]] = [Array(before[Entry.wholeRow]), entries].map { $0.filter { $0.kind == .deletion } }
+        let isMerge: [Bool] = sides.map { $0.contains { if case .blob = $0.value { true } else { false } } }
+        guard isMerge[0] != isMerge[1], !sides.joined().contains(where: { $0.value == Entry.duplicate }) else { return }
+        try recordConflict(row, explanation: "it was deleted while another computer merged it into a row that stays")
+    }
+
     /// Returns a change for each reference by which one of these rows still names a merged one.
     @_optimize(none)
     func mergedParents(of rows: [Row]) throws(TablesError) -> [ParentChange] {

@@ -219,6 +219,7 @@ extension SharedDatabase {
         try listDoubtfulRows(concernedBy: entries, of: row, context: context)
         let before = row.state
         try join(entries, into: row)
+        try listDeletionDuringMerge(of: row, before: before, joined: entries)
         if row.state.has(.deletion, Entry.wholeRow), row.state != before {
             try resendFirstValues(of: row, after: entries, context: context)
         }

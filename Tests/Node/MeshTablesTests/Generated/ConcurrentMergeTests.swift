@@ -54,6 +54,26 @@ struct ConcurrentMergeTests {
         for (name, own) in titles { #expect(computers.text(name, children("local")) == own.joined(separator: " ")) }
     }
 
+    @Test(arguments: [false, true]) func `The deletion of a link row during a merge is listed`(deletes: Bool) throws {
+        let schema = """
+            CREATE TABLE tags (id TEXT PRIMARY KEY, name UNIQUE);
+            CREATE TABLE links (post TEXT, tag TEXT REFERENCES tags, PRIMARY KEY (post, tag))
+            """
+        let computers = try Computers(schema, ["tags", "links"])
+        for name in ["a", "b"] {
+            try computers.commit(
+                name, "INSERT INTO tags VALUES ('\(name)', 'x'); INSERT INTO links VALUES ('p\(name)', '\(name)')")
+        }
+        let (a, b) = (try computers["a"], try computers["b"])
+        try b.apply(a.batches(after: b.progress))
+        #expect(try b.mergeDuplicates(in: ["tags"]) == 1)
+        if deletes { try computers.commit("a", "DELETE FROM links") }
+        try computers.expect("SELECT * FROM links ORDER BY 1", "pa|b pb|b")
+        for database in [a, b] {
+            #expect(try database.conflicts.map { "\($0)".contains("merged it into") } == (deletes ? [true] : []))
+        }
+    }
+
     @Test func `Two machines that show different rows merge them into the same one, with the visible values`() throws {
         let computers = try Computers("CREATE TABLE tags (id INTEGER PRIMARY KEY, name UNIQUE, note)", ["tags"])
         let (a, b) = (try computers["a"], try computers["b"])
