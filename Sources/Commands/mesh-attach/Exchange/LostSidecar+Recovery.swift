@@ -6,9 +6,9 @@ import MeshTables
 
 extension LostSidecar {
     private struct NeedsNode: Error, CustomStringConvertible {
-        let cause: String
+        let folder: String
         var description: String {
-            "its file \"-mesh\" is missing, so only the node knows which increments were sent; start it (\(cause))"
+            "its file \"-mesh\" is missing, so only the node knows which changes were sent; start the node in \(folder)"
         }
     }
 
@@ -18,15 +18,14 @@ extension LostSidecar {
     static func recover(of path: String, from folder: String, waits: Bool) throws {
         guard let lost = try LostSidecar(of: path) else { return }
         var hasReported: Bool = false
+        let channel = SyncChannel(folder: folder, name: lost.group)
         while true {
-            do {
-                let stamp = try lost.lastBatch(of: path, in: SyncChannel(folder: folder, name: lost.group))
-                return lost.replace(sentUntil: Int64(stamp.milliseconds))
-            } catch {
-                guard waits else { throw NeedsNode(cause: "\(error)") }
-                if !exchange(&hasReported, with: true) { Console.print("\(path): \(NeedsNode(cause: "\(error)"))") }
-                usleep(500_000)
+            if let stamp = try? lost.lastBatch(of: path, in: channel) {
+                return try lost.replace(lastBatch: stamp, at: Int64(stamp.milliseconds))
             }
+            guard waits else { throw NeedsNode(folder: folder) }
+            if !exchange(&hasReported, with: true) { Console.print("\(path): \(NeedsNode(folder: folder))") }
+            usleep(500_000)
         }
     }
 

@@ -176,6 +176,14 @@ final class ChangeCollector {
     ) throws(TablesError) {
         begin(touch, of: table)
         let (shown, unshown) = stored
+        if let fresh = try voidSentRows(touch, shown, table, layout) {
+            guard let values else { return }
+            begin(fresh, of: table)
+            currentRow = (table, values)
+            let row: Row = try database.row(try identity(of: fresh, shown, table, layout).id, of: table)
+            row.shownKey = touch.key
+            return try insert(row, values, fresh, predecessor: nil, layout)
+        }
         guard let values else {
             guard let shown else {
                 if layout.usesSequence { try deleteUnsentRow(touch, of: table) }
@@ -396,6 +404,8 @@ final class ChangeCollector {
                 if version == migration?.unnotedVersion, !isFullyNoted { version = database.version() }
                 try addFill(new, fill, field, row, to: &entries)
                 version = rowVersion
+            } else if old ?? .null == new, mayHaveBeenSentOtherwise(field, new), !row.table.isAppendOnly {
+                try addWrite(of: new, field, row, to: &entries)
             } else if old ?? .null == new {
                 if migration?.convertedColumns.contains(field.id) == true {
                     try settleType(of: new, field, row, &entries)

@@ -27,7 +27,12 @@ final class TouchedRows {
         var formerKey: [SQLValue]?
         /// Whether all notes are from before this file was copied or restored.
         var isInherited: Bool = true
-        /// If only the first notes are: the values that counters had at the time of the copy, by column ID.
+        var hasInheritedNote: Bool = false
+        /// Whether a row has left the key, or come from another.
+        var hasChangedRows: Bool = false
+        /// The origins of the inherited insertions for which SQLite chose this id.
+        var chosenOrigins: [UInt64] = []
+        /// If only the first notes are inherited: the values that counters had at the time of the copy, by column ID.
         ///
         /// A counter that was not updated since has no value here.
         var inheritedCounters: [Int: SQLValue]?
@@ -115,7 +120,8 @@ final class TouchedRows {
         touches[index].noteCount += 1
         if tag > 0 { touches[index].time = Instant(nanoseconds: Int64(truncatingIfNeeded: tag >> 12) &* 1_000_000) }
         touches[index].isVacated = event == .deletion
-        if !isInherited { touches[index].isInherited = false }
+        if isInherited { touches[index].hasInheritedNote = true } else { touches[index].isInherited = false }
+        if event == .deletion || event == .keyChange { touches[index].hasChangedRows = true }
         if isInherited || event == .insertion || event == .keyChange {
             touches[index].inheritedCounters = isInherited ? [:] : nil
         }
@@ -125,6 +131,7 @@ final class TouchedRows {
             let origin = begun.popLast().flatMap { $0.id != key[0] && $0.time == tag >> 12 ? $0.origin : nil }
             // SQLite only chooses a free id, so `OR REPLACE` has deleted any row that had it.
             if origin != nil { touches[index].wasDeleted = true }
+            if let origin, isInherited { touches[index].chosenOrigins.append(origin) }
             // An application that saves a new row again, as `REPLACE` does, has not chosen its id.
             touches[index].origin = origin ?? touches[index].origin
             // Saving a row of a restored file again updates the one that the original may have sent.
@@ -139,7 +146,7 @@ final class TouchedRows {
             if !isInherited { touches[index].isInsertionInherited = false }
             if let old = indices[EncodedKey(lastUpdatedKey)] {
                 (touches[old].wasDeleted, touches[old].isVacated) = (true, old != index)
-                touches[old].hasMoved = true
+                (touches[old].hasMoved, touches[old].hasChangedRows) = (true, true)
             }
         case .deletion: touches[index].wasDeleted = true
         case .update, .automaticID, .counter, .newKey, .restoration, .firstShare: break

@@ -1,4 +1,4 @@
-/// The words, quoted names, parentheses, commas and semicolons of SQL, without its strings and comments.
+/// The words, quoted names, parentheses, commas, semicolons and comparisons of SQL, without strings and comments.
 struct SQLTokens {
     private(set) var all: [String] = []
 
@@ -22,7 +22,7 @@ struct SQLTokens {
                 let tail = rest.prefix(while: isWord)
                 rest = rest.dropFirst(tail.count)
                 all.append(String(first) + tail)
-            } else if "(),;".contains(first) {
+            } else if "(),;=<>!".contains(first) {
                 all.append(String(first))
             }
         }

@@ -226,17 +226,28 @@ private struct SchemaReview {
             let condition = cells(of: table, in: sql.all.drop { $0 != "on" }.dropFirst(2))
             let isRule = sql.all.contains("raise") && (readsRows || Set(condition).count > 1)
             let deletes = sql.statements("delete").contains { isShared($0.table) }
-            if found[1].string?.folded == table.name.folded, isRule || deletes {
-                return
-                    "the trigger \(name) sees only the writes of one machine, so concurrent ones can break its rule; "
-                    + "express that in keys and foreign keys, or drop the trigger"
-            }
             let updates = sql.statements("update").filter { $0.table == table.name.folded }
-            return updates.compactMap { computedColumn(of: table, in: $0.words) }.first.map {
-                "the trigger \(name) computes \($0) from the values on one machine, so it is wrong after concurrent "
-                    + "writes; name it in --counters if it is a sum, or compute it in a view"
+            if let column = updates.compactMap({ computedColumn(of: table, in: $0.words) }).first {
+                return "the trigger \(name) computes \(column) from the values on one machine, so it is wrong after "
+                    + "concurrent writes; name it in --counters if it is a sum, or compute it in a view"
             }
+            let isOwn: Bool = found[1].string?.folded == table.name.folded
+            guard isOwn && (isRule || deletes) || updates.contains(where: { !selectsOneRow(of: table, in: $0.words) })
+            else { return nil }
+            return "the trigger \(name) sees only the writes of one machine, so concurrent ones can break its rule; "
+                + "express that in keys and foreign keys, or drop the trigger"
         }
+    }
+
+    /// Whether an update names its row by the key, as in `WHERE id = NEW.id`; any other can miss a concurrent row.
+    private func selectsOneRow(of table: TableDefinition, in update: [String]) -> Bool {
+        guard let start = update.lastIndex(of: "where"), case let condition = update[start...],
+            !condition.contains(where: { ["<", ">", "!", "not", "or"].contains($0) })
+        else { return false }
+        let named: [String] = zip(condition, condition.dropFirst()).filter { $0.0 != "new" && $0.0 != "old" }.map {
+            $0.1
+        }
+        return named.contains("rowid") || table.keyNames.allSatisfy { named.contains($0.folded) }
     }
 
     /// Returns the column without a merge rule that an update computes from itself, other rows or several columns.

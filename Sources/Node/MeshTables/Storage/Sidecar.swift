@@ -115,6 +115,7 @@ extension SharedDatabase {
         // A sidecar file that is ahead of its database tells what the original did after the backup.
         var original = try connection.setting("opening").integer == sidecar.content?.token ? sidecar.content : nil
         if let stamp = original?.stamp, stamp <= transaction.progress[former] { original = nil }
+        var lastSent = sidecar.content.flatMap { $0.token == LostSidecar.token ? $0.stamp : nil } ?? .zero
         try takeNewAuthor()
         if former.rawValue > 0 {
             let stamp = HybridLogicalClock.Stamp(latestStamp(for: former, at: wallClock()).rawValue + 1)
@@ -122,12 +123,16 @@ extension SharedDatabase {
             // The journal's last batch may be gone without having been sent.
             if let original, original.inode == sidecar.inode, try hasNote(markedAs: original.journalMark) {
                 countStamp = HybridLogicalClock.Stamp(original.stamp.rawValue + 1)
+                lastSent = countStamp
             }
+            let hasLostJournal: Bool = lastSent > transaction.progress[former]
             transaction.inheritance = Transaction.Inheritance(
                 until: sidecar.inheritedUntil, version: WriteVersion(stamp: stamp, author: former),
                 countVersion: WriteVersion(stamp: countStamp, author: former),
-                includesUnnoted: original?.unnotedStamp ?? .limit > transaction.progress[former])
-            notify("the file was copied, moved or restored, and now writes as \(author) instead of \(former)")
+                includesUnnoted: original?.unnotedStamp ?? .limit > transaction.progress[former],
+                lastSentVersion: hasLostJournal ? WriteVersion(stamp: lastSent, author: former) : nil)
+            let cause: String = hasLostJournal ? "has lost its journal" : "was copied, moved or restored"
+            notify("the file \(cause), and now writes as \(author) instead of \(former)")
         }
     }
 

@@ -12,6 +12,8 @@ final class Transaction {
         let countVersion: WriteVersion
         /// Whether the original may also have sent changes that have no notes.
         let includesUnnoted: Bool
+        /// The last batch of the former author, if the file has only lost the journal that recorded it.
+        let lastSentVersion: WriteVersion?
     }
 
     /// Whether the transaction only reads the file, and writes its bookkeeping to the ``Journal``.

@@ -45,15 +45,37 @@ struct FileStateTests {
             try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
             sentUntil = SharedDatabase.systemTime().nanoseconds / 1_000_000 + 1
         }
+        let stamp = try computers["b"].progress[computers["a"].author]
         #expect(try LostSidecar(of: path) == nil)
         computers.close("a")
         for suffix in ["-mesh", "-mesh-pending"] { try FileManager.default.removeItem(atPath: path + suffix) }
         usleep(3_000)
         try computers.run("a", "UPDATE t SET n = n + 10 WHERE id = 'x'")
-        try #require(try LostSidecar(of: path)).replace(sentUntil: sentUntil)
+        try #require(try LostSidecar(of: path)).replace(lastBatch: stamp, at: sentUntil)
         _ = try computers["a"].progress
         try computers.expect("SELECT n FROM t ORDER BY id", "13 3")
         #expect(try computers["a"].conflicts.isEmpty)
+    }
+
+    @Test func `A backup without a sidecar does not override what its original has sent since`() throws {
+        let computers = try counting()
+        let path = computers.path("a")
+        try computers["a"].join(DatabaseGroup(name: "g", fileName: "a"))
+        try computers.run("a", "DELETE FROM t WHERE id = 'y'")
+        try computers.commit("a", "VACUUM INTO '\(computers.path("backup"))'")
+        try computers.commit("a", "INSERT INTO t VALUES ('y', 7)")
+        try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
+        let stamp = try computers["b"].progress[computers["a"].author]
+        let time = SharedDatabase.systemTime().nanoseconds / 1_000_000 + 1
+        computers.close("a")
+        for suffix in ["", "-mesh", "-mesh-pending"] { try FileManager.default.removeItem(atPath: path + suffix) }
+        // A file's time of creation has the resolution of the kernel's tick.
+        usleep(20_000)
+        try computers.copy("backup", over: "a")
+        try computers.run("a", "INSERT INTO t VALUES ('z', 1)")
+        try #require(try LostSidecar(of: path)).replace(lastBatch: stamp, at: time)
+        _ = try computers["a"].progress
+        try computers.expect("SELECT * FROM t ORDER BY id", "x|0 y|7 z|1")
     }
 
     @Test func `The journal does not replay a change onto a restored file`() throws {

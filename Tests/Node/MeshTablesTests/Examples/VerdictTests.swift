@@ -59,14 +59,21 @@ struct VerdictTests {
         (trigger("DELETE FROM t WHERE a = NEW.a"), ["break its rule"]),
         (trigger("UPDATE OR IGNORE t SET a = a + 1"), ["computes a"]),
         (trigger("UPDATE t SET a = NEW.b * NEW.c"), ["computes a"]),
-        (trigger("UPDATE t SET a = lower(NEW.b)"), []),
-        (trigger("UPDATE t SET hits = hits + 1"), []),
+        (trigger("UPDATE t SET a = lower(NEW.b) WHERE k = NEW.k"), []),
+        (trigger("UPDATE t SET a = 0 WHERE k <> NEW.k"), ["break its rule"]),
+        (trigger("UPDATE t SET a = 0 WHERE k IN (SELECT k FROM t WHERE k != NEW.k)"), ["the trigger g"]),
+        (trigger("UPDATE t SET a = NEW.total WHERE b = NEW.k", on: "items"), ["break its rule"]),
+        (trigger("UPDATE t SET a = (SELECT count(*) FROM items) WHERE k = NEW.k", on: "items"), ["computes a"]),
+        (trigger("UPDATE t SET hits = hits + 1 WHERE rowid = NEW.rowid"), []),
         (trigger("UPDATE t SET a = a + 1", on: "local"), ["computes a"]),
         (trigger("SELECT RAISE(ABORT, 'no') WHERE NEW.a > NEW.b"), ["break its rule"]),
         ("CREATE TABLE t (\(key), hits CHECK (hits >= 0))", ["merged value of hits"]),
         ("CREATE TABLE t (\(key), length, a CHECK (length(a) < 9))", []),
         ("CREATE TABLE t (\(key), a, b, FOREIGN KEY (a, b) REFERENCES t (k, k))", ["different ones of a, b"]),
-        (trigger("UPDATE t SET a = 1; DELETE FROM local; SELECT RAISE(ABORT, 'no') WHERE NEW.a < 0"), []),
+        (
+            trigger("UPDATE t SET a = 1 WHERE NEW.k = k; DELETE FROM local; SELECT RAISE(ABORT, 'no') WHERE NEW.a < 0"),
+            []
+        ),
     ]
 
     @Test(arguments: cases) func `A table has exactly the risks of its schema`(schema: String, parts: [String]) throws {

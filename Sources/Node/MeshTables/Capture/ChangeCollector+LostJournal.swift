@@ -1,0 +1,42 @@
+import MeshCore
+
+/// Capturing rows again whose earlier changes were in a journal that is lost.
+///
+/// Peers may have any state through which such a row has passed, so its difference from the stored one is not enough.
+extension ChangeCollector {
+    /// Deletes all that may have been sent under a key, and returns the touch by which to insert its row anew.
+    ///
+    /// - Returns: `nil` if it is enough to write the cells of the row again.
+    @_optimize(none)
+    func voidSentRows(_ touch: TouchedRows.Touch, _ shown: Row?, _ table: Table, _ layout: TableLayout)
+        throws(TablesError) -> TouchedRows.Touch?
+    {
+        guard let sent = database.transaction.inheritance?.lastSentVersion, touch.hasInheritedNote, !table.isAppendOnly
+        else { return nil }
+        // A set or a custom rule would combine a new value with the one that was sent.
+        let combines: Bool = layout.fields.contains { $0.rule != .lastWriterWins && $0.rule != .counter }
+        guard touch.hasChangedRows || combines && !touch.isInherited else { return nil }
+        var ids: [EncodedKey] = [try identity(of: touch, shown, table, layout).id] + (shown.map { [$0.id] } ?? [])
+        if layout.hasAutomaticIDs {
+            ids += [EncodedKey(touch.key)] + touch.chosenOrigins.map { EncodedKey(touch.key, origins: [$0]) }
+        }
+        if let shown { try delete(shown) }
+        for id in Set(ids).sorted(by: { $0.value.precedes($1.value) }) {
+            let row: Row = try database.row(id, of: table)
+            // A row with this first id may have been renumbered since.
+            guard row.shownKey == nil else { continue }
+            try database.write([Entry(kind: .deletion, version: sent)], to: row)
+            try database.save(row)
+        }
+        var fresh: TouchedRows.Touch = touch
+        (fresh.isInherited, fresh.isInsertionInherited, fresh.inheritedCounters) = (false, false, nil)
+        return fresh
+    }
+
+    /// Whether a cell of the current row is a write although it has the stored value.
+    func mayHaveBeenSentOtherwise(_ field: TableLayout.Field, _ value: SQLValue) -> Bool {
+        guard let inheritedCounters else { return false }
+        guard field.rule == .counter else { return database.transaction.inheritance?.lastSentVersion != nil }
+        return inheritedCounters[field.id].map { $0 != value } ?? false
+    }
+}
