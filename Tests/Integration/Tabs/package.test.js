@@ -20,9 +20,9 @@ function node(...args) {
 }
 
 export const tests = {
-    async "the downloads have not grown by more than 5 % over the sizes in the manual"(t) {
+    async "the downloads have not grown by more than 5 % over their last measured sizes"(t) {
         const [{ link }, { requests }] = [await t.hub(), await t.site()];
-        for (const [entry, documented] of [
+        for (const [entry, measured] of [
             ["mesh-room/channels", 396_000],
             ["mesh-room", 657_000],
         ]) {
@@ -34,7 +34,7 @@ export const tests = {
             assert.ok(
                 files.some((file) => file.endsWith(".wasm")) && files.some((file) => file.endsWith("/worker.js")),
             );
-            assert.ok(size <= documented * 1.05, `${entry} has ${size} bytes`);
+            assert.ok(size <= measured * 1.05, `${entry} has ${size} bytes`);
         }
     },
 
