@@ -166,4 +166,11 @@ def discard_restored(cluster: Cluster, node: Node, rng: random.Random) -> None:
     if paths and all(node.call("DELETE", path).status == 200 for path in paths):
         cluster.stop([node], kills=rng.random() < 0.5)
         shell(node.host, f"rm -rf {node.name}/log")
-        insist(cluster, lambda: unsettled(cluster))
+
+        def obstacle() -> str:
+            # An author that loses its disk before it has replaced the old cluster's checkpoint asks for a successor.
+            if any("name a member that has" in problem["text"] for problem in node.status.get("problems", [])):
+                membership.name_checkpoint_author(cluster, cluster.members[1])
+            return unsettled(cluster)
+
+        insist(cluster, obstacle)

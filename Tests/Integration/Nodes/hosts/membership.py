@@ -169,6 +169,16 @@ def move(cluster: Cluster, nodes: list[Node]) -> None:
     cluster.start(nodes)
 
 
+def name_checkpoint_author(cluster: Cluster, author: Node) -> None:
+    if cluster.checkpoint_author != author.key:
+        cluster.stop(cluster.members)
+        for node in cluster.members:
+            old, new = (f"channel-checkpoints {key}" for key in (cluster.checkpoint_author, author.key))
+            ask(node.host, "write", {f"{node.name}/settings": settings(node).replace(old, new)})
+        cluster.checkpoint_author = author.key
+        cluster.start(cluster.members)
+
+
 def recover(cluster: Cluster, survivor: Node, rng: random.Random) -> bool:
     """Gives up all other nodes, and lets two new ones join. Returns whether the survivor could be recovered."""
     cluster.stop(cluster.members)
