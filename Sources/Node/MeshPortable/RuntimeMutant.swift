@@ -99,6 +99,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case syncIgnoresDoubt
     /// A node whose departure was cut off stays outside its group if its disk is then emptied.
     case emptiedOutsiderNotReadmitted
+    /// Only a leader stores how many voters the group has had, so a power failure after a departure erases that.
+    case onlyLeaderStoresVoterCount
 
     /// The mutant that is enabled for the whole process.
     package nonisolated(unsafe) static var enabled: RuntimeMutant?

@@ -86,6 +86,12 @@ package struct VoterCount: Sendable {
             if let best { requests.request([.addVoter(best.id)], &commands) }
         }
         let isNews = record.chosen == nil && highest > max(expected, record.highest ?? 0)
-        return (commands, isNews && (status.role == .leader || isOverdue) ? highest : nil)
+        #if MUTANTS
+        if RuntimeMutant.onlyLeaderStoresVoterCount.isEnabled, status.role != .leader, !isOverdue {
+            return (commands, nil)
+        }
+        #endif
+        // Every voter stores it at once: the leader may be the one that leaves, and a restart forgets the number.
+        return (commands, isNews ? highest : nil)
     }
 }
