@@ -6,9 +6,9 @@ import MeshTables
 
 extension LostSidecar {
     private struct NeedsNode: Error, CustomStringConvertible {
-        let folder: String
+        let cause: String
         var description: String {
-            "its file \"-mesh\" is missing, so only the node knows which changes were sent; start the node in \(folder)"
+            "its file \"-mesh\" is missing, so only the node knows which changes were sent, but: \(cause)"
         }
     }
 
@@ -20,12 +20,14 @@ extension LostSidecar {
         var hasReported: Bool = false
         let channel = SyncChannel(folder: folder, name: lost.group)
         while true {
-            if let stamp = try? lost.lastBatch(of: path, in: channel) {
-                return try lost.replace(lastBatch: stamp, at: Int64(stamp.milliseconds))
+            switch Result(catching: { try lost.lastBatch(of: path, in: channel) }) {
+            case .success(let stamp): return try lost.replace(lastBatch: stamp, at: Int64(stamp.milliseconds))
+            case .failure(let error):
+                let failure = NeedsNode(cause: (error as? SyncChannel.NodeUnavailable)?.reason ?? "\(error)")
+                guard waits else { throw failure }
+                if !exchange(&hasReported, with: true) { Console.print("\(path): \(failure); waiting for it") }
+                usleep(500_000)
             }
-            guard waits else { throw NeedsNode(folder: folder) }
-            if !exchange(&hasReported, with: true) { Console.print("\(path): \(NeedsNode(folder: folder))") }
-            usleep(500_000)
         }
     }
 
