@@ -3,7 +3,7 @@ import MeshCore
 import MeshTables
 import Testing
 
-/// An application changes a few rows back and forth, while Mesh is killed and the files beside the database are deleted.
+/// An application changes a few rows back and forth, while Mesh is killed and the database's side files are deleted.
 ///
 /// `MESH_TABLE_RUNS` sets the number of runs.
 struct LostJournalTests {
@@ -22,8 +22,9 @@ struct LostJournalTests {
         var history: [String] = [schema]
         func write() throws {
             let id = 1 + draw(2)
+            let newID = key.contains("INTEGER") && draw(2) == 0 ? "NULL" : "\(id)"
             let sql = [
-                "INSERT OR IGNORE INTO t (id, v, n) VALUES (\(key.contains("INTEGER") && draw(2) == 0 ? "NULL" : "\(id)"), 0, \(draw(2)))",
+                "INSERT OR IGNORE INTO t (id, v, n) VALUES (\(newID), 0, \(draw(2)))",
                 "DELETE FROM t WHERE id = \(id)", "UPDATE t SET v = 1 - v WHERE id = \(id)",
                 "UPDATE t SET n = n + \(draw(2) == 0 ? 5 : -5) WHERE id = \(id)",
                 "UPDATE OR IGNORE t SET id = \(3 - id) WHERE id = \(id)",
