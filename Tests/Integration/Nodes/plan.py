@@ -27,6 +27,9 @@ OPTIONS = {
 # The weights of the steps. The harmless ones discard no disk and take no node out.
 HARMLESS = {"stop": 3, "start": 2, "restart": 2, "pause": 3, "sync": 2, "move": 1, "join": 1, "backup": 2}
 HARMFUL = {"empty": 5, "roll-back": 4, "corrupt": 2, "leave": 4, "remove": 3, "revoke": 1}
+# The steps in which a new node may join.
+ARRIVALS = {"join", "watch-newcomer", "leave", "remove", "revoke", "recover", "replace-creator", "cut-departure"}
+ARRIVALS |= {"leave-beside-failure"}
 FAULTS = ["power", "blackout", "kill", "isolate", "halves", "loss", "resets", "freeze", "disk-full", "failed-fsync"]
 # About the virtual time that a step takes, so that the faults fall among the steps.
 SECONDS_PER_STEP = 1.5
@@ -68,8 +71,7 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         snapshot = make_step(rng, "snapshot", True, steps[actions.index("roll-back")]["rolling"])
         steps.insert(rng.randint(0, actions.index("roll-back")) // 2, snapshot)
     plan["steps"] = [make_step(rng, "write", True), *upgrade(rng, plan), *steps]
-    arrivals = ("join", "watch-newcomer", "leave", "remove", "revoke", "recover", "replace-creator", "cut-departure")
-    plan["hosts"] = size + min(2, sum(action in arrivals for action in actions))
+    plan["hosts"] = size + min(2, sum(action in ARRIVALS for action in actions))
     # These take a Byzantine voter out, or may end in a recovery.
     plan["hosts"] = max(plan["hosts"], size + (is_bft or not plan["careful"]))
     plan.setdefault("faults", faults(rng, plan) if rng.random() < (0.9 if theme is mixed else 0.35) else [])
@@ -154,6 +156,9 @@ def ambush(rng: random.Random, plan: Plan) -> list[Step]:
         # Late enough for the steps before it.
         fault = {"kind": rng.choice(["failed-fsync", "disk-full"]), "host": rng.randint(1, plan["size"]), "at": 7}
         plan["faults"] = [fault | {"for": 3}]
+        if "learners" in plan["options"]:
+            plan |= {"latency": 8, "bandwidth": 0}
+            return [make_step(rng, "leave-beside-failure", True)]
     before = {"harm-outsider": "write", "stop-failing": "write", "watch-newcomer": "fill"}.get(action, "snapshot")
     return [make_step(rng, before, True, is_rolling=True), make_step(rng, action, plan["careful"])]
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import audit
 from waiting import insist, unhealthy, unready, unsettled, wait
-from wire import ask, record
+from wire import ask, now, record
 
 if TYPE_CHECKING:
     from operate import Operator
@@ -63,6 +63,25 @@ def cut_departure(operator: "Operator") -> None:
     operator.harm(node, "empty", partial_share=0)
     if reason := wait(cluster, lambda: unhealthy(cluster), 40):
         record("unrepaired", text=reason)
+
+
+def leave_beside_failure(operator: "Operator") -> None:
+    """A node leaves as the disk of another begins to fail, and then all that are left are restarted."""
+    cluster = operator.cluster
+    operator.join_step()
+    for fault in cluster.plan["faults"]:
+        node = operator.rng.choice([node for node in cluster.members[:3] if node.host != fault["host"]])
+        if len(cluster.members) > 3 and operator.may_discard(node, departs=True):
+            time.sleep(max(0, fault["at"] - now() - operator.rng.uniform(0, 0.1)))
+            if cluster.command(node, "leave", node.name)[0] == 0:
+                record("left", id=node.id)
+                cluster.stop([node])
+                operator.discard(node, "leave", can_answer=True)
+                cluster.members.remove(node)
+                cluster.last_departure = now()
+            cluster.stop(cluster.members, kills=True)
+            cluster.await_calm(0)
+            cluster.revive()
 
 
 def back_up_alone(operator: "Operator") -> None:
