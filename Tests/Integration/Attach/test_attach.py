@@ -11,7 +11,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import TIMEOUT, ClusterTest
+from cluster import MESH, TIMEOUT, ClusterTest
 
 NOTES = "SELECT id, title FROM notes ORDER BY id"
 
@@ -200,6 +200,24 @@ class FileTests(NotesTest):
         self.execute("a", "UPDATE notes SET views = views + 10")
         self.await_rows("SELECT views FROM notes", [(11,)])
         self.eventually(lambda: [len(self.status(name)["peers"]) for name in self.names], [1, 1])
+
+    def test_increments_count_once_although_the_file_is_moved_without_its_side_files(self):
+        self.attach_notes()
+        count = 0
+        # Mesh writes its bookkeeping to the file only when the application pauses.
+        while self.rows("b", "SELECT views FROM notes") == [(0,)]:
+            self.execute("a", "UPDATE notes SET views = views + 1")
+            count += 1
+            time.sleep(0.1)
+        self.stop("a")
+        self.execute("a", "PRAGMA wal_checkpoint(TRUNCATE)")
+        shutil.move(self.path("a"), self.path("moved"))
+        self.execute("moved", "UPDATE notes SET views = views + 1000")
+        self.start("a", [MESH, "attach", "a", "moved.db", "--name", "app"])
+        self.eventually(lambda: self.rows("b", "SELECT views >= 1000 FROM notes"), [(1,)])
+        self.mesh("attach", "a", "moved.db", "--name", "app", "--verify")
+        for name in ("moved", "b"):
+            self.assertEqual(self.rows(name, "SELECT views FROM notes"), [(count + 1000,)])
 
     def test_a_second_attachment_is_refused_although_the_sidecar_is_deleted(self):
         self.attach_notes()

@@ -47,11 +47,11 @@ final class ChangeFeed: Sendable {
     }
 
     /// Reads all keys once.
-    static func currentValues(of channel: SyncChannel) throws -> [(key: String, value: String)] {
+    static func currentValues(of channel: SyncChannel) throws -> [String: String] {
         var client = try ControlClient(folder: channel.folder)
-        var values: [(key: String, value: String)] = []
+        var values: [String: String] = [:]
         try client.streamLines("\(channel.path)?keys") { line in
-            if let change = change(in: line) { values.append(change) }
+            if let (key, value) = change(in: line) { values[key] = value }
             return true
         }
         return values

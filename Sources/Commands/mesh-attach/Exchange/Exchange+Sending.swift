@@ -9,6 +9,8 @@ extension Exchange {
         var outbox: RetainedEnvelopes = RetainedEnvelopes()
         var hasStatus: Bool = false
         var hasUpgradeNotice: Bool = false
+        /// The last batch that the copy of the sidecar covers.
+        var sidecarStamp: HybridLogicalClock.Stamp = .zero
         /// The batches that need not be sent, because they are in an envelope or all peers have them.
         var published: SyncProgress = SyncProgress()
         /// The batches that all peers had applied when envelopes were last written.
@@ -53,6 +55,13 @@ extension Exchange {
         if needsNotice != sent.hasUpgradeNotice || needsNotice && new != nil {
             writes.append(UpgradeNotice.write(for: needsNotice ? new ?? status : nil, of: id))
         }
+        let sendsRows: Bool = !sent.outbox.changed.isEmpty || !snapshotWrites.isEmpty
+        let sidecar: SidecarCopy? = database.sidecarCopy.flatMap {
+            sendsRows && $0.stamp != sent.sidecarStamp ? $0 : nil
+        }
+        if let sidecar {
+            writes.append((SidecarCopy.key(of: id), Base64Codec.encode(sidecar, version: SidecarCopy.version)))
+        }
         writes += sent.outbox.changed.sorted().map {
             ("\(id.rawValue)/\($0)", sent.outbox.envelope($0).map { Base64Codec.encode($0) })
         }
@@ -67,6 +76,7 @@ extension Exchange {
         }
         (sent.served, sent.hasUpgradeNotice) = (requesters, needsNotice)
         if let new { (status, sent.hasStatus, sent.statusTime) = (new, true, now) }
+        if let sidecar { sent.sidecarStamp = sidecar.stamp }
         if isCleanupDue { sent.cleanupTime = now }
         if isDone, !writes.isEmpty { sendTime = max(sendTime, now - Self.burst) + 1 }
         if sendLimit != nil { (sendLimit, sendTime) = (nil, max(sendTime, Clocks.now + 0.25)) }

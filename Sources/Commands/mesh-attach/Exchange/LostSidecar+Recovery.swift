@@ -12,7 +12,7 @@ extension LostSidecar {
         }
     }
 
-    /// Replaces a missing sidecar by what the node in a folder has received from the database.
+    /// Replaces a missing sidecar by the copy that the node in a folder has.
     ///
     /// - Parameter waits: Whether to wait for the node, instead of throwing if it does not run.
     static func recover(of path: String, from folder: String, waits: Bool) throws {
@@ -20,8 +20,9 @@ extension LostSidecar {
         var hasReported: Bool = false
         let channel = SyncChannel(folder: folder, name: lost.group)
         while true {
-            switch Result(catching: { try lost.lastBatch(of: path, in: channel) }) {
-            case .success(let stamp): return try lost.replace(lastBatch: stamp, at: Int64(stamp.milliseconds))
+            switch Result(catching: { try lost.findCopy(for: path, in: channel) }) {
+            case .success(nil): return
+            case .success(let found?): return try lost.restore(found.copy, isSamePlace: found.isSamePlace)
             case .failure(let error):
                 let failure = NeedsNode(cause: (error as? SyncChannel.NodeUnavailable)?.reason ?? "\(error)")
                 guard waits else { throw failure }
@@ -31,22 +32,21 @@ extension LostSidecar {
         }
     }
 
-    /// Returns zero if the author has written from another place, where the original of this file may still be.
-    private func lastBatch(of path: String, in channel: SyncChannel) throws -> HybridLogicalClock.Stamp {
+    private func findCopy(for path: String, in channel: SyncChannel) throws -> (copy: SidecarCopy, isSamePlace: Bool)? {
         let origin: Bytes = PeerProgress.origin(
             node: try channel.node, path: URL(fileURLWithPath: path).standardizedFileURL.path)
-        var (last, isOwn): (HybridLogicalClock.Stamp, Bool) = (.zero, false)
-        for (key, value) in try ChangeFeed.currentValues(of: channel) {
-            let parts: [Substring] = key.split(separator: "/")
-            if parts.count == 1, let status: PeerProgress = Base64Codec.decode(value) {
-                last = max(last, status.progress[author])
-                if UInt64(key) == author.rawValue { isOwn = status.origin == origin }
-            } else if parts.count == 2, let envelope: Envelope = Base64Codec.decode(value) {
-                for batch in envelope.completedBatchIDs where batch.author == author {
-                    last = max(last, HybridLogicalClock.Stamp(batch.stamp))
-                }
-            }
+        let values: [String: String] = try ChangeFeed.currentValues(of: channel)
+        let status: PeerProgress? = values["\(author.rawValue)"].flatMap { Base64Codec.decode($0) }
+        let copy: SidecarCopy? = values[SidecarCopy.key(of: author)].flatMap {
+            Base64Codec.decode($0, version: SidecarCopy.version)
         }
-        return isOwn ? last : .zero
+        return copy.map { ($0, status?.origin == origin) }
     }
+}
+
+extension SidecarCopy {
+    /// Differs from that of an envelope, so that released builds ignore the value.
+    static let version: UInt8 = 2
+
+    static func key(of author: NodeID) -> String { "\(author.rawValue)/sidecar" }
 }

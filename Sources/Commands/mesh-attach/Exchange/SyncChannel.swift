@@ -6,6 +6,7 @@ import MeshRuntime
 /// | key | value |
 /// | --- | --- |
 /// | `ID` | the ``PeerProgress`` of a database, which is written before its other keys |
+/// | `ID/sidecar` | a copy of its sidecar, which is written before the changes that it covers |
 /// | `ID/N` | an ``Envelope`` with batches that peers lack |
 /// | `ID/state/N` | a part of a snapshot, for a database that lacks compacted batches |
 /// | `ID/request/PEER`, `ID/reply/PEER` | the latest ``ComparisonMessage`` of each kind for a peer |

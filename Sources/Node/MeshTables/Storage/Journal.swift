@@ -134,15 +134,6 @@ extension SharedDatabase {
         try withTransaction { _ = unsafe unlink(former) }
     }
 
-    /// Whether the file has the note up to which a journal had collected, and so all that this journal had.
-    func hasNote(markedAs mark: UInt64) throws(TablesError) -> Bool {
-        var isFound = false
-        if mark != 0 {
-            try connection.rows("SELECT n, time FROM mesh_notes") { if $0.row.digest == mark { isFound = true } }
-        }
-        return isFound
-    }
-
     /// Moves the journal's content into the file, or discards it if the file was restored.
     func takeJournal(hasLostNotes: Bool) throws(TablesError) {
         guard let journal, !journal.isEmpty else { return }
@@ -163,5 +154,14 @@ extension SharedDatabase {
         for row in try journal.connection.all(settings) { try connection.set(row[0].string ?? "", to: row[1]) }
         if !hasLostNotes { try connection.run("DELETE FROM mesh_notes WHERE n <= ?", [.integer(journal.lastNote)]) }
         journal.clear()
+    }
+}
+
+extension Connection {
+    /// Whether the file has the note up to which a journal had collected, and so all that this journal had.
+    func hasNote(markedAs mark: UInt64) throws(TablesError) -> Bool {
+        var isFound = false
+        if mark != 0 { try rows("SELECT n, time FROM mesh_notes") { if $0.row.digest == mark { isFound = true } } }
+        return isFound
     }
 }

@@ -115,23 +115,20 @@ extension SharedDatabase {
         // A sidecar file that is ahead of its database tells what the original did after the backup.
         var original = try connection.setting("opening").integer == sidecar.content?.token ? sidecar.content : nil
         if let stamp = original?.stamp, stamp <= transaction.progress[former] { original = nil }
-        var lastSent = sidecar.content.flatMap { $0.token == LostSidecar.token ? $0.stamp : nil } ?? .zero
         try takeNewAuthor()
         if former.rawValue > 0 {
             let stamp = HybridLogicalClock.Stamp(latestStamp(for: former, at: wallClock()).rawValue + 1)
-            var countStamp = stamp
+            var lastSent: WriteVersion?
             // The journal's last batch may be gone without having been sent.
-            if let original, original.inode == sidecar.inode, try hasNote(markedAs: original.journalMark) {
-                countStamp = HybridLogicalClock.Stamp(original.stamp.rawValue + 1)
-                lastSent = countStamp
+            if let original, original.inode == sidecar.inode, try connection.hasNote(markedAs: original.journalMark) {
+                lastSent = WriteVersion(stamp: HybridLogicalClock.Stamp(original.stamp.rawValue + 1), author: former)
             }
-            let hasLostJournal: Bool = lastSent > transaction.progress[former]
+            let version = WriteVersion(stamp: stamp, author: former)
             transaction.inheritance = Transaction.Inheritance(
-                until: sidecar.inheritedUntil, version: WriteVersion(stamp: stamp, author: former),
-                countVersion: WriteVersion(stamp: countStamp, author: former),
+                until: sidecar.inheritedUntil, version: version, countVersion: lastSent ?? version,
                 includesUnnoted: original?.unnotedStamp ?? .limit > transaction.progress[former],
-                lastSentVersion: hasLostJournal ? WriteVersion(stamp: lastSent, author: former) : nil)
-            let cause: String = hasLostJournal ? "has lost its journal" : "was copied, moved or restored"
+                lastSentVersion: lastSent)
+            let cause: String = lastSent != nil ? "has lost its journal" : "was copied, moved or restored"
             notify("the file \(cause), and now writes as \(author) instead of \(former)")
         }
     }

@@ -31,27 +31,25 @@ struct FileStateTests {
         try computers.expect("SELECT n FROM t ORDER BY id", "113 3")
     }
 
-    @Test(arguments: 0...3) func `Without both files, the time of the last batch tells what was sent`(sentCount: Int)
-        throws
-    {
+    @Test(arguments: 0...3, [false, true])
+    func `Without both files, a copy of the sidecar tells what was sent`(sentCount: Int, isMoved: Bool) throws {
         let computers = try counting()
         let path = computers.path("a")
         try computers["a"].join(DatabaseGroup(name: "g", fileName: "a"))
-        var sentUntil: Int64 = 0
+        var copy = try #require(computers["a"].sidecarCopy)
         for count in 0..<3 {
             usleep(3_000)
             try computers.commit("a", "UPDATE t SET n = n + 1")
             guard count < sentCount else { continue }
             try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
-            sentUntil = SharedDatabase.systemTime().nanoseconds / 1_000_000 + 1
+            copy = try #require(computers["a"].sidecarCopy)
         }
-        let stamp = try computers["b"].progress[computers["a"].author]
         #expect(try LostSidecar(of: path) == nil)
         computers.close("a")
         for suffix in ["-mesh", "-mesh-pending"] { try FileManager.default.removeItem(atPath: path + suffix) }
         usleep(3_000)
         try computers.run("a", "UPDATE t SET n = n + 10 WHERE id = 'x'")
-        try #require(try LostSidecar(of: path)).replace(lastBatch: stamp, at: sentUntil)
+        try #require(try LostSidecar(of: path)).restore(copy, isSamePlace: !isMoved)
         _ = try computers["a"].progress
         try computers.expect("SELECT n FROM t ORDER BY id", "13 3")
         #expect(try computers["a"].conflicts.isEmpty)
@@ -65,17 +63,30 @@ struct FileStateTests {
         try computers.commit("a", "VACUUM INTO '\(computers.path("backup"))'")
         try computers.commit("a", "INSERT INTO t VALUES ('y', 7)")
         try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
-        let stamp = try computers["b"].progress[computers["a"].author]
-        let time = SharedDatabase.systemTime().nanoseconds / 1_000_000 + 1
+        let copy = try #require(computers["a"].sidecarCopy)
         computers.close("a")
         for suffix in ["", "-mesh", "-mesh-pending"] { try FileManager.default.removeItem(atPath: path + suffix) }
         // A file's time of creation has the resolution of the kernel's tick.
         usleep(20_000)
         try computers.copy("backup", over: "a")
         try computers.run("a", "INSERT INTO t VALUES ('z', 1)")
-        try #require(try LostSidecar(of: path)).replace(lastBatch: stamp, at: time)
+        try #require(try LostSidecar(of: path)).restore(copy, isSamePlace: true)
         _ = try computers["a"].progress
         try computers.expect("SELECT * FROM t ORDER BY id", "x|0 y|7 z|1")
+    }
+
+    @Test func `A copy elsewhere does not take the sidecar of its original`() throws {
+        let computers = try counting()
+        try computers["a"].join(DatabaseGroup(name: "g", fileName: "a"))
+        try computers["a"].copy(to: computers.path("c"))
+        usleep(20_000)
+        try computers.run("c", "UPDATE t SET n = n + 10")
+        try computers.commit("a", "UPDATE t SET n = n + 1")
+        try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
+        let copy = try #require(computers["a"].sidecarCopy)
+        try #require(try LostSidecar(of: computers.path("c"))).restore(copy, isSamePlace: false)
+        try computers["a"].apply(computers["c"].batches(after: computers["a"].progress))
+        #expect(computers.text("a", "SELECT n FROM t") == "11 11")
     }
 
     @Test func `The journal does not replay a change onto a restored file`() throws {

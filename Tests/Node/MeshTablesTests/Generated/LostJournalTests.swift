@@ -43,15 +43,14 @@ struct LostJournalTests {
             for _ in 0...draw(2) { try write() }
             try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
         }
-        let (path, stamp) = (computers.path("a"), try computers["a"].progress[computers["a"].author])
-        let sentUntil = SharedDatabase.systemTime().nanoseconds / 1_000_000 + 1
+        let (path, copy) = (computers.path("a"), try #require(computers["a"].sidecarCopy))
         computers.close("a")
         let suffixes = draw(2) == 0 ? ["-mesh-pending"] : ["-mesh", "-mesh-pending"]
         history.append("-- sent, and lost \(suffixes)")
         for suffix in suffixes { try FileManager.default.removeItem(atPath: path + suffix) }
         usleep(3_000)
         for _ in 0..<draw(4) { try write() }
-        try LostSidecar(of: path)?.replace(lastBatch: stamp, at: sentUntil)
+        try LostSidecar(of: path)?.restore(copy, isSamePlace: draw(2) == 0)
         _ = try computers["a"].progress
         try computers.sync()
         let query = "SELECT * FROM t ORDER BY id"
