@@ -135,7 +135,11 @@ final class SyncLoop {
         // Local changes are sent even if remote ones cannot be applied.
         let application = Result { try exchange.applyReceived() }
         let new = try database.progress
-        guard exchange.isCurrent else { return restartExchange() }
+        // A restore keeps the author ID if it undoes only remote changes.
+        guard exchange.isCurrent, new.covers(progress) else {
+            progress = new
+            return restartExchange()
+        }
         if hasCommits || new != progress {
             verifier.tablesChanged(isUnexplained: hasCommits && new[database.author] == progress[database.author])
             log.tablesChanged()

@@ -201,6 +201,20 @@ class FileTests(NotesTest):
         self.await_rows("SELECT views FROM notes", [(11,)])
         self.eventually(lambda: [len(self.status(name)["peers"]) for name in self.names], [1, 1])
 
+    def test_a_restore_that_undoes_only_remote_changes_fetches_them_again(self):
+        self.attach_notes()
+        with (
+            contextlib.closing(sqlite3.connect(self.path("b"), timeout=TIMEOUT)) as database,
+            contextlib.closing(sqlite3.connect(":memory:")) as backup,
+        ):
+            self.command("b", "--verify")
+            database.backup(backup)
+            self.execute("a", "UPDATE notes SET title = 'tea'")
+            self.await_rows(NOTES, [("n1", "tea")])
+            self.status("b")
+            backup.backup(database)
+        self.await_rows(NOTES, [("n1", "tea")])
+
     def test_increments_count_once_although_the_file_is_moved_without_its_side_files(self):
         self.attach_notes()
         count = 0
