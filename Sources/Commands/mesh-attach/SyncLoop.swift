@@ -104,9 +104,10 @@ final class SyncLoop {
     private func poll() throws {
         do {
             if try exchange.read() { stepTime = 0 }
-            guard Self.target(of: path) == target else { throw TablesError.replaced }
             if try database.hasChanged() { (hasCommits, commitTime) = (true, Clocks.now) }
-            guard exchange.maySend, Clocks.now >= stepTime || hasCommits && log.error == nil else { return }
+            guard Clocks.now >= stepTime || hasCommits && log.error == nil else { return }
+            guard Self.target(of: path) == target else { throw TablesError.replaced }
+            guard exchange.maySend else { return }
             stepTime = Clocks.now + 1
             try step()
             log.clearError()
@@ -135,11 +136,7 @@ final class SyncLoop {
         // Local changes are sent even if remote ones cannot be applied.
         let application = Result { try exchange.applyReceived() }
         let new = try database.progress
-        // A restore keeps the author ID if it undoes only remote changes.
-        guard exchange.isCurrent, new.covers(progress) else {
-            progress = new
-            return restartExchange()
-        }
+        guard exchange.isCurrent else { return restartExchange() }
         if hasCommits || new != progress {
             verifier.tablesChanged(isUnexplained: hasCommits && new[database.author] == progress[database.author])
             log.tablesChanged()

@@ -42,6 +42,9 @@ public final class SharedDatabase {
     var loadedSchema: (version: Int64, revision: SQLValue)?
     /// The state of the current transaction, or of the last one.
     var transaction: Transaction = Transaction()
+    var committedProgress: SyncProgress = SyncProgress()
+    /// How often the file was found to lack batches that it had held, as it does after a restore.
+    package internal(set) var rewindCount: Int = 0
     var notices: [String] = []
     /// SQLite's `data_version` at the last call of ``hasChanged()``.
     private var polledDataVersion: Int64?

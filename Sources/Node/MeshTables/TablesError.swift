@@ -68,6 +68,8 @@ func decoded<Value>(_ body: () throws(WireError) -> Value) throws(TablesError) -
 extension TablesError: CustomStringConvertible {
     public var description: String {
         switch self {
+        // Whichever statement is first meets this error.
+        case .sqlite(SQLITE_NOTADB, let text, _): text
         case .sqlite(_, let text, let statement): "\(text), in: \(statement)"
         case .noTable(let name): "there is no table \(name)"
         case .noKey(let table): "the table \(table) has no primary key; give it one"

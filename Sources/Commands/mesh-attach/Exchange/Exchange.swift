@@ -12,6 +12,7 @@ final class Exchange {
     let path: String
     let channel: SyncChannel
     private let feed: ChangeFeed
+    private let rewindCount: Int
 
     var peers: Peers = Peers()
     var mailbox: Mailbox = Mailbox()
@@ -39,6 +40,7 @@ final class Exchange {
     init(_ database: SharedDatabase, path: String, channel: SyncChannel) {
         self.database = database
         self.id = database.author
+        self.rewindCount = database.rewindCount
         self.path = path
         self.channel = channel
         self.feed = ChangeFeed(channel)
@@ -47,8 +49,10 @@ final class Exchange {
 
     deinit { feed.cancel() }
 
-    /// Whether the database still has the author ID of this exchange.
-    var isCurrent: Bool { database.author == id }
+    /// Whether the database still has the author ID of this exchange, and all batches that it was given.
+    ///
+    /// A restore keeps the author ID if it undoes only remote changes.
+    var isCurrent: Bool { database.author == id && database.rewindCount == rewindCount }
 
     var maySend: Bool { connectionTime != nil && Clocks.now >= sendTime }
 

@@ -64,7 +64,7 @@ extension SharedDatabase {
         // The context of a snapshot does not say what a new database had seen when it wrote the row.
         var isStranger: Bool = false
         if row.shownKey == nil, let author = row.claim?.version.author, try row.id.hasOrigin {
-            isStranger = transaction.earlierProgress[author] == .zero
+            isStranger = transaction.hasSnapshot && transaction.earlierProgress[author] == .zero
             if let number = id.integer, number > 0, try number <= highestFreedID(of: row.table) {
                 if try !context.covers(compactedBatches()) || isStranger { return true }
             }

@@ -123,6 +123,7 @@ extension SharedDatabase {
     ///
     /// - Parameter context: The batches that the sender had applied.
     func merge(_ changes: Changes, context: SyncProgress, isSnapshot: Bool = false) throws(TablesError) {
+        if isSnapshot { transaction.hasSnapshot = true }
         let mappings = try mappings(for: changes)
         // A sender that lacks compacted batches may still have rows that were deleted and freed here.
         let freed = try context.covers(compactedBatches()) ? nil : try freed

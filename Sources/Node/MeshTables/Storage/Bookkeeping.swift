@@ -142,6 +142,8 @@ extension SharedDatabase {
         rows += try overlay?.all("SELECT author, stamp FROM mesh_log ORDER BY n DESC LIMIT 1") ?? []
         transaction.progress = SyncProgress(rows)
         transaction.latest = transaction.progress.latest
+        if !transaction.progress.covers(committedProgress) { rewindCount += 1 }
+        committedProgress = transaction.progress
     }
 
     /// Appends a batch to the log.

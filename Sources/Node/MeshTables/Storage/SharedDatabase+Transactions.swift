@@ -142,6 +142,7 @@ extension SharedDatabase {
     /// Makes durable what is kept outside the file, which must happen before a new batch leaves this process.
     private func finish() throws(TablesError) {
         try journal?.commit()
+        committedProgress = transaction.progress
         // Notes have the time of the system clock. A file that replaces this one cannot have older ones of its own.
         let time = max(transaction.lastNoteTime ?? 0, Self.systemTime().nanoseconds / 1_000_000 - 1)
         sidecar.advance(

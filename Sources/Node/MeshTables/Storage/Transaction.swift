@@ -60,6 +60,8 @@ final class Transaction {
     var redirectedRows: Set<Row.Reference> = []
     /// The parked rows that a merge has given the values of the visible ones.
     var promotedRows: Set<Row.Reference> = []
+    /// Whether the remote changes include a snapshot.
+    var hasSnapshot: Bool = false
     /// The references that the deletions in a snapshot had not seen, although its version vector includes them.
     var lateChildren: Set<UInt64> = []
     /// By their new key: copies of the orphans whose key has just got a placeholder.
