@@ -1,5 +1,6 @@
-import { MeshError, messageOf } from "./errors.js";
-import { checkOptions, startSession } from "./session.js";
+import { embedded } from "./embedded.js";
+import { checkedOptions, MeshError, messageOf } from "./errors.js";
+import { checkOptions, eraseSession, startSession } from "./session.js";
 import { RELEASED } from "./store.js";
 
 /** The key in `sessionStorage` under which a page leaves its slots to the next page of its tab. */
@@ -9,21 +10,15 @@ const SLOTS_KEY = "mesh.slots";
  * @template Room
  * @param {string | URL} link
  * @param {import("./session.js").JoinOptions} options
- * @param {{ wasm: URL, hasMedia: boolean }} build
+ * @param {{ wasm: () => URL, hasMedia: boolean }} build
  * @param {(session: import("./session.js").Session) => Room} makeRoom
  */
 export async function joinInBrowser(link, options, { wasm, hasMedia }, makeRoom) {
-    if (!globalThis.isSecureContext) {
-        throw new MeshError(
-            "insecure-context",
-            `${globalThis.origin} is not a secure context, so the browser withholds WebCrypto; ` +
-                "open the page over HTTPS or on localhost",
-        );
-    }
+    checkContext();
     checkOptions(link, options);
     const platform = {
         port: startWorker(),
-        module: compile(options.wasm ?? wasm),
+        module: loadCore(options.wasm, wasm),
         formerSlots: editSlots((slots) => slots),
         hasMedia,
     };
@@ -31,6 +26,51 @@ export async function joinInBrowser(link, options, { wasm, hasMedia }, makeRoom)
         followPage(session);
         return makeRoom(session);
     });
+}
+
+/**
+ * @param {string | URL} link
+ * @param {Pick<import("./session.js").JoinOptions, "wasm">} options
+ * @param {() => URL} wasm
+ */
+export async function eraseInBrowser(link, options, wasm) {
+    checkContext();
+    checkedOptions(options, "erase", ["wasm"]);
+    await eraseSession(link, () => ({ port: startWorker(), module: loadCore(options.wasm, wasm) }));
+}
+
+/**
+ * Asks the browser not to evict this site's data when space is short, and returns whether it agrees. It may ask the user.
+ * @returns {Promise<boolean>}
+ */
+export async function requestPersistence() {
+    return (await globalThis.navigator?.storage?.persist?.()) ?? false;
+}
+
+function checkContext() {
+    if (globalThis.isSecureContext) return;
+    throw new MeshError(
+        "insecure-context",
+        `${globalThis.origin} is not a secure context, so the browser withholds WebCrypto; ` +
+            "open the page over HTTPS or on localhost",
+    );
+}
+
+/**
+ * @param {string | URL | undefined} chosen
+ * @param {() => URL} beside
+ */
+async function loadCore(chosen, beside) {
+    if (chosen !== undefined || !embedded) return compile(chosen ?? beside());
+    try {
+        const text = atob(embedded.core);
+        const packed = new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
+        const unpacking = new /** @type {any} */ (globalThis).DecompressionStream("gzip");
+        const stream = new Response(packed).body?.pipeThrough(unpacking);
+        return await WebAssembly.compile(await new Response(stream).arrayBuffer());
+    } catch (error) {
+        throw new MeshError("load-failed", `cannot load the core: ${messageOf(error)}`);
+    }
 }
 
 /** @param {string | URL} url */
@@ -48,14 +88,28 @@ async function compile(url) {
 
 /** @returns {import("./host-client.js").Port} */
 function startWorker() {
-    const worker = createWorker();
+    let worker = embedded ? workerOf(embedded.worker) : createWorker();
+    /**
+     * What was posted to an embedded worker that has not answered yet. A page's policy may allow only the file.
+     * @type {import("./core.js").Item[][] | undefined}
+     */
+    let unanswered = embedded && [];
     return {
         start(receive) {
-            worker.onmessage = ({ data }) => receive(data);
-            worker.onerror = ({ message = "worker.js is missing, or the page's security policy forbids it" }) =>
-                receive([["stopped", { code: "load-failed", message: `the worker failed: ${message}` }]]);
+            worker.onmessage = ({ data }) => ((unanswered = undefined), receive(data));
+            worker.onerror = ({ message = "worker.js is missing, or the page's security policy forbids it" }) => {
+                try {
+                    if (!unanswered) throw new Error(message);
+                    worker = createWorker();
+                    for (const items of unanswered) worker.postMessage(items);
+                    unanswered = undefined;
+                    this.start(receive);
+                } catch (error) {
+                    receive([["stopped", { code: "load-failed", message: `the worker failed: ${messageOf(error)}` }]]);
+                }
+            };
         },
-        post: (items) => worker.postMessage(items),
+        post: (items) => (unanswered?.push(items), worker.postMessage(items)),
         transfer(items, objects) {
             try {
                 worker.postMessage(items, objects);
@@ -68,6 +122,11 @@ function startWorker() {
     };
 }
 
+/** @param {string} script */
+function workerOf(script) {
+    return new Worker(URL.createObjectURL(new Blob([script], { type: "text/javascript" })), { type: "module" });
+}
+
 function createWorker() {
     try {
         if (new URL(import.meta.url).origin === origin || !import.meta.url.startsWith("http")) {
@@ -75,8 +134,7 @@ function createWorker() {
             return new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
         }
         // A worker's own script must have the page's origin, but what it imports need not.
-        const script = `import ${JSON.stringify(import.meta.url.replace(/[^/]*$/, "worker.js"))};`;
-        return new Worker(URL.createObjectURL(new Blob([script], { type: "text/javascript" })), { type: "module" });
+        return workerOf(`import ${JSON.stringify(import.meta.url.replace(/[^/]*$/, "worker.js"))};`);
     } catch (error) {
         throw new MeshError("load-failed", `cannot start the worker: ${messageOf(error)}`);
     }

@@ -53,7 +53,7 @@ export class Chain {
     }
 
     /**
-     * Replaces the value.
+     * Replaces the value. Concurrent writes to the fields of a former object end with it.
      * @param {Value} value
      */
     async put(value) {
@@ -73,8 +73,10 @@ export class Chain {
      * Adds a value under a new key that sorts by time and then by the order of calls, and returns its chain.
      * @param {Value} value
      */
-    set(value) {
-        return this.get(nextKey()).put(value);
+    async set(value) {
+        checkArgument(value !== undefined, "undefined is not a value; use null");
+        // Nobody else assigns to this key, so the object needs no identity of its own.
+        return this.get(nextKey()).#write(value, true);
     }
 
     delete() {

@@ -4,7 +4,7 @@ import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError, toError } from "./errors.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { toMilliseconds, toPeer } from "./peer.js";
-import { checkName, fromUTF8 } from "./values.js";
+import { checkName, decodeValue, fromUTF8 } from "./values.js";
 
 /** @typedef {import("./peer.js").Peer} Peer */
 
@@ -45,6 +45,8 @@ import { checkName, fromUTF8 } from "./values.js";
 
 const DEFAULT_LIFETIME = 24 * 60 * 60 * 1000;
 const [DEFAULT_SYNC_TIMEOUT, SYNC_TIMEOUT_LIMIT] = [30_000, DEFAULT_LIFETIME];
+/** How many milliseconds `sync` waits before it asks again for peers that hold the data: one tick of the core. */
+const SYNC_PAUSE = 250;
 
 /**
  * A room with peers and channels, as the small build has it.
@@ -63,6 +65,19 @@ export class ChannelRoom extends Emitter {
      * @type {Map<string, Peer>}
      */
     #joined = new Map();
+    /**
+     * The peers that have had a link of their own.
+     * @type {Set<string>}
+     */
+    #formerLinks = new Set();
+    /**
+     * The tabs whose library cannot read objects with an identity, and whether that was reported.
+     * @type {Map<string, boolean>}
+     */
+    #olderTabs = new Map();
+    #hasIdentities = false;
+    /** @type {Promise<void> | undefined} */
+    #leaving;
     /** @type {Set<() => void>} */
     #peerWaiters = new Set();
     /** @type {Status} */
@@ -110,9 +125,16 @@ export class ChannelRoom extends Emitter {
         });
         host.handle("network", ([network, isFallback]) => this.#update({ network, isFallback }));
         host.handle("signal", (signal) => this.emit("signal", signal));
-        host.handle("peers", (/** @type {unknown[]} */ peers) => {
+        host.handle("peers", (/** @type {any[]} */ peers) => {
             this.#setPeers(peers.map(toPeer));
+            const older = peers.filter(({ role, about }) => role !== "member" && !decodeValue(about)?.identities);
+            this.#olderTabs = new Map(older.map(({ id }) => [id, this.#olderTabs.get(id) ?? false]));
+            this.#reportOlderTabs();
             for (const peer of this.#peers) if (this.#joined.has(peer.id)) this.#joined.set(peer.id, peer);
+        });
+        host.handle("identities", () => {
+            if (!this.#hasIdentities) queueMicrotask(() => this.#reportOlderTabs());
+            this.#hasIdentities = true;
         });
         host.handle("join", (id) => {
             const peer = this.peer(id);
@@ -136,6 +158,8 @@ export class ChannelRoom extends Emitter {
         host.handle("problem", (problem) => {
             // The end of a link is ordinary. It shows as the cause of `leave`, or as the peer's `problem`.
             if (problem.peer && ["closed", "timeout"].includes(problem.code)) return;
+            // If a path has existed, the cause is an outage and not a NAT.
+            if (problem.code === "no-path" && this.#formerLinks.has(problem.peer)) return;
             this.#report(toError(problem), problem.peer ?? undefined);
         });
         host.handle("stopped", (error) => {
@@ -213,28 +237,43 @@ export class ChannelRoom extends Emitter {
     /**
      * Waits until this node and each of its peers have what the other had: the edits of the channels that both have
      * opened, and the shared state. A node that has just joined first waits for its peers.
-     * @param {{ timeout?: number, peers?: number }} options `timeout` is in ms; the default is 30 s. `peers` is the
-     *     least number of peers that must confirm; the default is 0.
-     * @returns {Promise<string[]>} The ids of the peers that have confirmed it; empty if this node is alone.
+     * @param {{ timeout?: number, peers?: number, channels?: Channel[] }} options `timeout` is in ms; the default is
+     *     30 s. `peers` is the least number of peers that must count; the default is 0. `channels` are those that a
+     *     peer must hold in order to count; by default all that were opened, and the shared state.
+     * @returns {Promise<string[]>} The ids of the peers that hold the data and may pass it on.
      */
     async sync(options = {}) {
-        const { timeout = DEFAULT_SYNC_TIMEOUT, peers = 0 } = checkedOptions(options, "sync", ["timeout", "peers"]);
+        checkedOptions(options, "sync", ["timeout", "peers", "channels"]);
+        const opened = [...this.#channels.values(), ...this.#closedChannels.values()];
+        const { timeout = DEFAULT_SYNC_TIMEOUT, peers = 0, channels = opened } = options;
+        checkArgument(
+            Array.isArray(channels) && channels.every((channel) => opened.includes(channel)),
+            "channels is an array of this room's channels",
+        );
         checkArgument(
             typeof timeout === "number" && timeout > 0 && timeout <= SYNC_TIMEOUT_LIMIT,
             "a timeout is a positive number of milliseconds, up to a day",
         );
         checkArgument(Number.isSafeInteger(peers) && peers >= 0, "peers is a number of peers");
         await this.#host.finishWrites();
+        const required = {
+            channels: channels.map((channel) => (channel instanceof ClosedChannel ? [channel.name, channel.creator] : channel.name)),
+            state: !options.channels && this.hasState,
+        };
+        let ids = [];
         const deadline = performance.now() + timeout;
         for (let left = timeout; left > 0; left = deadline - performance.now()) {
             if (this.#peers.length < peers && !this.#status.closed) {
                 await this.#peersChange(left);
                 continue;
             }
-            const ids = await this.#host.call("sync", { timeout: Math.ceil(left) });
+            ids = await this.#host.call("sync", { timeout: Math.ceil(left), ...required });
             if (ids.length >= peers) return ids;
+            await this.#peersChange(Math.min(left, SYNC_PAUSE));
         }
-        throw new MeshError("unavailable", `sync() needs ${peers} peers, and has found ${this.#peers.length}`);
+        const found = `sync() needs ${peers} peers, and has found ${this.#peers.length}`;
+        const cause = `, of which ${ids.length} count: a peer must be a writer, and must have opened the same channels`;
+        throw new MeshError("unavailable", this.#peers.length < peers ? found : found + cause);
     }
 
     /**
@@ -263,9 +302,27 @@ export class ChannelRoom extends Emitter {
         return this.#host.call("recording", {});
     }
 
-    /** Waits until earlier writes are durable on this device, says goodbye and closes. The stored data is kept. */
+    /**
+     * Returns this node's data without its key, for the option `import` of `join`.
+     * @returns {Promise<Uint8Array>}
+     */
+    async export() {
+        await this.#host.finishWrites();
+        await this.#host.call("commit", {});
+        return this.#host.call("export", {});
+    }
+
+    /**
+     * Waits until earlier writes are durable and peers have received what was sent, and closes. The stored data is
+     * kept. It fails with `undeliverable` if a peer has not confirmed a broadcast; the room is closed then too.
+     */
     leave() {
-        return this.#host.stop();
+        return (this.#leaving ??= this.#host.leave());
+    }
+
+    /** @protected */
+    get hasState() {
+        return false;
     }
 
     /**
@@ -293,9 +350,18 @@ export class ChannelRoom extends Emitter {
     #setPeers(peers) {
         this.#peers = peers;
         for (const finish of this.#peerWaiters) finish();
+        for (const { id, link } of peers) if (link !== "forwarded") this.#formerLinks.add(id);
         this.emit("peers", peers);
         const links = peers.filter((peer) => peer.link !== "forwarded").length;
         if (links !== this.#status.links) this.#update({ links });
+    }
+
+    #reportOlderTabs() {
+        const message = "this peer's library is too old for the objects that chain() and observe() assign; update it";
+        for (const [id, isReported] of this.#hasIdentities ? this.#olderTabs : []) {
+            this.#olderTabs.set(id, true);
+            if (!isReported) this.#report(new MeshError("version", message), id);
+        }
     }
 
     /** @param {Partial<Status>} changes */

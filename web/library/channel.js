@@ -64,7 +64,11 @@ export class Channel extends Emitter {
         });
     }
 
-    /** @param {string} name */
+    /**
+     * @template [Inner=Value]
+     * @param {string} name
+     * @returns {Register<Inner>}
+     */
     register(name) {
         return this.#address.child(Register, "register", name);
     }
@@ -74,17 +78,29 @@ export class Channel extends Emitter {
         return this.#address.child(Counter, "counter", name);
     }
 
-    /** @param {string} name */
+    /**
+     * @template [Inner=Value]
+     * @param {string} name
+     * @returns {SharedSet<Inner>}
+     */
     set(name) {
         return this.#address.child(SharedSet, "set", name);
     }
 
-    /** @param {string} name */
+    /**
+     * @template [Inner=Value]
+     * @param {string} name
+     * @returns {Log<Inner>}
+     */
     log(name) {
         return this.#address.child(Log, "log", name);
     }
 
-    /** @param {string} name */
+    /**
+     * @template [Inner=Value]
+     * @param {string} name
+     * @returns {List<Inner>}
+     */
     list(name) {
         return this.#address.child(List, "list", name);
     }
@@ -94,7 +110,11 @@ export class Channel extends Emitter {
         return this.#address.child(SharedText, "text", name);
     }
 
-    /** @param {string} name */
+    /**
+     * @template [Inner=Value]
+     * @param {string} name
+     * @returns {SharedMap<Inner>}
+     */
     map(name) {
         return this.#address.child(SharedMap, "map", name);
     }

@@ -8,11 +8,12 @@ import { Watchable } from "./watchable.js";
 
 /**
  * One value, of which the latest write wins.
- * @extends {Watchable<Value>}
+ * @template [Item=Value]
+ * @extends {Watchable<Item | undefined>}
  */
 export class Register extends Watchable {
     #address;
-    /** @type {readonly Value[]} */
+    /** @type {readonly Item[]} */
     #values = [];
 
     /** @param {Address} address */
@@ -35,7 +36,7 @@ export class Register extends Watchable {
         return this.#values;
     }
 
-    /** @param {Value} value */
+    /** @param {Item} value */
     async set(value) {
         await this.#address.edit([[[], "write", encodeValue(value)]]);
     }
@@ -79,7 +80,8 @@ export class Counter extends Watchable {
 
 /**
  * A set whose elements compare by value. An addition wins over a concurrent deletion.
- * @extends {Watchable<readonly Value[]>}
+ * @template [Item=Value]
+ * @extends {Watchable<readonly Item[]>}
  */
 export class SharedSet extends Watchable {
     #address;
@@ -101,34 +103,36 @@ export class SharedSet extends Watchable {
         );
     }
 
-    /** @param {Value} value */
+    /** @param {Item} value */
     has(value) {
         const bytes = encodeValue(value);
         return this.#elements.some((element) => areEqual(element, bytes));
     }
 
-    /** @param {Value} value */
+    /** @param {Item} value */
     async add(value) {
         await this.#address.edit([[[], "insert", encodeValue(value)]]);
     }
 
-    /** @param {Value} value */
+    /** @param {Item} value */
     async delete(value) {
         await this.#address.edit([[[], "remove", encodeValue(value)]]);
     }
 }
 
 /**
+ * @template [Item=Value]
  * @typedef {object} LogEntry
  * @property {string} id The same on every node.
  * @property {string} author The id of the node that signed it.
  * @property {number} time Milliseconds since 1970, by the author's clock.
- * @property {Value} value
+ * @property {Item} value
  */
 
 /**
  * Entries in the same order on every node. A late entry may sort before existing ones.
- * @extends {Watchable<readonly LogEntry[]>}
+ * @template [Item=Value]
+ * @extends {Watchable<readonly LogEntry<Item>[]>}
  */
 export class Log extends Watchable {
     #address;
@@ -151,7 +155,7 @@ export class Log extends Watchable {
         );
     }
 
-    /** @param {Value} value */
+    /** @param {Item} value */
     async append(value) {
         await this.#address.edit([[[], "append", encodeValue(value)]]);
     }

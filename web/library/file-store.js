@@ -2,9 +2,9 @@
 // a temporary name and then renamed. The name of a commit that replaces all earlier ones ends in `.snapshot`.
 import { createHash } from "node:crypto";
 import * as fs from "node:fs/promises";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { MeshError } from "./errors.js";
+import { inUse, lockFolder } from "./folder-lock.js";
 import { deriveIdentity, randomBytes } from "./keys.js";
 
 const RECORD_NAME = /^\d{12}\.(record|snapshot)$/;
@@ -19,13 +19,13 @@ export async function openFileStore(parent, room) {
     const folder = join(parent, room);
     await fs.mkdir(folder, { recursive: true, mode: 0o700 });
     await syncFolder(parent);
-    const release = await lock(await fs.realpath(folder));
+    const { workplace, release } = await lockFolder(await fs.realpath(folder));
     try {
         const present = await fs.readdir(folder);
         let names = present.filter((name) => RECORD_NAME.test(name)).sort();
         if (!present.includes("key")) {
             if (names.length > 0) throw damaged(join(folder, "key"), "is missing");
-            await write(folder, "key", randomBytes(32));
+            await write(folder, workplace, "key", randomBytes(32));
         }
         const first = Math.max(0, names.map((name) => name.endsWith(".snapshot")).lastIndexOf(true));
         let number = names[first]?.endsWith(".snapshot") ? parseInt(names[first]) : 0;
@@ -38,9 +38,11 @@ export async function openFileStore(parent, room) {
             slot: undefined,
             identity: await deriveIdentity(await read(join(folder, "key"))),
             records,
+            others: [],
+            noteMerged() {},
             async commit(record, replaces) {
                 const name = `${String(number++).padStart(12, "0")}.${replaces ? "snapshot" : "record"}`;
-                await write(folder, name, record);
+                await write(folder, workplace, name, record);
                 if (replaces) {
                     for (const old of names) await fs.rm(join(folder, old));
                     names = [];
@@ -56,20 +58,48 @@ export async function openFileStore(parent, room) {
 }
 
 /**
+ * @param {string} parent
+ * @param {string} room
+ */
+export async function eraseFileStore(parent, room) {
+    const folder = await fs.realpath(join(parent, room)).catch((error) => {
+        if (error.code !== "ENOENT") throw error;
+    });
+    if (!folder) return;
+    const { release } = await lockFolder(folder);
+    // An interruption then leaves a whole folder or none, and never a key that has lost its records.
+    const erased = `${folder}.erased`;
+    try {
+        await fs.rm(erased, { recursive: true, force: true });
+        await fs.rename(folder, erased);
+    } finally {
+        await release();
+    }
+    await fs.rm(erased, { recursive: true });
+    await syncFolder(parent);
+}
+
+/**
  * @param {string} folder
+ * @param {string} workplace The subfolder that exists while this program owns the folder.
  * @param {string} name
  * @param {Uint8Array} content
  */
-async function write(folder, name, content) {
-    const temporary = join(folder, "next");
-    const file = await fs.open(temporary, "w", 0o600);
+async function write(folder, workplace, name, content) {
+    const temporary = join(workplace, "next");
     try {
-        await file.writeFile(Buffer.concat([checksum(content), content]));
-        await file.sync();
-    } finally {
-        await file.close();
+        const file = await fs.open(temporary, "w", 0o600);
+        try {
+            await file.writeFile(Buffer.concat([checksum(content), content]));
+            await file.sync();
+        } finally {
+            await file.close();
+        }
+        await fs.rename(temporary, join(folder, name));
+    } catch (error) {
+        const isTakenOver = /** @type {any} */ (error).code === "ENOENT" && (await fs.stat(folder));
+        throw isTakenOver ? inUse(folder) : error;
     }
-    await fs.rename(temporary, join(folder, name));
     await syncFolder(folder);
 }
 
@@ -101,28 +131,4 @@ function checksum(content) {
  */
 function damaged(path, problem) {
     return new MeshError("store-damaged", `${path} ${problem}; move its folder away to join as a new node`);
-}
-
-/**
- * Node.js has no file locks. Linux and Windows have socket names that vanish with their process, and macOS locks a
- * file that is opened with `O_EXLOCK`.
- * @param {string} folder
- * @returns {Promise<() => Promise<void>>}
- */
-async function lock(folder) {
-    try {
-        if (process.platform !== "linux" && process.platform !== "win32") {
-            const O_EXLOCK = 0x20;
-            const { O_CREAT, O_NONBLOCK } = (await import("node:fs")).constants;
-            const file = await fs.open(join(folder, "lock"), O_CREAT | O_NONBLOCK | O_EXLOCK, 0o600);
-            return () => file.close();
-        }
-        const name = `${process.platform === "linux" ? "\0" : "\\\\.\\pipe\\"}mesh-${checksum(folder).toString("hex")}`;
-        const server = createServer((socket) => socket.destroy()).unref();
-        await new Promise((resolve, reject) => server.once("error", reject).listen(name, () => resolve(undefined)));
-        return () => new Promise((resolve) => server.close(() => resolve()));
-    } catch (error) {
-        if (!["EADDRINUSE", "EAGAIN"].includes(/** @type {any} */ (error).code)) throw error;
-        throw new MeshError("store-in-use", `another program has joined with ${folder}; give each its own folder`);
-    }
 }

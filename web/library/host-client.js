@@ -45,6 +45,7 @@ export class HostClient {
      * @type {MeshError | undefined}
      */
     #ending;
+    #isLeaving = false;
 
     /** @param {Port} port */
     constructor(port) {
@@ -56,13 +57,28 @@ export class HostClient {
         return this.#ending !== undefined;
     }
 
+    /** Whether the room has begun to close. */
+    get isLeaving() {
+        return this.#isLeaving;
+    }
+
     /**
      * Handles an item or an event of the host by its name.
      * @param {string} name
      * @param {(...args: any[]) => void} handler
+     * @returns {() => void} A function that stops it.
      */
     handle(name, handler) {
         this.#handlers.set(name, [...(this.#handlers.get(name) ?? []), handler]);
+        return () => void this.#handlers.set(name, this.#handlers.get(name)?.filter((other) => other !== handler) ?? []);
+    }
+
+    /**
+     * Calls the handlers of an event that has happened in the page.
+     * @param {string} name
+     */
+    tell(name) {
+        this.#dispatch(name, []);
     }
 
     /**
@@ -116,13 +132,14 @@ export class HostClient {
     /**
      * Posts the item that `make` returns for a new call number, and waits for the reply.
      * @param {(call: number) => Item} make
+     * @param {(reply: any) => unknown} [read] Converts the reply before any later item is handled.
      * @returns {Promise<any>}
      */
-    request(make) {
+    request(make, read = (reply) => reply) {
         if (this.#ending) return Promise.reject(this.#ending);
         const call = ++this.#lastCall;
         this.post(make(call));
-        return new Promise((resolve, reject) => this.#calls.set(call, { resolve, reject }));
+        return new Promise((resolve, reject) => this.#calls.set(call, { resolve: (reply) => resolve(read(reply)), reject }));
     }
 
     /**
@@ -167,6 +184,20 @@ export class HostClient {
     /** Resolves once the writes that have begun have succeeded or failed. */
     async finishWrites() {
         await Promise.allSettled(this.#writes);
+    }
+
+    /** Stops once peers have confirmed what was sent, and fails if one has not. */
+    async leave() {
+        this.#beginLeaving();
+        await Promise.allSettled([...this.#writes, ...this.#remoteWrites]);
+        if (this.#ending) return;
+        await this.call("flush", {}).finally(() => this.stop());
+    }
+
+    #beginLeaving() {
+        if (this.#isLeaving) return;
+        this.#isLeaving = true;
+        this.tell("leaving");
     }
 
     async stop() {
@@ -231,6 +262,7 @@ export class HostClient {
     #end(error) {
         this.#ending = error ?? new MeshError("closed", "this room was left; join it again");
         this.#port.close();
+        this.#beginLeaving();
         for (const call of this.#calls.values()) call.reject(this.#ending);
         this.#calls.clear();
         // The writes among these fail now.

@@ -1,17 +1,14 @@
 import { Core } from "./core.js";
 import { Cryptography } from "./cryptography.js";
 import { DataChannels } from "./data-channels.js";
+import { EditQueue } from "./edit-queue.js";
 import { MeshError, messageOf, toFailure } from "./errors.js";
 import { HubSockets } from "./hub-sockets.js";
 import { importKeyPair, randomBytes } from "./keys.js";
-import { SequenceBridge } from "./sequence-bridge.js";
 import { openMemoryStore, toStoreError } from "./store.js";
 import { concatenate, toHex, toUTF8 } from "./values.js";
 
 /** @typedef {import("./core.js").Item} Item */
-
-/** The longest text that is inserted atomically with a deletion, in bytes. The core splits only a lone insertion. */
-const REPLACEMENT_LIMIT = 12_288;
 
 /**
  * @typedef {object} StartOptions
@@ -23,12 +20,14 @@ const REPLACEMENT_LIMIT = 12_288;
  * @property {boolean} persist
  * @property {string} signalling
  * @property {string[]} formerSlots
+ * @property {Uint8Array} [import]
  */
 
 /**
  * @typedef {object} HostPlatform
  * @property {(items: Item[]) => void} post Sends to the page.
- * @property {(room: string, formerSlots: string[]) => Promise<import("./store.js").Store>} openStore
+ * @property {(room: string, formerSlots: string[], isWhole: boolean) => Promise<import("./store.js").Store>} openStore
+ * @property {(room: string) => Promise<void>} eraseStore
  * @property {typeof WebSocket} WebSocket
  */
 
@@ -45,13 +44,14 @@ export class Host {
     #inputs = [];
     /** @type {Item[]} */
     #toPage = [];
-    /** @type {Map<number, SequenceBridge>} */
-    #bridges = new Map();
+    /** @type {Item[]} */
+    #outputs = [];
+    #edits = new EditQueue({ step: (inputs) => this.#stepCore(inputs), dispatch: () => this.#dispatch() });
     /**
-     * The watches of texts and lists whose mirror the next step compares with the core's value.
-     * @type {Set<number>}
+     * Why the data of another tab could not be merged; it is reported once the application can listen.
+     * @type {{ code: string, message: string } | undefined}
      */
-    #unconfirmed = new Set();
+    #mergeFailure;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
     /** @type {number | undefined} */
@@ -78,29 +78,26 @@ export class Host {
     receive(items) {
         this.#run(() => {
             for (const item of items) {
+                if (this.#edits.take(item)) continue;
                 const [name, ...args] = item;
                 if (name === "start") this.#start(args[0]).catch((error) => this.#stop(error));
-                else if (name === "sequence.watch") this.#watchSequence(args[0], args[1]);
-                else if (name === "sequence.edit") this.#editSequence(args[0], args[1], args[2]);
-                else if (name === "sequence.assume") this.#assumeEdit(args[0], args[1]);
+                else if (name === "erase") this.#erase(args[0]).then(() => this.#stop(), (error) => this.#stop(error));
                 else if (name === "channels.adopt") this.#adoptChannels(args[0], args[1]);
                 else if (name !== "echo") this.#inputs.push(item);
                 if (name === "rtc.closed") this.#channels.delete(args[0]);
             }
-            if (this.#inputs.length > 0 || this.#unconfirmed.size > 0) this.#step();
+            this.#edits.flush();
+            if (this.#inputs.length > 0) this.#stepCore([]);
+            this.#dispatch();
             if (items.at(-1)?.[0] === "echo") this.#toPage.push(["echo"]);
             if (items.some(([name]) => name === "stop")) this.#stop();
         });
     }
 
     /** @param {StartOptions} options */
-    async #start({ module, link, about, media, record, persist, signalling, formerSlots }) {
-        const core = new Core(await WebAssembly.instantiate(module, {}));
-        const [[name, first, second]] = core.step([["link", link]]).outputs;
-        if (name === "failed") throw new MeshError(first, second);
-        const secret = await importKeyPair("Ed25519", first);
-        const room = await storeName(second ?? secret.publicKey, link);
-        const opening = persist ? this.#platform.openStore(room, formerSlots) : openMemoryStore();
+    async #start({ module, link, about, media, record, persist, signalling, formerSlots, import: imported }) {
+        const { core, secret, room } = await openLink(module, link);
+        const opening = persist ? this.#platform.openStore(room, formerSlots, media) : openMemoryStore();
         const store = await opening.catch((error) => Promise.reject(toStoreError(error)));
         if (this.#isStopped) return store.close();
         this.#node = { core, store, cryptography: new Cryptography(store.identity, secret.privateKey) };
@@ -112,57 +109,17 @@ export class Host {
                 if (data instanceof Uint8Array) this.#enqueue(["local.received", data]);
             };
         }
+        const data = { stored, others: store.others.splice(0), import: imported };
         this.#enqueue([
             "start",
-            { link, secretKey: secret.publicKey, key, seed: randomBytes(8), stored, about, media, record, signalling },
+            { link, secretKey: secret.publicKey, key, seed: randomBytes(8), about, media, record, signalling, ...data },
         ]);
     }
 
-    /**
-     * @param {number} call
-     * @param {ConstructorParameters<typeof SequenceBridge>[0]} address
-     */
-    #watchSequence(call, address) {
-        this.#bridges.set(call, new SequenceBridge(address));
-        this.#inputs.push(["call", call, "channel.watch", address]);
-    }
-
-    /**
-     * Notes a change that the page expects of an earlier call. The next step undoes it if the core has not made it.
-     * @param {number} watch
-     * @param {import("./operations.js").OperationMessage} message
-     */
-    #assumeEdit(watch, message) {
-        this.#bridges.get(watch)?.receive(message);
-        this.#unconfirmed.add(watch);
-    }
-
-    /**
-     * The edit's indices refer to the core's last value, so it gets a step of its own.
-     * @param {number} watch
-     * @param {import("./operations.js").OperationMessage} message
-     * @param {number | undefined} call Absent if the message only acknowledges.
-     */
-    #editSequence(watch, message, call) {
-        if (this.#inputs.length > 0 || this.#unconfirmed.size > 0) this.#step();
-        const edit = this.#bridges.get(watch)?.receive(message);
-        if (call === undefined) return;
-        /** @type {Item[]} */
-        let earlier = [];
-        if (!edit?.edits.length) {
-            this.#toPage.push(["done", call, null]);
-        } else if (edit.edits.length > 1 && startsWithLongText(edit.edits) && this.#node) {
-            // The old text is deleted only once the core has accepted the new one, and it refuses within the step.
-            const [insertion, ...deletions] = edit.edits;
-            earlier = this.#node.core.step([["call", -call, "channel.edit", { ...edit, edits: [insertion] }]]).outputs;
-            const refusal = earlier.find(([name, number]) => name === "error" && number === -call);
-            if (refusal) refusal[1] = call;
-            else this.#inputs.push(["call", call, "channel.edit", { ...edit, edits: deletions }]);
-        } else {
-            this.#inputs.push(["call", call, "channel.edit", edit]);
-        }
-        this.#unconfirmed.add(watch);
-        this.#step(earlier);
+    /** @param {{ module: WebAssembly.Module, link: string }} options */
+    async #erase({ module, link }) {
+        const { room } = await openLink(module, link);
+        await this.#platform.eraseStore(room).catch((error) => Promise.reject(toStoreError(error)));
     }
 
     /**
@@ -227,23 +184,25 @@ export class Host {
         if (this.#toPage.length > 0) this.#platform.post(this.#toPage.splice(0));
     }
 
-    /** @param {Item[]} earlier The outputs of a step whose result the page must not see by itself. */
-    #step(earlier = []) {
-        const [node, changed] = [this.#node, this.#unconfirmed];
-        this.#unconfirmed = new Set();
-        if (!node) return void (this.#inputs = []);
-        const { outputs: later, deadline } = node.core.step(this.#inputs.splice(0));
-        const outputs = earlier.concat(later);
+    #step() {
+        this.#stepCore([]);
+        this.#dispatch();
+    }
+
+    /** @param {Item[]} inputs They follow those that wait. */
+    #stepCore(inputs) {
+        const all = this.#inputs.splice(0).concat(inputs);
+        if (!this.#node) return [];
+        const { outputs, deadline } = this.#node.core.step(all);
         this.#wakeAt(deadline);
-        for (const [name, call, value] of outputs) {
-            if (name !== "value" || !this.#bridges.has(call)) continue;
-            this.#bridges.get(call)?.update(value);
-            changed.add(call);
-        }
-        for (const watch of changed) this.#toPage.push(["value", watch, this.#bridges.get(watch)?.synchronize()]);
-        for (const output of outputs) {
-            if (output[0] !== "value" || !changed.has(output[1])) this.#perform(output, node.store, node.cryptography);
-        }
+        this.#outputs = this.#outputs.concat(outputs);
+        return outputs;
+    }
+
+    #dispatch() {
+        const node = this.#node;
+        if (!node) return;
+        for (const output of this.#edits.translate(this.#outputs.splice(0))) this.#perform(output, node.store, node.cryptography);
     }
 
     /**
@@ -259,6 +218,14 @@ export class Host {
                     () => this.#enqueue(["committed"]),
                     (error) => void this.#stop(toStoreError(error)),
                 );
+                return;
+            case "unmerged":
+                this.#mergeFailure = { code: first, message: `another tab's data is missing here: ${second}` };
+                return;
+            case "ready":
+                this.#toPage.push(output);
+                if (!this.#mergeFailure) return store.noteMerged();
+                setTimeout(() => this.#run(() => this.#toPage.push(["event", "problem", { peer: null, ...this.#mergeFailure }])));
                 return;
             case "sign":
             case "verify":
@@ -311,9 +278,17 @@ export class Host {
     }
 }
 
-/** @param {any[][]} edits The arguments of `channel.edit`. */
-function startsWithLongText([[, , kind, , text]]) {
-    return kind === "type" && text.length > REPLACEMENT_LIMIT;
+/**
+ * Starts a core, which reads the link.
+ * @param {WebAssembly.Module} module
+ * @param {string} link
+ */
+async function openLink(module, link) {
+    const core = new Core(await WebAssembly.instantiate(module, {}));
+    const [[name, first, second]] = core.step([["link", link]]).outputs;
+    if (name === "failed") throw new MeshError(first, second);
+    const secret = await importKeyPair("Ed25519", first);
+    return { core, secret, room: await storeName(second ?? secret.publicKey, link) };
 }
 
 /**

@@ -1,29 +1,42 @@
 // The whole library, for browsers.
-import { joinInBrowser } from "./browser.js";
+import { eraseInBrowser, joinInBrowser } from "./browser.js";
 import { Room } from "./room.js";
 
 export { chain } from "./chain.js";
+export { requestPersistence } from "./browser.js";
 export { environment } from "./environment.js";
 export { MeshError } from "./errors.js";
 export { checkIceServers } from "./ice-servers.js";
+export * from "./types.js";
 export { observe } from "./observe.js";
 export { Room };
 
-/** @typedef {import("./channel.js").Channel} Channel */
-/** @typedef {import("./closed-channel.js").ClosedChannel} ClosedChannel */
-/** @typedef {import("./session.js").JoinOptions} JoinOptions */
-/** @typedef {import("./crdts.js").LogEntry} LogEntry */
-/** @typedef {import("./peer.js").Peer} Peer */
-/** @typedef {import("./channel-room.js").Signal} Signal */
-/** @typedef {import("./channel-room.js").Status} Status */
+/** @typedef {import("./chain.js").Chain} Chain */
+/** @typedef {import("./media.js").MediaStatus} MediaStatus */
+/** @typedef {import("./services.js").SharedState} SharedState */
+
+/**
+ * @template [Item=import("./values.js").Value]
+ * @typedef {import("./messages.js").Topic<Item>} Topic
+ */
+
+const wasm = () => new URL("./room.wasm", import.meta.url);
 
 /**
  * Joins a room. It resolves once the stored data is loaded, and waits for neither the hub nor peers.
  * @param {string | URL} link
- * @param {JoinOptions} [options]
+ * @param {import("./session.js").JoinOptions} [options]
  * @returns {Promise<Room>}
  */
 export function join(link, options = {}) {
-    const build = { wasm: new URL("./room.wasm", import.meta.url), hasMedia: true };
-    return joinInBrowser(link, options, build, (session) => new Room(session));
+    return joinInBrowser(link, options, { wasm, hasMedia: true }, (session) => new Room(session));
+}
+
+/**
+ * Deletes a room's keys and data from this browser profile. It fails if a tab has the room open.
+ * @param {string | URL} link
+ * @param {Pick<import("./session.js").JoinOptions, "folder" | "wasm">} [options]
+ */
+export function erase(link, options = {}) {
+    return eraseInBrowser(link, options, wasm);
 }

@@ -1,6 +1,9 @@
 // Each open tab holds one slot: a Web Lock and the database of the same name. Two tabs with one key would equivocate.
+// A tab that opens also reads the other slots, so that no saved work depends on which slot a later tab gets.
+import { MeshError } from "./errors.js";
 import { deriveIdentity, randomBytes } from "./keys.js";
 import { RELEASED } from "./store.js";
+import { toHex } from "./values.js";
 
 /** How many milliseconds a reloaded tab waits for its former page to release the slot. */
 const HANDOVER_TIMEOUT = 10_000;
@@ -10,16 +13,17 @@ const PATIENCE = 30;
 /**
  * @param {string} room
  * @param {string[]} formerSlots The slots that this tab held before it was reloaded or left the room.
+ * @param {boolean} isWhole Whether this build merges shared state too.
  * @returns {Promise<import("./store.js").Store>}
  */
-export async function openIndexedDBStore(room, formerSlots) {
+export async function openIndexedDBStore(room, formerSlots, isWhole) {
     const { slot, release } = await takeSlot(`mesh/${room}/`, formerSlots);
     try {
         // A new node need not wait for its database: its key must only be durable before its first record is.
-        const isNew = !(await inTime(indexedDB.databases())).some(({ name }) => name === slot);
+        const slots = await listSlots(room);
         const opening = openDatabase(slot);
         opening.catch(() => {});
-        const [stored, records] = isNew ? [undefined, []] : await inTime(load(await opening));
+        const [stored, records, merged = /** @type {string[]} */ ([])] = slots.includes(slot) ? await inTime(load(await opening)) : [undefined, []];
         if (!stored && records.length > 0)
             throw new Error(`the database ${slot} has records, but its key is unreadable`);
         const identity = stored ?? (await deriveIdentity(randomBytes(32)));
@@ -28,10 +32,18 @@ export async function openIndexedDBStore(room, formerSlots) {
             return database;
         });
         saving.catch(() => {});
+        const others = await Promise.all(slots.filter((other) => other !== slot).map((other) => readOther(other, isWhole, merged)));
+        const versions = others.map(({ version }) => version);
         return {
             slot,
             identity,
             records,
+            others: others.flatMap(({ records }) => (records ? [records] : [])),
+            noteMerged() {
+                if (versions.every((version) => merged.includes(version))) return;
+                // Without the note, the next start merges again.
+                saving.then((database) => write(database, "identity", (store) => store.put(versions, "merged"))).catch(() => {});
+            },
             commit: async (record, replaces) => {
                 await write(await saving, "records", (store) => {
                     if (replaces) store.clear();
@@ -53,6 +65,56 @@ export async function openIndexedDBStore(room, formerSlots) {
     }
 }
 
+/**
+ * Deletes all slots of a room, or none if a tab holds one.
+ * @param {string} room
+ */
+export async function eraseIndexedDBStore(room) {
+    const slots = await listSlots(room);
+    const locks = await Promise.all(slots.map((slot) => lock(slot, { ifAvailable: true })));
+    try {
+        if (locks.includes(undefined)) throw new MeshError("store-in-use", "a tab has the room open; leave it there first");
+        for (const slot of slots) await inTime(resultOf(indexedDB.deleteDatabase(slot)));
+    } finally {
+        await Promise.all(locks.map((taken) => taken?.release()));
+    }
+}
+
+/** @param {string} room */
+async function listSlots(room) {
+    const names = (await inTime(indexedDB.databases())).map(({ name = "" }) => name);
+    return names.filter((name) => name.startsWith(`mesh/${room}/`));
+}
+
+/**
+ * Returns the version of another slot, which its key and its last record determine, and its records unless that
+ * version was merged.
+ * @param {string} slot
+ * @param {boolean} isWhole
+ * @param {string[]} merged
+ * @returns {Promise<{ version: string, records?: Uint8Array[] }>}
+ */
+async function readOther(slot, isWhole, merged) {
+    /** @type {IDBDatabase | undefined} */
+    let database;
+    try {
+        database = await openDatabase(slot);
+        const reading = database.transaction(["identity", "records"]);
+        const records = reading.objectStore("records");
+        const [identity, last] = await inTime(
+            Promise.all([resultOf(reading.objectStore("identity").get("own")), resultOf(records.openKeyCursor(null, "prev"))]),
+        );
+        const version = last ? `${toHex(identity?.signing.publicKey ?? [])} ${last.key} ${isWhole}` : "";
+        if (!last || merged.includes(version)) return { version };
+        return { version, records: await inTime(resultOf(database.transaction("records").objectStore("records").getAll())) };
+    } catch {
+        // The core reports an empty record as unreadable, and starts without it.
+        return { version: "", records: [new Uint8Array()] };
+    } finally {
+        database?.close();
+    }
+}
+
 /** @param {string} slot */
 function openDatabase(slot) {
     const opening = indexedDB.open(slot, 1);
@@ -70,6 +132,7 @@ function load(database) {
     return Promise.all([
         resultOf(reading.objectStore("identity").get("own")),
         resultOf(reading.objectStore("records").getAll()),
+        resultOf(reading.objectStore("identity").get("merged")),
     ]);
 }
 

@@ -10,16 +10,34 @@ import { changeTogether, Watchable } from "./watchable.js";
  */
 
 /**
+ * Each report to watchers copies all entries. Once this many were copied without a pause, which takes about a frame,
+ * further writes are reported together.
+ */
+const REPORT_BUDGET = 50_000;
+
+/**
  * Values by key, of which the latest write wins. Own writes show at once, and are undone if they fail.
- * @extends {Watchable<Readonly<Record<string, Value>>>}
+ * @template [Item=Value]
+ * @extends {Watchable<Readonly<Record<string, Item>>>}
  */
 export class KeyValue extends Watchable {
     /** @type {Map<string, Uint8Array>} */
     #confirmed = new Map();
-    /** @type {Set<Assignment[]>} */
-    #pending = new Set();
-    /** @type {Map<string, Uint8Array>} */
+    /**
+     * By key: the writes that are on their way, oldest first.
+     * @type {Map<string, Set<Assignment>>}
+     */
+    #pending = new Map();
+    /** @type {Map<string, Assignment>} */
+    #lastPending = new Map();
+    /** @type {Map<string, { bytes: Uint8Array, value: Item }>} */
     #shown = new Map();
+    /** @type {Readonly<Record<string, Item>> | undefined} */
+    #snapshot;
+    /** @type {((key: string, value: Item | undefined) => void)[]} */
+    #followers = [];
+    #reportCost = 0;
+    #isUnreported = false;
     /** Whether a call has waited for the stored values. Until they are loaded, every later write then waits too. */
     #hasWaited = false;
     #write;
@@ -33,12 +51,18 @@ export class KeyValue extends Watchable {
         this.#write = write;
     }
 
+    /** @returns {Readonly<Record<string, Item>>} */
+    get value() {
+        const entry = (/** @type {string} */ key) => [key, this.#shown.get(key)?.value];
+        return (this.#snapshot ??= Object.fromEntries([...this.#shown.keys()].sort().map(entry)));
+    }
+
     /**
      * @param {string} key
-     * @returns {Value}
+     * @returns {Item | undefined}
      */
     get(key) {
-        return this.#shown.has(key) ? this.value[key] : undefined;
+        return this.#shown.get(key)?.value;
     }
 
     /** @param {string} key */
@@ -52,7 +76,7 @@ export class KeyValue extends Watchable {
 
     /**
      * @param {string} key
-     * @param {Value} value
+     * @param {Item} value
      */
     async set(key, value) {
         checkName(key, "a key");
@@ -67,7 +91,7 @@ export class KeyValue extends Watchable {
 
     /**
      * Sets several keys, and deletes those whose value is `undefined`. In a channel this is atomic.
-     * @param {Record<string, Value>} values
+     * @param {Record<string, Item | undefined>} values
      */
     async assign(values) {
         checkArgument(isPlainObject(values), "assign() takes an object");
@@ -93,9 +117,21 @@ export class KeyValue extends Watchable {
     }
 
     /**
+     * Calls `follower` for each key now, and for each changed key before any watcher.
+     * @param {(key: string, value: Item | undefined) => void} follower
+     */
+    followKeys(follower) {
+        this.#followers.push(follower);
+        for (const [key, { value }] of this.#shown) follower(key, value);
+    }
+
+    /** Is called if the keys hold an object that earlier versions of the library cannot read. */
+    noteIdentities() {}
+
+    /**
      * Watches all values, or with `watch(key, watcher)` the value of one key.
-     * @param {string | ((values: Readonly<Record<string, Value>>) => void)} keyOrWatcher
-     * @param {(value: Value) => void} [watcher]
+     * @param {string | ((values: Readonly<Record<string, Item>>) => void)} keyOrWatcher
+     * @param {(value: Item | undefined) => void} [watcher]
      * @returns {() => void} A function that stops it.
      */
     watch(keyOrWatcher, watcher) {
@@ -113,11 +149,16 @@ export class KeyValue extends Watchable {
      * @protected
      * @param {Assignment[]} assignments
      * @param {boolean} isComplete Whether other keys are absent.
+     * @param {boolean} [isChanged] Whether to tell the watchers even if no value differs.
      */
-    confirm(assignments, isComplete) {
+    confirm(assignments, isComplete, isChanged = false) {
+        const keys = (isComplete ? [...this.#confirmed.keys()] : []).concat(assignments.map(([key]) => key));
         if (isComplete) this.#confirmed.clear();
-        assign(this.#confirmed, assignments);
-        this.#show();
+        for (const [key, bytes] of assignments) {
+            if (bytes) this.#confirmed.set(key, bytes);
+            else this.#confirmed.delete(key);
+        }
+        this.#show(keys, isChanged);
     }
 
     /**
@@ -126,7 +167,7 @@ export class KeyValue extends Watchable {
      * @param {string} key
      */
     isBeingDeleted(key) {
-        return [...this.#pending].some((assignments) => assignments.some(([other, bytes]) => other === key && !bytes));
+        return [...(this.#pending.get(key) ?? [])].some(([, bytes]) => !bytes);
     }
 
     /**
@@ -140,8 +181,10 @@ export class KeyValue extends Watchable {
             // The caller of the deletion gets its error.
             this.#showDuring(deletion, all).catch(() => {});
         } else {
+            const keys = [...this.#pending.keys()];
             this.#pending.clear();
-            this.#show();
+            this.#lastPending.clear();
+            this.#show(keys);
             this.catchUp();
         }
     }
@@ -162,29 +205,62 @@ export class KeyValue extends Watchable {
      * @param {Assignment[]} assignments
      */
     async #showDuring(write, assignments) {
-        this.#pending.add(assignments);
-        this.#show();
+        const keys = assignments.map(([key]) => key);
+        for (const assignment of assignments) {
+            const [key] = assignment;
+            this.#pending.set(key, (this.#pending.get(key) ?? new Set()).add(assignment));
+            this.#lastPending.set(key, assignment);
+        }
+        this.#show(keys);
         try {
             await write;
         } finally {
-            this.#pending.delete(assignments);
-            this.#show();
+            for (const assignment of assignments) this.#settle(assignment);
+            this.#show(keys);
         }
     }
 
-    /** An unchanged value keeps its identity, so that watchers and React can compare by reference. */
-    #show() {
-        const [before, after] = [this.#shown, new Map(this.#confirmed)];
-        for (const assignments of this.#pending) assign(after, assignments);
-        let isChanged = before.size !== after.size;
-        const entries = Array.from(after, ([key, bytes]) => {
-            const old = before.get(key);
-            if (old && (old === bytes || areEqual(old, bytes))) return [key, this.value[key]];
+    /** @param {Assignment} assignment */
+    #settle(assignment) {
+        const [key] = assignment;
+        const writes = this.#pending.get(key);
+        if (!writes?.delete(assignment) || this.#lastPending.get(key) !== assignment) return;
+        const last = [...writes].pop();
+        if (last) return void this.#lastPending.set(key, last);
+        this.#pending.delete(key);
+        this.#lastPending.delete(key);
+    }
+
+    /**
+     * An unchanged value keeps its identity, so that watchers and React can compare by reference.
+     * @param {string[]} keys Those that may have changed.
+     */
+    #show(keys, isChanged = false) {
+        for (const key of keys) {
+            const [, bytes] = this.#lastPending.get(key) ?? [key, this.#confirmed.get(key)];
+            const old = this.#shown.get(key)?.bytes;
+            if (old && bytes ? old === bytes || areEqual(old, bytes) : !old && !bytes) continue;
+            if (bytes) this.#shown.set(key, { bytes, value: decodeValue(bytes) });
+            else this.#shown.delete(key);
+            for (const follower of this.#followers) follower(key, this.get(key));
             isChanged = true;
-            return [key, decodeValue(bytes)];
-        });
-        this.#shown = after;
-        if (isChanged) this.publish(Object.fromEntries(entries));
+        }
+        if (!isChanged) return;
+        this.#snapshot = undefined;
+        if (this.isWatched) this.#report();
+    }
+
+    #report() {
+        if (this.#reportCost === 0) {
+            queueMicrotask(() => {
+                this.#reportCost = 0;
+                if (this.#isUnreported) this.#report();
+            });
+        }
+        this.#isUnreported = this.#reportCost > REPORT_BUDGET;
+        if (this.#isUnreported) return;
+        this.#reportCost += this.#shown.size + 1;
+        this.publish(this.value);
     }
 }
 
@@ -197,15 +273,4 @@ function toAssignments(values) {
         checkName(key, "a key");
         return [key, value === undefined ? null : encodeValue(value)];
     });
-}
-
-/**
- * @param {Map<string, Uint8Array>} map
- * @param {Assignment[]} assignments
- */
-function assign(map, assignments) {
-    for (const [key, bytes] of assignments) {
-        if (bytes) map.set(key, bytes);
-        else map.delete(key);
-    }
 }

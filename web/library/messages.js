@@ -12,7 +12,10 @@ import { areEqual, checkName, concatenate, decodeValue, encodeValue, fromUTF8, t
 const TOPIC_PREFIX = Uint8Array.of(0xff, 0x74, 0x6f, 0x70);
 const TOPIC_LIMIT = 255;
 
-/** A named kind of message. Messages are not stored, so only the peers that are online and subscribed get them. */
+/**
+ * A named kind of message. Messages are not stored, so only the peers that are online and subscribed get them.
+ * @template [Message=Value]
+ */
 export class Topic {
     #host;
     #name;
@@ -38,8 +41,8 @@ export class Topic {
     }
 
     /**
-     * A broadcast resolves when it is sent, and a message with `to` when every receiver has confirmed it.
-     * @param {Value} data
+     * A broadcast resolves when it is queued for every peer, and a message with `to` when every receiver has confirmed it.
+     * @param {Message} data
      * @param {SendOptions} [options]
      */
     async send(data, options = {}) {
@@ -47,11 +50,13 @@ export class Topic {
         const receivers = ids === undefined ? [null] : toIds(ids);
         const body = encodeValue(data);
         const message = this.#name || hasTopic(body) ? concatenate([this.#header, body]) : body;
-        await Promise.all(receivers.map((to) => this.#host.call("send", { data: message, to })));
+        const sends = receivers.map((to) => this.#host.call("send", { data: message, to }));
+        for (const send of sends) this.#host.trackRemote(send);
+        await Promise.all(sends);
     }
 
     /**
-     * @param {(data: Value, from: string) => void} subscriber
+     * @param {(data: Message, from: string) => void} subscriber
      * @returns {() => void} A function that stops it.
      */
     subscribe(subscriber) {

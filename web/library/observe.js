@@ -27,8 +27,9 @@ export async function observe(map) {
 
     /** @type {(target: any) => any} */
     function current(target) {
-        if (mirrored !== map.value) mirror.update(read(map, []));
-        mirrored = map.value;
+        const tree = read(map, []);
+        if (mirrored !== tree) mirror.update(tree);
+        mirrored = tree;
         return target;
     }
 

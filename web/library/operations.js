@@ -14,11 +14,80 @@
  */
 
 /**
- * @param {Splice} splice
+ * @param {Splice[]} splices In ascending order.
  * @returns {Operation}
  */
-export function fromSplice({ index, removed, inserted }) {
-    return [index, inserted, -removed].filter((step) => (typeof step === "number" ? step !== 0 : step.length > 0));
+export function fromSplices(splices) {
+    /** @type {Operation} */
+    const operation = [];
+    let end = 0;
+    for (const { index, removed, inserted } of splices) {
+        for (const step of [index - end, inserted, -removed]) append(step, operation);
+        end = index + inserted.length;
+    }
+    return operation;
+}
+
+/**
+ * Joins a step with the last one if they are alike, and drops an empty one.
+ * @param {Operation[number]} step
+ * @param {Operation} operation
+ */
+function append(step, operation) {
+    const last = operation.at(-1);
+    if (typeof step === "number" ? step === 0 : step.length === 0) return;
+    if (typeof step === "number" && typeof last === "number" && step * last > 0) operation[operation.length - 1] = last + step;
+    else if (typeof step === "string" && typeof last === "string") operation[operation.length - 1] = last + step;
+    else operation.push(step);
+}
+
+/**
+ * Returns the splice that undoes another.
+ * @param {Splice} splice
+ * @param {string | readonly any[]} before
+ * @returns {Splice}
+ */
+export function inverse({ index, removed, inserted }, before) {
+    return { index, removed: inserted.length, inserted: before.slice(index, index + removed) };
+}
+
+/**
+ * Returns where a place is after a change. It stays after the same item, or after what has replaced that.
+ * @param {number} place
+ * @param {number} index
+ * @param {number} removed
+ * @param {number} added
+ */
+export function movedIndex(place, index, removed, added) {
+    return place <= index ? place : Math.max(place - removed, index) + added;
+}
+
+/**
+ * Returns one operation with the effect of `first` and then `second`.
+ * @param {Operation} first
+ * @param {Operation} second
+ * @returns {Operation}
+ */
+export function compose(first, second) {
+    const [earlier, later] = [[...first].reverse(), [...second].reverse()];
+    /** @type {Operation} */
+    const result = [];
+    while (earlier.length > 0 && later.length > 0) {
+        const [step, next] = [earlier[earlier.length - 1], later[later.length - 1]];
+        if (typeof next !== "number" || (typeof step === "number" && step < 0)) {
+            append((typeof next !== "number" ? later : earlier).pop() ?? 0, result);
+            continue;
+        }
+        const length = typeof step === "number" ? step : step.length;
+        const count = Math.min(length, Math.abs(next));
+        if (typeof step === "number") append(Math.sign(next) * count, result);
+        else if (next > 0) append(step.slice(0, count), result);
+        earlier.pop(), later.pop();
+        if (length > count) earlier.push(typeof step === "number" ? step - count : step.slice(count));
+        if (Math.abs(next) > count) later.push(next - Math.sign(next) * count);
+    }
+    for (const step of earlier.concat(later).reverse()) append(step, result);
+    return result;
 }
 
 /**
@@ -133,5 +202,17 @@ export class OperationQueue {
             return rebased;
         });
         return toSplices(incoming);
+    }
+
+    /**
+     * Returns this side's index for one that the other side has sent.
+     * @param {OperationMessage} message One without an operation.
+     * @param {number} place
+     */
+    receiveIndex(message, place) {
+        this.receive(message);
+        for (const { index, removed, inserted } of this.#unacknowledged.flatMap(toSplices))
+            place = movedIndex(place, index, removed, inserted.length);
+        return place;
     }
 }

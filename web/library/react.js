@@ -32,7 +32,7 @@ export function useRoom(link, options) {
             isMounted = false;
             setResult({});
             previous.current = joining.then(
-                (room) => room?.leave(),
+                (room) => room?.leave().catch((error) => console.warn(`Mesh: ${error.message} (${error.code})`)),
                 () => {},
             );
         };

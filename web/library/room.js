@@ -4,6 +4,8 @@ import { Media } from "./media.js";
 import { Topic } from "./messages.js";
 import { DHT, Raft, SharedState, Storage, Vault } from "./services.js";
 
+/** @typedef {import("./values.js").Value} Value */
+
 /** A room with peers, channels, messages, shared state, the DHT, the vault, Raft and media. */
 export class Room extends ChannelRoom {
     #host;
@@ -34,7 +36,7 @@ export class Room extends ChannelRoom {
 
     /**
      * Sends a message, which peers receive as the event `message`.
-     * A broadcast resolves when it is sent, and a message with `to` when every receiver has confirmed it.
+     * A broadcast resolves when it is queued for every peer, and a message with `to` when every receiver has confirmed it.
      * @param {import("./values.js").Value} data
      * @param {import("./messages.js").SendOptions} [options]
      */
@@ -42,11 +44,20 @@ export class Room extends ChannelRoom {
         return this.topic("").send(data, options);
     }
 
-    /** @param {string} name */
+    /**
+     * @template [Inner=Value]
+     * @param {string} name
+     * @returns {Topic<Inner>}
+     */
     topic(name) {
         const topic = this.#topics.get(name) ?? new Topic(this.#host, name);
         this.#topics.set(name, topic);
         return topic;
+    }
+
+    /** @protected */
+    get hasState() {
+        return this.state.keys().length > 0;
     }
 
     /**

@@ -1,66 +1,152 @@
-import { diff } from "./diff.js";
-import { applySplices, OperationQueue } from "./operations.js";
-import { concatenate, fromHex, fromValidUTF8, toHex, toUTF8 } from "./values.js";
+import { differingRange } from "./diff.js";
+import { applySplices, compose, fromSplices, inverse, OperationQueue, toSplices } from "./operations.js";
+import { areEqual, concatenate, fromValidUTF8, toUTF8 } from "./values.js";
+
+/** @typedef {import("./operations.js").Operation} Operation */
+/** @typedef {import("./operations.js").OperationMessage} OperationMessage */
 
 /**
- * The worker's side of a text or list that the page mirrors. It turns the core's values into operations, and the page's
- * operations into the core's edits. A list's elements travel in hexadecimal, so that they compare by value.
+ * The worker's side of a text or list that the page mirrors. It turns the core's deltas into operations, and the page's
+ * operations into the core's edits. The core counts the bytes of a text, and the page its UTF-16 units.
  */
 export class SequenceBridge {
     #queue = new OperationQueue(false);
-    #address;
-    /** @type {Uint8Array | Uint8Array[]} */
-    #stored = [];
     /**
-     * What the page has once it has received every operation.
-     * @type {string | string[]}
+     * The core's value, as the page would have it, and for a text its bytes.
+     * @type {string | Uint8Array[]}
+     */
+    #stored;
+    #storedBytes = new Uint8Array();
+    /**
+     * The same for what the page has once it has received every operation.
+     * @type {string | Uint8Array[]}
      */
     #mirrored;
+    #mirroredBytes = this.#storedBytes;
+    /**
+     * What the core has reported since the last message to the page.
+     * @type {Operation}
+     */
+    #delta = [];
+    /**
+     * What undoes the page's changes since then, newest last.
+     * @type {import("./operations.js").Splice[]}
+     */
+    #reversals = [];
 
     /** @param {{ channel: import("./address.js").ChannelName, stream: string, path: string[], type: string }} address */
     constructor(address) {
-        this.#address = address;
-        this.#mirrored = address.type === "text" ? "" : [];
+        this.address = address;
+        this.#mirrored = this.#stored = address.type === "text" ? "" : [];
     }
 
-    /** @param {Uint8Array | Uint8Array[]} value The core's current value. */
-    update(value) {
-        this.#stored = value;
+    /** @param {{ text?: (number | Uint8Array)[], list?: Operation }} report The core's delta. */
+    update({ text = [], list = [] }) {
+        const operation = typeof this.#stored === "string" ? this.#updateText(this.#stored, text) : list;
+        if (typeof this.#stored !== "string") this.#stored = applySplices(this.#stored, toSplices(list));
+        this.#delta = compose(this.#delta, operation);
     }
 
     /** Returns the message that brings the page to the core's value. It also undoes an edit that the core refused. */
     synchronize() {
-        const current = this.#stored instanceof Uint8Array ? decodeText(this.#stored) : this.#stored.map(toHex);
-        const operation = diff(this.#mirrored, current);
-        this.#mirrored = current;
+        let operation = this.#delta;
+        if (this.#reversals.length > 0 && areSame(this.#mirrored, this.#stored)) operation = [];
+        else for (const reversal of this.#reversals) operation = compose(fromSplices([reversal]), operation);
+        [this.#mirrored, this.#mirroredBytes, this.#delta, this.#reversals] = [this.#stored, this.#storedBytes, [], []];
         return this.#queue.send(operation.length > 0 ? operation : undefined);
     }
 
     /**
-     * Returns the arguments of the call `channel.edit` for an operation of the page.
-     * @param {import("./operations.js").OperationMessage} message
+     * Returns the edits of the call `channel.edit` for an operation of the page.
+     * @param {OperationMessage} message
      */
     receive(message) {
-        const splices = this.#queue.receive(message);
-        this.#mirrored = applySplices(this.#mirrored, splices);
-        const { channel, stream, path } = this.#address;
+        const { stream, path } = this.address;
         const edits = [];
-        let text = this.#stored;
-        for (const { index, removed, inserted } of splices) {
-            if (text instanceof Uint8Array) {
-                const start = advance(text, 0, index);
-                const end = advance(text, start, removed);
-                const bytes = toUTF8(inserted);
+        for (const splice of this.#queue.receive(message)) {
+            const { index, removed, inserted } = splice;
+            if (typeof this.#mirrored === "string") {
+                const [start, end, bytes] = [this.#offset(index), this.#offset(index + removed), toUTF8(inserted)];
                 if (bytes.length > 0) edits.push([stream, path, "type", start, bytes]);
                 if (removed > 0) edits.push([stream, path, "erase", start + bytes.length, end - start]);
-                text = concatenate([text.subarray(0, start), bytes, text.subarray(end)]);
+                const text = this.#mirroredBytes;
+                this.#mirroredBytes = concatenate([text.subarray(0, start), bytes, text.subarray(end)]);
             } else {
-                if (inserted.length > 0) edits.push([stream, path, "place", index, inserted.map(fromHex)]);
+                if (inserted.length > 0) edits.push([stream, path, "place", index, inserted]);
                 if (removed > 0) edits.push([stream, path, "drop", index + inserted.length, removed]);
             }
+            this.#reversals.push(inverse(splice, this.#mirrored));
+            this.#mirrored = applySplices(this.#mirrored, [splice]);
         }
-        return { channel, edits, others: 0 };
+        return edits;
     }
+
+    /**
+     * Returns the core's index for one of the page.
+     * @param {OperationMessage} message
+     * @param {number} index
+     */
+    receiveIndex(message, index) {
+        return this.#offset(this.#queue.receiveIndex(message, index));
+    }
+
+    /**
+     * Returns the message that tells the page an index of the core.
+     * @param {number} index
+     */
+    sendIndex(index) {
+        const isText = typeof this.#mirrored === "string";
+        while (isText && isInside(this.#mirroredBytes, index)) index += 1;
+        return { ...this.#queue.send(), index: isText ? decodeText(this.#mirroredBytes.subarray(0, index)).length : index };
+    }
+
+    /** @param {number} index */
+    #offset(index) {
+        const hasOnlySingleBytes = this.#mirrored.length === this.#mirroredBytes.length;
+        return typeof this.#mirrored !== "string" || hasOnlySingleBytes ? index : advance(this.#mirroredBytes, index);
+    }
+
+    /**
+     * @param {string} before
+     * @param {(number | Uint8Array)[]} steps
+     * @returns {Operation}
+     */
+    #updateText(before, steps) {
+        const old = this.#storedBytes;
+        const [parts, operation] = /** @type {[Uint8Array[], Operation]} */ ([[], []]);
+        let [offset, cutsCharacter] = [0, false];
+        for (const step of steps) {
+            const bytes = typeof step === "number" ? old.subarray(offset, (offset += Math.abs(step))) : step;
+            if (typeof step !== "number" || step > 0) parts.push(bytes);
+            cutsCharacter ||= isInside(bytes, 0) || isInside(old, offset);
+            if (typeof step !== "number") operation.push(decodeText(bytes));
+            else operation.push(before.length === old.length ? step : Math.sign(step) * decodeText(bytes).length);
+        }
+        this.#storedBytes = concatenate([...parts, old.subarray(offset)]);
+        this.#stored = decodeText(this.#storedBytes);
+        return cutsCharacter ? fromSplices([differingRange(before, this.#stored)]) : operation;
+    }
+}
+
+/**
+ * @param {string | Uint8Array[]} first
+ * @param {string | Uint8Array[]} second
+ */
+function areSame(first, second) {
+    if (typeof first === "string" || typeof second === "string") return first === second;
+    return (
+        first.length === second.length &&
+        first.every((element, index) => element === second[index] || areEqual(element, second[index]))
+    );
+}
+
+/**
+ * Whether the byte at an offset continues a character.
+ * @param {Uint8Array} bytes
+ * @param {number} offset
+ */
+function isInside(bytes, offset) {
+    return bytes[offset] >> 6 === 2;
 }
 
 /**
@@ -79,12 +165,12 @@ function decodeText(bytes) {
 }
 
 /**
- * Returns the byte offset that is `count` UTF-16 units after `offset`.
+ * Returns the byte offset after `count` UTF-16 units.
  * @param {Uint8Array} bytes
- * @param {number} offset
  * @param {number} count
  */
-function advance(bytes, offset, count) {
+function advance(bytes, count) {
+    let offset = 0;
     while (count > 0) {
         const length = characterLength(bytes, offset);
         offset += length;

@@ -1,18 +1,34 @@
 // Texts and lists. Own edits show at once, and are undone if they fail. Each resolves once it is durable.
+import { Cursor } from "./cursor.js";
 import { differingRange, splitsCharacter } from "./diff.js";
 import { checkArgument } from "./errors.js";
-import { applySplices, fromSplice, OperationQueue } from "./operations.js";
+import { History } from "./history.js";
+import { applySplices, fromSplices, OperationQueue } from "./operations.js";
 import { bindField } from "./text-field.js";
-import { checkName, decodeValue, encodeValue, fromHex, toHex } from "./values.js";
+import { checkName, decodeValue, encodeValue } from "./values.js";
 import { Watchable } from "./watchable.js";
 
 /** @typedef {import("./address.js").Address} Address */
+/** @typedef {import("./operations.js").Splice} Splice */
 /** @typedef {import("./values.js").Value} Value */
 
 /**
  * `removed` items at `index` were replaced by `inserted`. `local` tells whether this page did that.
  * @template Items
  * @typedef {{ index: number, removed: number, inserted: Items, local: boolean }} Change
+ */
+
+/**
+ * Is told of a change at once, and before any watcher. It must not edit.
+ * @typedef {(change: Change<any>, before: any, origin: object | undefined) => void} Follower
+ */
+
+/**
+ * What a binding or a history needs of a sequence.
+ * @typedef {object} Editor
+ * @property {import("./host-client.js").HostClient} host
+ * @property {(follower: Follower) => () => void} follow
+ * @property {(splices: Splice[], origin: object) => Promise<void>} apply The splices must ascend.
  */
 
 /**
@@ -28,20 +44,36 @@ export class Sequence extends Watchable {
      * @type {Promise<void> | undefined}
      */
     #lastWrite;
+    /** @type {import("./cursor.js").ChangeLink} */
+    #lastChange = {};
+    /** @type {Set<Follower>} */
+    #followers = new Set();
     #empty;
-    #decode;
+    #codec;
 
     /**
      * @param {Address} address
      * @param {"text" | "list"} type
      * @param {Items} empty
-     * @param {(inserted: any) => Items} decode
+     * @param {{ encode(items: any): any, decode(encoded: any): Items }} codec
      */
-    constructor(address, type, empty, decode) {
+    constructor(address, type, empty, codec) {
         super(empty, address.host);
         this.#host = address.host;
         this.#empty = empty;
-        this.#decode = decode;
+        this.#codec = codec;
+        /**
+         * @protected
+         * @type {Editor}
+         */
+        this.editor = {
+            host: address.host,
+            follow: (follower) => (this.#followers.add(follower), () => void this.#followers.delete(follower)),
+            apply: async (splices, origin) => {
+                const encoded = splices.map((splice) => ({ ...splice, inserted: codec.encode(splice.inserted) }));
+                await this.inOrder(() => this.#send(encoded, origin));
+            },
+        };
         this.#host
             .watch(
                 (call) => ["sequence.watch", (this.#watch = call), address.describe(type)],
@@ -68,23 +100,74 @@ export class Sequence extends Watchable {
     }
 
     /**
+     * Returns a place in `value` that stays after the same item, whoever edits.
+     * @param {number} index
+     */
+    cursor(index) {
+        this.#check({ index, removed: 0, inserted: this.#empty });
+        return new Cursor(index, this.#lastChange);
+    }
+
+    /**
+     * Returns a text that names the place at this index on every node, also after a reload; see `locate`.
+     * @param {number} index
+     * @returns {Promise<string>}
+     */
+    position(index) {
+        return this.inOrder(() => {
+            this.#check({ index, removed: 0, inserted: this.#empty });
+            return this.#host.request((call) => ["sequence.position", this.#watch, this.#queue.send(), call, index]);
+        });
+    }
+
+    /**
+     * Returns a cursor at a position; `undefined` if the item before it has not arrived at this node.
+     * @param {string} position
+     * @returns {Promise<Cursor | undefined>}
+     */
+    async locate(position) {
+        checkName(position, "a position");
+        return this.inOrder(() =>
+            this.#host.request(
+                (call) => ["sequence.locate", this.#watch, position, call],
+                (reply) =>
+                    reply ? new Cursor(this.#queue.receiveIndex(reply, reply.index), this.#lastChange) : undefined,
+            ),
+        );
+    }
+
+    /** Begins to record this page's edits, so that they can be undone without touching those of others. */
+    history() {
+        return new History(this.editor);
+    }
+
+    /**
      * Applies the splice that `make` returns, as soon as the stored value is loaded.
      * @protected
-     * @param {() => import("./operations.js").Splice} make
+     * @param {() => Splice} make
      * @returns {Promise<void>}
      */
     edit(make) {
         return this.inOrder(() => {
             const splice = make();
             this.#check(splice);
-            if (splice.removed === 0 && splice.inserted.length === 0) return this.#lastWrite;
-            const message = this.#queue.send(fromSplice(splice));
-            const write = this.#host.track(this.#host.request((call) => ["sequence.edit", this.#watch, message, call]));
-            const finish = () => void (this.#lastWrite === write && (this.#lastWrite = undefined));
-            (this.#lastWrite = write).then(finish, finish);
-            if (!this.#host.isStopped) this.#apply([splice], true);
-            return write;
+            return this.#send([splice]);
         });
+    }
+
+    /**
+     * @param {Splice[]} splices
+     * @param {object} [origin]
+     */
+    #send(splices, origin) {
+        const changes = splices.filter(({ removed, inserted }) => removed > 0 || inserted.length > 0);
+        if (changes.length === 0) return this.#lastWrite;
+        const message = this.#queue.send(fromSplices(changes));
+        const write = this.#host.track(this.#host.request((call) => ["sequence.edit", this.#watch, message, call]));
+        const finish = () => void (this.#lastWrite === write && (this.#lastWrite = undefined));
+        (this.#lastWrite = write).then(finish, finish);
+        if (!this.#host.isStopped) this.#apply(changes, true, origin);
+        return write;
     }
 
     /** Follows the deletion of a map key above, so that later edits do not build on items that are gone. */
@@ -92,11 +175,11 @@ export class Sequence extends Watchable {
         if (!this.isLoaded) return this.catchUp();
         if (this.value.length === 0 || this.#host.isStopped) return;
         const all = { index: 0, removed: this.value.length, inserted: this.#empty };
-        this.#host.post(["sequence.assume", this.#watch, this.#queue.send(fromSplice(all))]);
+        this.#host.post(["sequence.assume", this.#watch, this.#queue.send(fromSplices([all]))]);
         this.#apply([all], true);
     }
 
-    /** @param {import("./operations.js").Splice} splice */
+    /** @param {Splice} splice */
     #check({ index, removed }) {
         const items = /** @type {string | Value[]} */ (this.value);
         checkArgument(
@@ -114,20 +197,19 @@ export class Sequence extends Watchable {
     }
 
     /**
-     * @param {import("./operations.js").Splice[]} splices
+     * @param {Splice[]} splices
      * @param {boolean} local
+     * @param {object} [origin]
      */
-    #apply(splices, local) {
+    #apply(splices, local, origin) {
         /** @type {any} */
         let items = this.value;
         this.publishAll(
-            splices.map(({ index, removed, inserted }) => {
-                const change = {
-                    index,
-                    removed,
-                    inserted: inserted.length > 0 ? this.#decode(inserted) : this.#empty,
-                    local,
-                };
+            splices.map(({ index, removed, inserted: encoded }) => {
+                const inserted = encoded.length > 0 ? this.#codec.decode(encoded) : this.#empty;
+                const change = { index, removed, inserted, local };
+                this.#lastChange = this.#lastChange.next = { index, removed, added: inserted.length };
+                for (const follower of this.#followers) follower(change, items, origin);
                 items = applySplices(items, [change]);
                 return [items, change];
             }),
@@ -135,30 +217,39 @@ export class Sequence extends Watchable {
     }
 }
 
+const LIST_CODEC = {
+    encode: (/** @type {Value[] | ""} */ values) => Array.from(values, encodeValue),
+    decode: (/** @type {Uint8Array[]} */ elements) => elements.map(decodeValue),
+};
+
+const TEXT_CODEC = {
+    encode: (/** @type {string} */ text) => (checkName(text, "a text"), text),
+    decode: (/** @type {string} */ text) => text,
+};
+
 /**
  * A list whose concurrent insertions do not interleave.
- * @extends {Sequence<readonly Value[]>}
+ * @template [Element=Value]
+ * @extends {Sequence<readonly Element[]>}
  */
 export class List extends Sequence {
     /** @param {Address} address */
     constructor(address) {
-        super(address, "list", [], (/** @type {string[]} */ elements) =>
-            elements.map((hex) => decodeValue(fromHex(hex))),
-        );
+        super(address, "list", [], LIST_CODEC);
     }
 
     /**
      * @param {number} index
-     * @param {Value[]} values
+     * @param {Element[]} values
      */
     async insert(index, ...values) {
-        const inserted = values.map((value) => toHex(encodeValue(value)));
+        const inserted = LIST_CODEC.encode(values);
         await this.edit(() => ({ index, removed: 0, inserted }));
     }
 
-    /** @param {Value[]} values */
+    /** @param {Element[]} values */
     async push(...values) {
-        const inserted = values.map((value) => toHex(encodeValue(value)));
+        const inserted = LIST_CODEC.encode(values);
         await this.edit(() => ({ index: this.value.length, removed: 0, inserted }));
     }
 }
@@ -168,21 +259,28 @@ export class List extends Sequence {
  * @extends {Sequence<string>}
  */
 export class SharedText extends Sequence {
-    #host;
-
     /** @param {Address} address */
     constructor(address) {
-        super(address, "text", "", (text) => text);
-        this.#host = address.host;
+        super(address, "text", "", TEXT_CODEC);
     }
 
     /**
      * @param {number} index
      * @param {string} text
      */
-    async insert(index, text) {
+    insert(index, text) {
+        return this.replace(index, 0, text);
+    }
+
+    /**
+     * Deletes and inserts in one edit.
+     * @param {number} index
+     * @param {number} count
+     * @param {string} text
+     */
+    async replace(index, count, text) {
         checkName(text, "a text");
-        await this.edit(() => ({ index, removed: 0, inserted: text }));
+        await this.edit(() => ({ index, removed: count, inserted: text }));
     }
 
     /**
@@ -196,11 +294,11 @@ export class SharedText extends Sequence {
     }
 
     /**
-     * Keeps a text field and this text equal, and the selection on the same characters.
+     * Keeps a text field and this text equal, and the selection on the same characters, until the room closes.
      * @param {HTMLTextAreaElement | HTMLInputElement} field
      * @returns {() => void} A function that stops it.
      */
     bind(field) {
-        return bindField(this, field, (error) => this.#host.report(error));
+        return bindField(this, this.editor, field);
     }
 }

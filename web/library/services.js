@@ -12,6 +12,8 @@ const DHT_VALUE_LIMIT = 256 * 1024;
 
 /** The room's values by key, which gossip spreads to every node. */
 export class SharedState extends KeyValue {
+    #host;
+
     /** @param {HostClient} host */
     constructor(host) {
         super((assignments) => {
@@ -22,6 +24,7 @@ export class SharedState extends KeyValue {
             }
             return host.track(Promise.all(assignments.map(([key, value]) => host.call("state.set", { key, value }))));
         });
+        this.#host = host;
         /** @type {import("./key-value.js").Assignment[]} */
         const received = [];
         // Those that arrive together are one change.
@@ -35,6 +38,10 @@ export class SharedState extends KeyValue {
             this.markLoaded();
         });
     }
+
+    noteIdentities() {
+        this.#host.tell("identities");
+    }
 }
 
 /** Where a room without native nodes keeps its DHT and its vault. */
@@ -47,7 +54,7 @@ export class Storage {
     }
 
     /**
-     * Makes this tab and up to four others the replicas for good, unless the room has some.
+     * Makes this tab and up to four others the permanent replicas, unless the room has some.
      * Exactly one tab must call it.
      * @param {readonly string[]} keys The `key` of each other replica.
      * @returns {Promise<string[]>} The keys of the room's replicas.

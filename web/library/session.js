@@ -14,6 +14,7 @@ import { toUTF8 } from "./values.js";
  * @property {boolean} [trickle] With manual signalling, `true` reports each candidate as a signal of its own.
  * @property {boolean} [persist] `false` keeps the key and the data only in memory.
  * @property {boolean} [record] Keeps the node's inputs in memory, for `recording()`.
+ * @property {Uint8Array} [import] The result of a room's `export()`, which is merged into the stored data.
  * @property {string | URL} [wasm] Where the `.wasm` file is, if not beside the library.
  * @property {string} [folder] In Node.js, where the key and the data are stored.
  * @property {any} [WebSocket] In Node.js, an implementation of this class.
@@ -41,6 +42,7 @@ const OPTIONS = [
     "trickle",
     "persist",
     "record",
+    "import",
     "wasm",
     "folder",
     "WebSocket",
@@ -50,11 +52,19 @@ const NAME_LIMIT = 100;
 
 /**
  * @param {unknown} link
+ * @param {string} method
+ */
+function checkLink(link, method) {
+    if (typeof link !== "string" && !(link instanceof URL))
+        throw new MeshError("bad-link", `${method}() takes a link, as \`mesh hub\` prints it`);
+}
+
+/**
+ * @param {unknown} link
  * @param {JoinOptions} options
  */
 export function checkOptions(link, options) {
-    if (typeof link !== "string" && !(link instanceof URL))
-        throw new MeshError("bad-link", "join() takes a link, as `mesh hub` prints it");
+    checkLink(link, "join");
     checkedOptions(options, "join", OPTIONS);
     const { name = "", iceServers = [], signalling = "hub" } = options;
     for (const flag of /** @type {const} */ (["trickle", "persist", "record"]))
@@ -62,6 +72,10 @@ export function checkOptions(link, options) {
     checkArgument(
         typeof name === "string" && name.length <= NAME_LIMIT,
         `a name is a string of at most ${NAME_LIMIT} characters`,
+    );
+    checkArgument(
+        options.import === undefined || options.import instanceof Uint8Array,
+        "the option import takes the Uint8Array that export() has returned",
     );
     checkArgument(Array.isArray(iceServers), "iceServers must be an array");
     checkArgument(["hub", "local", "manual"].includes(signalling), 'signalling is "hub", "local" or "manual"');
@@ -92,14 +106,14 @@ export async function startSession(link, options, { port, module, formerSlots, h
     const connections = new Connections(host, PeerConnection, { iceServers, iceTransportPolicy }, trickle);
     const room = makeRoom({ host, connections, link: String(link), name, hasHub: signalling === "hub" });
     const { name: browser, version } = environment();
-    const about = toUTF8(JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia }));
+    const about = toUTF8(JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia, identities: true }));
     const ready = new Promise((resolve, reject) => {
         host.handle("ready", resolve);
         host.handle("stopped", reject);
     });
     const start = async () => {
         const flags = { media: hasMedia, record: Boolean(record), persist: Boolean(persist), signalling };
-        host.post(["start", { module: await module, link: String(link), about, formerSlots, ...flags }]);
+        host.post(["start", { module: await module, link: String(link), about, formerSlots, import: options.import, ...flags }]);
     };
     try {
         await Promise.all([ready, start(), Promise.resolve().then(() => connections.check())]);
@@ -108,4 +122,24 @@ export async function startSession(link, options, { port, module, formerSlots, h
         throw toError(toFailure(error));
     }
     return room;
+}
+
+/**
+ * Deletes a room's stored data.
+ * @param {string | URL} link
+ * @param {() => Pick<Platform, "port" | "module">} startPlatform
+ */
+export async function eraseSession(link, startPlatform) {
+    checkLink(link, "erase");
+    const { port, module } = startPlatform();
+    const host = new HostClient(port);
+    const stopped = new Promise((resolve) => host.handle("stopped", resolve));
+    try {
+        host.post(["erase", { module: await module, link: String(link) }]);
+    } catch (error) {
+        await host.stop();
+        throw error;
+    }
+    const error = await stopped;
+    if (error) throw error;
 }

@@ -3,7 +3,13 @@ import { KeyValue } from "./key-value.js";
 import { List, SharedText } from "./sequences.js";
 import { fromUTF8 } from "./values.js";
 
-/** A map in a channel. Each key has a value, and can also hold a CRDT of every type; `delete` clears all but logs. */
+/** @typedef {import("./values.js").Value} Value */
+
+/**
+ * A map in a channel. Each key has a value, and can also hold a CRDT of every type; `delete` clears all but logs.
+ * @template [Item=Value]
+ * @extends {KeyValue<Item>}
+ */
 export class SharedMap extends KeyValue {
     #address;
     /** @type {string[]} */
@@ -21,18 +27,21 @@ export class SharedMap extends KeyValue {
         address.watch(
             "map",
             (/** @type {[Uint8Array, Uint8Array | null][]} */ entries) => {
-                const before = { value: this.value, keys: JSON.stringify(this.#keysWithoutValue) };
+                const before = JSON.stringify(this.#keysWithoutValue);
                 this.#keysWithoutValue = entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key));
-                const hasOtherKeys = JSON.stringify(this.#keysWithoutValue) !== before.keys;
                 this.confirm(
                     entries.map(([key, bytes]) => [fromUTF8(key), bytes]),
                     true,
+                    JSON.stringify(this.#keysWithoutValue) !== before,
                 );
-                if (hasOtherKeys && this.value === before.value) this.publish({ ...this.value });
                 this.markLoaded();
             },
             (error) => this.markFailed(error),
         );
+    }
+
+    noteIdentities() {
+        this.#address.host.tell("identities");
     }
 
     /**
@@ -49,7 +58,11 @@ export class SharedMap extends KeyValue {
         return [...new Set([...super.keys(), ...others])].sort();
     }
 
-    /** @param {string} key */
+    /**
+     * @template [Inner=Value]
+     * @param {string} key
+     * @returns {Register<Inner>}
+     */
     register(key) {
         return this.#address.child(Register, "register", key);
     }
@@ -61,18 +74,28 @@ export class SharedMap extends KeyValue {
 
     /**
      * The set under a key. The name `set` is taken by the method that writes a value.
+     * @template [Inner=Value]
      * @param {string} key
+     * @returns {SharedSet<Inner>}
      */
     setAt(key) {
         return this.#address.child(SharedSet, "set", key);
     }
 
-    /** @param {string} key */
+    /**
+     * @template [Inner=Value]
+     * @param {string} key
+     * @returns {Log<Inner>}
+     */
     log(key) {
         return this.#address.child(Log, "log", key);
     }
 
-    /** @param {string} key */
+    /**
+     * @template [Inner=Value]
+     * @param {string} key
+     * @returns {List<Inner>}
+     */
     list(key) {
         return this.#address.child(List, "list", key);
     }
@@ -83,8 +106,9 @@ export class SharedMap extends KeyValue {
     }
 
     /**
+     * @template [Inner=Value]
      * @param {string} key
-     * @returns {SharedMap}
+     * @returns {SharedMap<Inner>}
      */
     map(key) {
         return this.#address.child(SharedMap, "map", key);

@@ -10,6 +10,8 @@ export const RELEASED = ":released";
  * @property {string | undefined} slot The name of the lock that it holds.
  * @property {import("./keys.js").Identity} identity
  * @property {Uint8Array[]} records What was committed before, in order.
+ * @property {Uint8Array[][]} others The records of the profile's other slots, unless they were merged before.
+ * @property {() => void} noteMerged Is called once all of those are part of its own.
  * @property {(record: Uint8Array, replaces: boolean) => Promise<void>} commit Resolves once the record is durable.
  * @property {() => Promise<void>} close
  */
@@ -20,7 +22,7 @@ export const RELEASED = ":released";
  */
 export async function openMemoryStore() {
     const identity = await deriveIdentity(randomBytes(32));
-    return { slot: undefined, identity, records: [], commit: async () => {}, close: async () => {} };
+    return { slot: undefined, identity, records: [], others: [], noteMerged() {}, commit: async () => {}, close: async () => {} };
 }
 
 /** @param {any} error */

@@ -1,101 +1,145 @@
 import { differingRange } from "./diff.js";
+import { History } from "./history.js";
+import { compose, fromSplices, movedIndex, toSplices, transform } from "./operations.js";
 
-/** @typedef {import("./sequences.js").Change<string>} Change */
+/** @typedef {HTMLTextAreaElement | HTMLInputElement} Field */
+
+/**
+ * What stops the binding of each field, so that it never has two.
+ * @type {WeakMap<Field, () => void>}
+ */
+const bindings = new WeakMap();
 
 /**
  * Keeps a text field and a shared text equal, and returns a function that stops it.
  * @param {import("./sequences.js").SharedText} text
- * @param {HTMLTextAreaElement | HTMLInputElement} field
- * @param {(error: any) => void} report
+ * @param {import("./sequences.js").Editor} editor
+ * @param {Field} field
  */
-export function bindField(text, field, report) {
+export function bindField(text, editor, field) {
+    bindings.get(field)?.();
     // A field drops or changes line ends, which would shift its indices. Each is shown as one other character.
     const hidden = field.tagName === "TEXTAREA" ? /\r/g : /[\r\n]/g;
     const displayed = (/** @type {string} */ value) => value.replace(hidden, " ");
-    const [wasReadOnly, listening] = [field.readOnly, new AbortController()];
-    let isTyping = false;
+    const [wasReadOnly, listening, history] = [field.readOnly, new AbortController(), new History(editor, field)];
+    const { signal } = listening;
     /**
-     * Changing a field aborts the composition of an input method, so the field and the text diverge until it ends.
-     * @type {{ base: string, changes: Change[] } | undefined}
+     * The text that the field has shown before the user's latest input; `undefined` until it is loaded.
+     * @type {string | undefined}
      */
-    let composition;
+    let base;
+    /**
+     * Changing a field aborts the composition of an input method, so other changes wait here until it ends.
+     * @type {import("./operations.js").Operation | undefined}
+     */
+    let postponed;
 
-    /** @param {Promise<void>} write */
-    const watchWrite = (write) =>
-        write.catch((error) => {
-            field.value = displayed(text.value);
-            report(error);
-        });
-    const typedSince = (/** @type {string} */ base) =>
-        differingRange(displayed(base), field.value, field.selectionEnd ?? undefined);
-
-    function onInput() {
-        if (composition) return;
-        const { index, removed, inserted } = typedSince(text.value);
-        isTyping = true;
-        const value = text.value.slice(0, index) + inserted + text.value.slice(index + removed);
-        watchWrite(text.set(value, index + inserted.length));
-        isTyping = false;
+    function showText() {
+        base = displayed(text.value);
+        if (field.value !== base) field.value = base;
     }
 
-    function endComposition() {
-        if (!composition) return;
-        const { base, changes } = composition;
-        if (changes.length === 0) {
-            composition = undefined;
-            return onInput();
-        }
-        const { index, removed, inserted } = typedSince(base);
-        // Only the characters that the user has replaced are deleted, and none that others have put between them.
-        let ranges = [[index, index + removed]];
-        for (const change of changes) ranges = ranges.flatMap(([start, end]) => rebase(start, end, change));
-        const place = ranges[0][0];
-        for (const [start, end] of ranges.reverse()) watchWrite(text.delete(start, end - start));
-        watchWrite(text.insert(place, inserted));
-        composition = undefined;
-        field.value = displayed(text.value);
-        field.setSelectionRange(place + inserted.length, place + inserted.length);
+    /** @param {import("./operations.js").Splice} change */
+    function showChange({ index, removed, inserted }) {
+        const [start, end, direction] = [field.selectionStart ?? 0, field.selectionEnd ?? 0, field.selectionDirection];
+        const moved = (/** @type {number} */ place) => movedIndex(place, index, removed, inserted.length);
+        // A selection never grows at its ends, or the next key would delete what the user has not selected.
+        const first = start < end && start === index ? index + inserted.length : moved(start);
+        const last = start < end && end > index && end <= index + removed ? index : moved(end);
+        field.setRangeText(displayed(inserted), index, index + removed);
+        field.setSelectionRange(first, Math.max(first, last), direction ?? undefined);
+    }
+
+    function storeInput() {
+        if (base === undefined) return;
+        const others = postponed ?? [];
+        const typed = fromSplices([differingRange(base, field.value, field.selectionEnd ?? undefined)]);
+        postponed = undefined;
+        for (const change of toSplices(transform(others, typed, false))) showChange(change);
+        base = field.value;
+        editor.apply(toSplices(transform(typed, others, true)), field).catch((error) => {
+            if (!signal.aborted && !postponed) showText();
+            editor.host.report(error);
+        });
+    }
+
+    /** @param {boolean} isRedo */
+    function revert(isRedo) {
+        if (postponed || field.readOnly) return;
+        const caret = isRedo ? history.redo() : history.undo();
+        if (caret !== undefined) field.setSelectionRange(caret, caret);
     }
 
     field.readOnly = true;
-    const stop = text.watch((value, change) => {
-        if (composition && change) return void composition.changes.push(change);
-        if (!change) {
-            field.readOnly = wasReadOnly;
-            field.value = displayed(value);
-        } else if (!isTyping) {
-            field.setRangeText(displayed(change.inserted), change.index, change.index + change.removed, "preserve");
-        }
-        // Another watcher may have edited in reply to the keystroke.
-        if (value === text.value && field.value !== displayed(value)) field.value = displayed(value);
+    const unwatch = text.watch(() => {
+        unwatch();
+        field.readOnly = wasReadOnly;
+        showText();
     });
-    const { signal } = listening;
-    field.addEventListener("input", onInput, { signal });
-    field.addEventListener("compositionstart", () => (composition ??= { base: text.value, changes: [] }), { signal });
-    field.addEventListener("compositionend", endComposition, { signal });
+    const unfollow = editor.follow((change, _, origin) => {
+        if (base === undefined || origin === field) return;
+        if (postponed) return void (postponed = compose(postponed, fromSplices([change])));
+        // A script may have assigned to the field.
+        if (field.value !== base) field.value = base;
+        showChange(change);
+        base = field.value;
+    });
+
+    /** @type {(target: EventTarget | null, type: string, listener: (event: any) => void, capture?: true) => void} */
+    const listen = (target, type, listener, capture) => target?.addEventListener(type, listener, { signal, capture });
+    // The browser's own history knows nothing of other writers.
+    listen(field, "keydown", (event) => {
+        const isRedo = isRedoKey(event);
+        if (isRedo !== undefined && !event.defaultPrevented) event.preventDefault(), revert(isRedo);
+    });
+    listen(field, "beforeinput", (event) => {
+        if (!event.inputType?.startsWith("history") || !event.cancelable) return;
+        event.preventDefault();
+        revert(event.inputType === "historyRedo");
+    });
+    listen(field, "input", (event) => {
+        if (postponed) return;
+        if (!event.inputType?.startsWith("history")) return storeInput();
+        showText();
+        revert(event.inputType === "historyRedo");
+    });
+    listen(field, "compositionstart", () => void (base !== undefined && (postponed ??= [])));
+    listen(field, "compositionend", storeInput);
     // A reset fires no input event, so the next keystroke would replace the text of all peers.
     const onReset = (/** @type {Event} */ { target }) => {
         if (target === field.form) field.defaultValue = displayed(text.value);
     };
-    for (const root of [field.ownerDocument, field.form])
-        root?.addEventListener("reset", onReset, { signal, capture: true });
-    return () => {
-        endComposition();
-        stop();
-        field.readOnly = wasReadOnly;
+    for (const root of [field.ownerDocument, field.form]) listen(root, "reset", onReset, true);
+
+    function end() {
+        if (signal.aborted) return;
+        if (postponed) storeInput();
         listening.abort();
-    };
+        for (const release of [unwatch, unfollow, unhandle, history.stop]) release();
+        // What is typed from now on would be lost.
+        field.readOnly = true;
+    }
+
+    function stop() {
+        if (bindings.get(field) !== stop) return;
+        end();
+        bindings.delete(field);
+        field.readOnly = wasReadOnly;
+    }
+
+    const unhandle = editor.host.handle("leaving", end);
+    bindings.set(field, stop);
+    if (editor.host.isLeaving) end();
+    return stop;
 }
 
 /**
- * Returns what remains of a range after a change: one or two ranges, which may be empty.
- * @param {number} start
- * @param {number} end
- * @param {Change} change
+ * Returns `undefined` unless the keys ask for an undo or a redo.
+ * @param {KeyboardEvent} event
  */
-function rebase(start, end, { index, removed, inserted }) {
-    const shift = inserted.length - removed;
-    if (end <= index) return [[start, end]];
-    const after = [start, end].map((place) => Math.max(place, index + removed) + shift);
-    return start < index ? [[start, index], after] : [after];
+function isRedoKey({ key = "", code = "", ctrlKey, metaKey, altKey, shiftKey }) {
+    // With a layout that has no Latin letters, the place of the key counts.
+    const letter = (/^[a-z]$/i.test(key) ? key : /^\p{L}$/u.test(key) ? code.replace("Key", "") : "").toLowerCase();
+    if (altKey || !(ctrlKey || metaKey)) return undefined;
+    return letter === "z" ? Boolean(shiftKey) : letter === "y" && ctrlKey && !shiftKey ? true : undefined;
 }

@@ -1,24 +1,293 @@
-// Nested objects in a flat map. Each field is one key, its path joined with `/`, so that concurrent writes to different
-// fields are all kept. An object is stored as `{}` beside its fields. An array is one value.
-import { isPlainObject } from "./values.js";
+// Nested objects in a flat map. Each field is one key, so that concurrent writes to different fields are all kept. An
+// array is one value. docs/reference/formats.md describes the keys.
+//
+// An object has an identity, its generation, which is part of the keys of its fields. A write to a deleted or replaced
+// object therefore never shows in another. An object that begins empty takes the generation that every node would
+// choose, so that two nodes which both create it get the same one.
+import { randomBytes } from "./keys.js";
+import { isPlainObject, toHex } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./key-value.js").KeyValue} KeyValue */
 
-/** @type {WeakMap<object, Record<string, Value>>} */
+/**
+ * A key of the map, and those that continue it.
+ * @typedef {{ key: string, stored?: Value, children: Map<string, Branch>, cache?: { value: Value } }} Branch
+ */
+
+/** The field of an object's own key that holds its generation. It is what earlier versions of the library show. */
+const MARK = "~needs a newer mesh-room";
+/** The key that repeats the generation, because earlier versions overwrite the object's own key when they update it. */
+const ID = "~id";
+/** Precedes the key of a deleted object whose generation was predictable. The value is the next generation. */
+const DELETED = "~deleted";
+const GENERATION = /^~g[0-9a-f]{12}$/;
+
+/** @type {WeakMap<KeyValue, Tree>} */
 const trees = new WeakMap();
+
+/** @param {KeyValue} map */
+function treeOf(map) {
+    const tree = trees.get(map) ?? new Tree(map);
+    trees.set(map, tree);
+    return tree;
+}
+
+/**
+ * @param {KeyValue} map
+ * @param {string[]} path
+ * @returns {Value} The same object as before, unless something in it has changed.
+ */
+export function read(map, path) {
+    return treeOf(map).read(path);
+}
+
+/**
+ * Returns the keys and values that put `value` at a path, for `KeyValue.assign`.
+ * @param {KeyValue} map
+ * @param {string[]} path
+ * @param {Value} value `undefined` deletes.
+ * @param {boolean} merges Whether an object keeps its identity, and the fields that `value` lacks.
+ */
+export function assignments(map, path, value, merges) {
+    return Object.fromEntries(treeOf(map).assignments(path, value, merges));
+}
+
+class Tree {
+    /** @type {Branch} */
+    #root = { key: "", stored: {}, children: new Map() };
+
+    /** @param {KeyValue} map */
+    constructor(map) {
+        map.followKeys((key, stored) => {
+            const names = key.split("/");
+            this.#store(names, stored);
+            if (names[0] === DELETED) this.#invalidate(names.slice(1));
+            if (stored !== undefined && (names[0] === DELETED || names.at(-1) === ID)) map.noteIdentities();
+        });
+    }
+
+    /** @param {string[]} path */
+    read(path) {
+        let [branch, depth] = [this.#root, 0];
+        for (; depth < path.length; depth++) {
+            const next = this.#fieldsOf(branch)?.children.get(escaped(path[depth]));
+            if (!next || (next.stored === undefined && this.#valueOf(next) === undefined)) break;
+            branch = next;
+        }
+        const hasInnerValues = Array.isArray(branch.stored) || Object.keys(inlineFields(branch)).length > 0;
+        return depth === path.length || hasInnerValues ? path.slice(depth).reduce(field, this.#valueOf(branch)) : undefined;
+    }
+
+    /**
+     * @param {string[]} path
+     * @param {Value} value
+     * @param {boolean} merges
+     */
+    assignments(path, value, merges) {
+        /** @type {Map<string, Value>} */
+        const result = new Map();
+        if (path.length === 0) {
+            const former = merges ? [] : Object.keys(this.read([])).map((name) => [name, undefined]);
+            for (const [name, inner] of new Map(/** @type {[string, Value][]} */ ([...former, ...Object.entries(value ?? {})])))
+                this.#write(this.#child(this.#root, escaped(name)), inner, merges, result);
+            return result;
+        }
+        let branch = this.#child(this.#root, escaped(path[0]));
+        for (const name of path.slice(1)) {
+            if (value === undefined && !this.#isObject(branch)) return new Map();
+            branch = this.#child(this.#open(branch, result), escaped(name));
+        }
+        this.#write(branch, value, merges, result);
+        return result;
+    }
+
+    /**
+     * @param {string[]} names
+     * @param {Value} stored
+     */
+    #store(names, stored) {
+        const branches = [this.#root];
+        for (const [depth, name] of names.entries()) {
+            branches.push(this.#child(branches[depth], name));
+            branches[depth].children.set(name, branches[depth + 1]);
+        }
+        branches[names.length].stored = stored;
+        for (let depth = names.length; depth >= 0; depth--) {
+            const branch = branches[depth];
+            branch.cache = undefined;
+            if (branch.stored === undefined && branch.children.size === 0) branches[depth - 1].children.delete(names[depth - 1]);
+        }
+    }
+
+    /** @param {string[]} names */
+    #invalidate(names) {
+        /** @type {Branch | undefined} */
+        let branch = this.#root;
+        for (const name of names) if ((branch = branch?.children.get(name))) branch.cache = undefined;
+    }
+
+    /**
+     * Returns the branch under a name, which is not in the tree if no key begins with it.
+     * @param {Branch} parent
+     * @param {string} name
+     * @returns {Branch}
+     */
+    #child(parent, name) {
+        return parent.children.get(name) ?? { key: parent === this.#root ? name : `${parent.key}/${name}`, children: new Map() };
+    }
+
+    /** @param {Branch} branch */
+    #deletionOf({ key }) {
+        return [DELETED, ...key.split("/")].reduce((parent, name) => this.#child(parent, name), this.#root);
+    }
+
+    /**
+     * Returns "" for the first generation, and `undefined` if the key can have no fields.
+     * @param {Branch} branch
+     * @returns {string | undefined}
+     */
+    #generationOf(branch) {
+        if (branch === this.#root) return "";
+        if (isPlainObject(branch.stored))
+            return [field(branch.stored, MARK), branch.children.get(ID)?.stored].find(isGeneration) ?? "";
+        // Fields without the key of their object make one, unless that was deleted.
+        return branch.children.size > 0 && this.#deletionOf(branch).stored === undefined ? "" : undefined;
+    }
+
+    /**
+     * Returns the branch whose children are an object's fields.
+     * @param {Branch} branch
+     */
+    #fieldsOf(branch) {
+        const generation = this.#generationOf(branch);
+        return generation === undefined ? undefined : generation ? this.#child(branch, generation) : branch;
+    }
+
+    /**
+     * @param {Branch} branch
+     * @returns {Value}
+     */
+    #valueOf(branch) {
+        if (branch.cache) return branch.cache.value;
+        const fields = this.#fieldsOf(branch);
+        const object = fields === branch ? JSON.parse(JSON.stringify(inlineFields(branch))) : {};
+        let isObject = isPlainObject(branch.stored);
+        for (const name of [...(fields?.children.keys() ?? [])].sort()) {
+            if (!fields || name === ID || isGeneration(name) || (branch === this.#root && name === DELETED)) continue;
+            const value = this.#valueOf(this.#child(fields, name));
+            if (value !== undefined) (isObject = true), define(object, unescaped(name), value);
+        }
+        return (branch.cache = { value: isObject ? object : branch.stored }).value;
+    }
+
+    /** @param {Branch} branch */
+    #isObject(branch) {
+        return isPlainObject(branch.stored) || isPlainObject(this.#valueOf(branch));
+    }
+
+    /**
+     * The generation of the next object at a key that begins empty.
+     * @param {Branch} branch
+     * @returns {string}
+     */
+    #nextGeneration(branch) {
+        return [this.#deletionOf(branch).stored].find(isGeneration) ?? "";
+    }
+
+    /**
+     * Returns the branch for the fields of the object at a key, and creates an empty object if there is none.
+     * @param {Branch} branch
+     * @param {Map<string, Value>} result
+     * @returns {Branch}
+     */
+    #open(branch, result) {
+        if (isPlainObject(branch.stored)) return this.#fieldsOf(branch) ?? branch;
+        const generation = this.#isObject(branch) ? "" : this.#nextGeneration(branch);
+        mark(branch, generation, result);
+        return generation ? this.#child(branch, generation) : branch;
+    }
+
+    /**
+     * The keys of shared state reach peers one by one, so the new ones come first.
+     * @param {Branch} branch
+     * @param {Value} value
+     * @param {boolean} merges
+     * @param {Map<string, Value>} result
+     */
+    #write(branch, value, merges, result) {
+        const wasObject = this.#isObject(branch);
+        const entries = isPlainObject(value) ? Object.entries(value) : undefined;
+        /** @param {Branch} fields */
+        const writeFields = (fields) => {
+            for (const [name, inner] of entries ?? []) {
+                if (inner !== undefined || fields.children.has(escaped(name)))
+                    this.#write(this.#child(fields, escaped(name)), inner, true, result);
+            }
+        };
+        if (entries && (merges || (entries.length === 0 && !wasObject))) return writeFields(this.#open(branch, result));
+        const deletion = this.#deletionOf(branch);
+        if (entries) {
+            const generation = newGeneration();
+            writeFields(this.#child(branch, generation));
+            mark(branch, generation, result);
+        }
+        if (wasObject && ["", this.#nextGeneration(branch)].includes(this.#generationOf(branch) ?? ""))
+            result.set(deletion.key, newGeneration());
+        if (!entries) result.set(branch.key, value);
+        for (const parent of [branch, deletion]) removeBelow(parent, result);
+    }
+}
+
+function newGeneration() {
+    return `~g${toHex(randomBytes(6))}`;
+}
+
+/** @param {Value} value */
+function isGeneration(value) {
+    return typeof value === "string" && GENERATION.test(value);
+}
+
+/**
+ * @param {Branch} branch
+ * @param {string} generation
+ * @param {Map<string, Value>} result
+ */
+function mark({ key, children }, generation, result) {
+    if (generation || children.has(ID)) result.set(`${key}/${ID}`, generation || undefined);
+    result.set(key, generation ? { [MARK]: generation } : {});
+}
+
+/**
+ * @param {Branch} parent
+ * @param {Map<string, Value>} result
+ */
+function removeBelow(parent, result) {
+    for (const branch of parent.children.values()) {
+        if (branch.stored !== undefined && !result.has(branch.key)) result.set(branch.key, undefined);
+        removeBelow(branch, result);
+    }
+}
+
+/**
+ * The fields of an object that the map's own `set` has stored as one value.
+ * @param {Branch} branch
+ */
+function inlineFields({ stored }) {
+    return isPlainObject(stored) && !isGeneration(field(stored, MARK)) ? stored : {};
+}
 
 /**
  * Escapes as a JSON Pointer does (RFC 6901).
- * @param {string[]} path
+ * @param {string} name
  */
-function toKey(path) {
-    return path.map((name) => name.replaceAll("~", "~0").replaceAll("/", "~1")).join("/");
+function escaped(name) {
+    return name.replaceAll("~", "~0").replaceAll("/", "~1");
 }
 
-/** @param {string} key */
-function toPath(key) {
-    return key.split("/").map((name) => name.replaceAll("~1", "/").replaceAll("~0", "~"));
+/** @param {string} name */
+function unescaped(name) {
+    return name.replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
 /**
@@ -33,23 +302,6 @@ export function define(object, name, value) {
 }
 
 /**
- * If a path has both a value and fields, the fields win, because they sort after it.
- * @param {Readonly<Record<string, Value>>} values
- */
-function toTree(values) {
-    /** @type {Record<string, Value>} */
-    const root = {};
-    for (const key of Object.keys(values).sort()) {
-        const path = toPath(key);
-        const name = path.pop() ?? "";
-        let parent = root;
-        for (const step of path) parent = isPlainObject(field(parent, step)) ? parent[step] : define(parent, step, {});
-        define(parent, name, isPlainObject(values[key]) ? JSON.parse(JSON.stringify(values[key])) : values[key]);
-    }
-    return root;
-}
-
-/**
  * @param {Value} parent
  * @param {string} name
  */
@@ -57,43 +309,4 @@ export function field(parent, name) {
     return (isPlainObject(parent) || Array.isArray(parent)) && Object.hasOwn(parent, name)
         ? /** @type {Value} */ (parent)[name]
         : undefined;
-}
-
-/**
- * @param {KeyValue} map
- * @param {string[]} path
- * @returns {Value}
- */
-export function read(map, path) {
-    if (!trees.has(map.value)) trees.set(map.value, toTree(map.value));
-    return path.reduce(field, trees.get(map.value));
-}
-
-/**
- * Returns the keys and values that put `value` at a path, for `KeyValue.assign`.
- * @param {KeyValue} map
- * @param {string[]} path
- * @param {Value} value `undefined` deletes.
- * @param {boolean} merges Whether an object keeps the fields that `value` lacks.
- */
-export function assignments(map, path, value, merges) {
-    /** @type {Map<string, Value>} */
-    const result = new Map();
-    const keys = Object.keys(map.value);
-    /** @type {(path: string[], value: Value) => void} */
-    const visit = (path, value) => {
-        const key = toKey(path);
-        if (!merges || !isPlainObject(value)) {
-            for (const other of keys)
-                if (path.length === 0 || other.startsWith(`${key}/`)) result.set(other, undefined);
-        }
-        if (path.length > 0) result.set(key, isPlainObject(value) ? {} : value);
-        if (isPlainObject(value)) for (const [name, inner] of Object.entries(value)) visit([...path, name], inner);
-    };
-    for (let length = 1; length < path.length && value !== undefined; length++) {
-        const key = toKey(path.slice(0, length));
-        if (!isPlainObject(map.get(key))) result.set(key, {});
-    }
-    visit(path, value);
-    return Object.fromEntries(result);
 }

@@ -144,14 +144,19 @@ function parse(text) {
 
 /**
  * Rejects what `JSON.stringify` would silently change, and sorts keys, so that equal objects are one element of a set.
- * @param {string} _key
- * @param {unknown} value
+ * @this {any} The object or array that holds the value.
+ * @param {string} key
  */
-function forJSON(_key, value) {
+function forJSON(key) {
+    // The second argument would be the result of `toJSON`, as for a Date or a Buffer.
+    const value = this[key];
     if (typeof value === "number" && !Number.isFinite(value)) throw new Error(`found ${value}`);
     if (typeof value === "function" || typeof value === "symbol") throw new Error(`found a ${typeof value}`);
+    if (value === undefined && Array.isArray(this)) throw new Error("found undefined in an array");
     if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
-    const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
-    if (kind !== "Object") throw new Error(`found a ${kind}${kind === "Uint8Array" ? " inside another value" : ""}`);
+    if (value instanceof Uint8Array) throw new Error("found a Uint8Array inside another value");
+    // The plain objects of another frame have another prototype.
+    const prototype = Object.getPrototypeOf(value);
+    if (prototype && Object.getPrototypeOf(prototype)) throw new Error(`found a ${prototype.constructor?.name}`);
     return Object.fromEntries(Object.entries(value).sort(([first], [second]) => (first < second ? -1 : 1)));
 }

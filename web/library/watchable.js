@@ -77,7 +77,7 @@ export class Watchable {
         const start = () => {
             if (!this.#newWatchers.delete(start)) return;
             this.#watchers.add(entry);
-            callOut(() => watcher(this.#value));
+            callOut(() => watcher(this.value));
         };
         this.#newWatchers.add(start);
         if (this.#isLoaded) queueMicrotask(start);
@@ -90,6 +90,11 @@ export class Watchable {
     /** @protected */
     get isLoaded() {
         return this.#isLoaded;
+    }
+
+    /** @protected */
+    get isWatched() {
+        return this.#watchers.size > 0;
     }
 
     /**

@@ -1,7 +1,7 @@
 // The core runs in a worker, because a hidden page's timers fire only once a second.
 import { Host } from "./host.js";
-import { openIndexedDBStore, prepareStorage } from "./indexeddb-store.js";
+import { eraseIndexedDBStore, openIndexedDBStore, prepareStorage } from "./indexeddb-store.js";
 
-const host = new Host({ post: (items) => postMessage(items), openStore: openIndexedDBStore, WebSocket });
+const host = new Host({ post: (items) => postMessage(items), openStore: openIndexedDBStore, eraseStore: eraseIndexedDBStore, WebSocket });
 addEventListener("message", ({ data }) => host.receive(data));
 prepareStorage();

@@ -1,6 +1,7 @@
 // With these re-exports, an application with a custom protocol needs only `import MeshCommand`.
 @_exported public import MeshCore
 import ProtocolCommands
+import RoomSimulation
 @_exported public import Scenarios
 import SimulationCommands
 @_exported public import Simulator
@@ -35,8 +36,13 @@ public func main<each Tested: Subject>(_ subjects: repeat (each Tested).Type) ->
     #if MUTANTS && HAS_NODES
     NodeSupport.enableRuntimeMutant()
     #endif
-    CommandLineTool.withBuiltInProtocols(customSubjects: customSubjects, nodes: nodes).main()
+    CommandLineTool.withBuiltInProtocols(and: [room], customSubjects: customSubjects, nodes: nodes).main()
 }
+
+/// It has no share of the profile `all`, whose seeds must mean the same in `mesh-sim`.
+private let room: StandaloneProtocol = StandaloneProtocol(
+    SimulatedTab.self, profile: "room", share: 0, convergence: nil
+) { try SimulatedTab.generateScenario(seed: $0) }
 
 #if HAS_NODES
 private let nodes: NodeSupport = .runtime

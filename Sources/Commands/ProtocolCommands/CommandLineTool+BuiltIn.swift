@@ -9,13 +9,17 @@ import MeshVault
 
 extension CommandLineTool {
     /// Creates a tool that simulates every built-in protocol.
-    package static func withBuiltInProtocols(customSubjects: [any Subject.Type], nodes: NodeSupport) -> Self {
+    ///
+    /// - Parameter others: The built-in protocols that depend on the modules of real nodes.
+    package static func withBuiltInProtocols(
+        and others: [StandaloneProtocol] = [], customSubjects: [any Subject.Type], nodes: NodeSupport
+    ) -> Self {
         #if MUTANTS
-        var tool = Self(customSubjects: customSubjects, protocols: StandaloneProtocol.builtIn, nodes: nodes)
+        var tool = Self(customSubjects: customSubjects, protocols: StandaloneProtocol.builtIn + others, nodes: nodes)
         tool.mutants += Mutant.overlayMutants + Mutant.dhtMutants + Mutant.vaultMutants + Mutant.bftMutants
         return tool
         #else
-        Self(customSubjects: customSubjects, protocols: StandaloneProtocol.builtIn, nodes: nodes)
+        Self(customSubjects: customSubjects, protocols: StandaloneProtocol.builtIn + others, nodes: nodes)
         #endif
     }
 }

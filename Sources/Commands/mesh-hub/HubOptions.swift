@@ -97,7 +97,10 @@ struct HubOptions {
             throw SocketError("--cors-origin needs * or an origin such as https://app.example")
         }
         for server in iceServers {
-            guard ["stun:", "stuns:", "turn:", "turns:"].contains(where: { server.hasPrefix($0) }) else {
+            guard !server.contains("@") else {
+                throw SocketError("--ice takes no credentials, which every visitor would get; use --turn-secret-file")
+            }
+            guard Self.isICEAddress(server) else {
                 throw SocketError("--ice needs addresses such as stun:HOST:3478 or turn:HOST:3478, not \(server)")
             }
             guard server.hasPrefix("stun") || turnSecret != nil else {
@@ -108,6 +111,18 @@ struct HubOptions {
             throw SocketError("--web: \(folder) is not a folder")
         }
         if let authority { _ = try WebTLS.client(authorityFile: authority) }
+    }
+
+    /// Whether browsers accept an address of a STUN or TURN server (RFC 7064 and RFC 7065).
+    private static func isICEAddress(_ text: String) -> Bool {
+        let scheme = text.prefix { $0 != ":" }
+        let endpoint = text.dropFirst(scheme.count + 1).prefix { $0 != "?" }
+        let queries = scheme.hasPrefix("turn") ? ["", "?transport=udp", "?transport=tcp"] : [""]
+        guard ["stun", "stuns", "turn", "turns"].contains(scheme), queries.contains(String(text.drop { $0 != "?" })),
+            endpoint.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:[]".contains($0)) }),
+            let authority = try? Authority(Array(endpoint.utf8)[...])
+        else { return false }
+        return !authority.host.isEmpty && authority.port != 0 && endpoint.last != ":"
     }
 
     private static func unknown(_ word: String) -> SocketError {

@@ -23,48 +23,57 @@ struct Response {
             body: Array("\(error.reason)\n".utf8))
     }
 
-    func encoded(hasBody: Bool) -> [UInt8] {
-        let reasons: [Int: String] = [
-            200: "OK", 304: "Not Modified", 400: "Bad Request", 401: "Unauthorized", 403: "Forbidden", 404: "Not Found",
-            405: "Method Not Allowed", 426: "Upgrade Required", 431: "Request Header Fields Too Large",
-        ]
-        let content = status == 304 ? [] : ["Content-Type: \(type)", "Content-Length: \(body.count)"]
-        let common = ["Cache-Control: no-cache", "X-Content-Type-Options: nosniff"]
-        let lines = ["HTTP/1.1 \(status) \(reasons[status] ?? "Error")"] + content + common + fields + ["", ""]
-        return Array(lines.joined(separator: "\r\n").utf8) + (hasBody ? body : [])
+    func encoded(as format: ResponseFormat) -> [UInt8] {
+        var output: [UInt8] = []
+        let seconds = System.wallTime.nanoseconds / 1_000_000_000
+        format.beginHead(status: status, contentType: type, length: body.count, seconds: seconds, in: &output)
+        for line in ["Cache-Control: no-cache", "X-Content-Type-Options: nosniff"] + fields + [""] {
+            output += "\(line)\r\n".utf8
+        }
+        return format.isHead ? output : output + body
     }
 }
 
 /// HTTP requests, and the upgrade to WebSocket.
 extension HubServer {
+    /// The most bytes of a request's head, and of a body, which is discarded.
+    private static let requestLimit: Int = 16_384
+    private static let methods: String = "GET, HEAD, OPTIONS"
+
     /// Answers the next request of a client, and returns whether there was a complete one.
     func serveRequest(of client: Client) -> Bool {
-        guard client.codec == nil, !client.isEnding, !client.request.isEmpty else { return false }
-        var (response, hasBody, keepsAlive): (Response, Bool, Bool) = (Response(.null), true, false)
+        guard client.codec == nil, !client.isEnding else { return false }
+        var response: Response
         do throws(RequestError) {
-            let limits = RequestHead.Limits(head: 16_384, body: 0)
-            guard let head = try RequestHead.parse(client.request[...], limits: limits) else { return false }
-            client.request = Array(client.request[head.bodyStart...])
-            hasBody = head.method != "HEAD"
+            guard let head = try client.requests.takeHead(limit: Self.requestLimit) else { return false }
             _ = try head.host()
-            guard let target = head.pathAndQuery, !head.hasTransferEncoding else {
-                throw RequestError("the request needs a path, and takes no body")
+            let hasBody = try BodyReader.length(of: head) != 0
+            if !client.requests.skipBody(of: head, limit: Self.requestLimit) {
+                client.requests.format.keepsAlive = false
             }
+            let isGlobal = head.method == "OPTIONS" && head.target.elementsEqual("*".utf8)
+            guard let target = isGlobal ? [] : head.pathAndQuery else { throw RequestError("the request needs a path") }
             if WebSocketHandshake.isRequested(by: head) {
+                guard !hasBody else { throw RequestError("a request for a WebSocket takes no body") }
                 try upgrade(client, head, target: Bytes(Array(target)))
                 return true
             }
-            keepsAlive = head.keepsAlive
-            response = try answer(head, path: target.prefix { $0 != UInt8(ascii: "?") })
+            do { response = try answer(head, path: target.prefix { $0 != UInt8(ascii: "?") }) } catch {
+                response = Response(error)
+            }
         } catch {
+            client.requests.format.keepsAlive = false
             response = Response(error)
         }
         response.fields.append("Access-Control-Allow-Origin: \(options.corsOrigin)")
-        if !keepsAlive { response.fields.append("Connection: close") }
-        client.stream.write(response.encoded(hasBody: hasBody))
+        client.stream.write(response.encoded(as: client.requests.format))
         // The allowance for the download assumes at least 16 KiB a second.
         let seconds = 10 + response.body.count / 16_384
-        if keepsAlive { client.deadline = uptime + seconds } else { end(client, within: seconds) }
+        if client.requests.format.keepsAlive {
+            client.deadline = uptime + seconds
+        } else {
+            end(client, within: seconds)
+        }
         return true
     }
 
@@ -77,13 +86,17 @@ extension HubServer {
         if isHub { client.queueLimit = 64 << 20 }
         client.deadline = nil
         step(.accepted(client.socket, target: target, source: client.source))
-        receive(client.request[...], from: client)
-        client.request = []
+        receive(exchange(&client.requests, with: RequestFramer()).input, from: client)
     }
 
     private func answer(_ head: RequestHead, path: ArraySlice<UInt8>) throws(RequestError) -> Response {
+        if head.method == "OPTIONS" {
+            let fields = ["Allow", "Access-Control-Allow-Methods"].map { "\($0): \(Self.methods)" }
+            return Response(
+                status: 204, type: "", fields: fields + ["Access-Control-Allow-Headers: Authorization"], body: [])
+        }
         guard head.method == "GET" || head.method == "HEAD" else {
-            throw RequestError(status: 405, "the hub answers only GET and HEAD", field: "Allow: GET, HEAD")
+            throw RequestError(status: 405, "the hub answers only \(Self.methods)", field: "Allow: \(Self.methods)")
         }
         switch String(decoding: path, as: UTF8.self) {
         case "/health": return Response(health)

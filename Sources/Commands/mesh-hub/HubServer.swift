@@ -2,6 +2,7 @@ import CLinux
 import Glibc
 import MeshCore
 import MeshCryptography
+import MeshHTTP
 import MeshHub
 import MeshSignalling
 import MeshWebSocket
@@ -14,13 +15,15 @@ final class HubServer {
         let socket: Hub.Socket
         let stream: SocketStream
         let source: Bytes?
-        var request: [UInt8] = []
+        var requests: RequestFramer = RequestFramer()
         var codec: WebSocketCodec?
         /// The uptime at which the connection is dropped; `nil` while the hub machine is in charge of it.
         var deadline: Int?
         /// Whether nothing more is sent after the queued bytes.
         var isEnding: Bool = false
         var hasFinished: Bool = false
+        /// Whether the client has closed its side, which cancels no request (RFC 9112, 9.6).
+        var hasInputEnded: Bool = false
         var awaitsSpace: Bool = false
         /// The most bytes that may wait for a WebSocket that does not read.
         var queueLimit: Int = 8 << 20
@@ -103,9 +106,11 @@ final class HubServer {
         }
     }
 
-    private func watch(_ descriptor: Int32, _ operation: Int32, tag: UInt64, forWriting: Bool = false) {
+    private func watch(
+        _ descriptor: Int32, _ operation: Int32, tag: UInt64, forReading: Bool = true, forWriting: Bool = false
+    ) {
         var event = unsafe epoll_event()
-        unsafe event.events = EPOLLIN.rawValue | (forWriting ? EPOLLOUT.rawValue : 0)
+        unsafe event.events = (forReading ? EPOLLIN.rawValue : 0) | (forWriting ? EPOLLOUT.rawValue : 0)
         unsafe event.data.u64 = tag
         _ = unsafe epoll_ctl(poller, operation, descriptor, &event)
     }
@@ -222,9 +227,13 @@ final class HubServer {
 
     private func read(_ client: Client) {
         do throws(SocketError) {
-            guard let bytes = try client.stream.read() else { return drop(client, "the connection ended") }
+            guard let bytes = try client.stream.read() else {
+                guard client.codec == nil, !client.hasInputEnded else { return drop(client, "the connection ended") }
+                client.hasInputEnded = true
+                return updateEvents(of: client)
+            }
             guard !client.isEnding else { return }
-            if client.codec == nil { client.request += bytes } else { receive(bytes[...], from: client) }
+            if client.codec == nil { client.requests.append(bytes[...]) } else { receive(bytes[...], from: client) }
         } catch {
             drop(client, Bytes(error.description))
         }
@@ -258,16 +267,23 @@ final class HubServer {
             return drop(client, Bytes(error.description))
         }
         let queued = client.stream.queuedCount
-        guard client.codec == nil ? client.request.count <= 1 << 17 : queued <= client.queueLimit else {
+        guard client.codec == nil ? client.requests.byteCount <= 1 << 17 : queued <= client.queueLimit else {
             return drop(client, "the client does not read")
         }
         if queued == 0, client.isEnding, !client.hasFinished {
             client.hasFinished = true
             client.stream.finish()
         }
+        if queued == 0, client.hasInputEnded { return drop(client, "the connection ended") }
         guard client.awaitsSpace != (queued > 0) else { return }
         client.awaitsSpace = queued > 0
-        watch(client.stream.descriptor, EPOLL_CTL_MOD, tag: client.socket, forWriting: queued > 0)
+        updateEvents(of: client)
+    }
+
+    private func updateEvents(of client: Client) {
+        watch(
+            client.stream.descriptor, EPOLL_CTL_MOD, tag: client.socket, forReading: !client.hasInputEnded,
+            forWriting: client.awaitsSpace)
     }
 
     /// Sends what is queued and waits for the peer to close; closing with unread input could discard the last frame.

@@ -45,8 +45,7 @@ struct StaticFiles {
             throw RequestError(status: 404, "this is a Mesh hub, which has no such file; see /health")
         }
         var fields = ["Vary: Accept-Encoding"]
-        let codings = (head.field("accept-encoding") ?? "").split { $0 == "," || $0 == " " }
-        if codings.contains("gzip"), let packed = System.attributes(of: file.path + ".gz", type: S_IFREG),
+        if head.accepts(coding: "gzip"), let packed = System.attributes(of: file.path + ".gz", type: S_IFREG),
             packed.st_mtim.tv_sec >= file.attributes.st_mtim.tv_sec
         {
             file = (file.path + ".gz", packed)
@@ -56,7 +55,7 @@ struct StaticFiles {
         let tag = "\"\(time.tv_sec).\(time.tv_nsec)-\(size)\""
         fields.append("ETag: \(tag)")
         let type = path.split(separator: ".").last.flatMap { Self.types[$0] } ?? "application/octet-stream"
-        guard head.field("if-none-match") != tag else {
+        guard !head.hasCached(tag: tag) else {
             return Response(status: 304, type: type, fields: fields, body: [])
         }
         guard let body = try? System.contents(of: file.path) else {

@@ -16,6 +16,7 @@ extension Tab {
             guard let signature else { return .error(call, .cryptography) }
             var link = plan.link
             link.secret = secret
+            link.others.removeAll { $0.name == "name" }
             link.token = plan.invitation.granting(key, role: role, expiry: expiry, signature: signature).token
             return .done(call, .text(link.text))
         }

@@ -12,8 +12,15 @@ extension Tab.Node {
         }
         let name = try Self.qualifiedName(of: arguments["channel"])
         if !channels.contains(name) { stepChannels(.command(.open(name))) }
+        // The caller's indices and results refer to the whole state.
+        largeEdits.arriving.removeAll { $0.channel == name }
         switch call.method {
         case "channel.open": break
+        case "channel.position", "channel.locate":
+            guard let watch = watches[try arguments["watch"].integer()], let node = channels[name] else {
+                throw Tab.Failure("bad-argument", "there is no such text or list")
+            }
+            return items.append(.done(call.id, try watch.convertPosition(for: call, in: node)))
         case "channel.edit": return try edit(name, call)
         case "channel.assign": return try assignRole(in: name, call)
         case "channel.watch":
@@ -37,11 +44,16 @@ extension Tab.Node {
         for item in call.arguments["edits"].elements { requests.append(try Channel.EditRequest(item)) }
         guard !requests.isEmpty else { return effects.append(.output(.done(call.id))) }
         let others = call.arguments["others"] == .null ? 0 : try call.arguments["others"].count()
-        stepChannels(.command(.channel(name, .append(id: UInt64(bitPattern: call.id), requests, others: others))))
+        try append(requests, to: name, id: call.id, others: others)
+        delivery.hasWritten = true
     }
 
     mutating func stepChannels(_ input: Input<ChannelHostMachine>) {
-        for effect in Tab.effects(of: &channels, input, at: now) {
+        perform(Tab.effects(of: &channels, input, at: now))
+    }
+
+    mutating func perform(_ channelEffects: [Effect<ChannelHostMachine>]) {
+        for effect in channelEffects {
             switch effect {
             case .send(let packet, to: let peer): send(packet, to: peer)
             case .setTimer(let timer, at: let time): effects.append(.setTimer(.channels(timer), at: time))
@@ -72,11 +84,16 @@ extension Tab.Node {
         switch output {
         case .applied(let batch):
             invalidateWatches(of: name, streams: batch.operations.map { $0.stream })
+            noteArrival(of: batch, in: name)
             if traced.contains(name) { reportOperation(batch, in: name) }
         case .recalled: invalidateWatches(of: name, streams: nil)
-        case .held(let id, _, _): effects.append(.output(.done(Int64(bitPattern: id))))
+        case .held(0, _, _), .refused(0, _): break
+        case .held(let id, _, _):
+            largeEdits.unsigned.removeAll { $0 == Int64(bitPattern: id) }
+            effects.append(.output(.done(Int64(bitPattern: id))))
         case .refused(let id, let reason):
-            items.append(.error(Int64(bitPattern: id), Tab.Failure(reason.code, explained: Bytes(reason.description))))
+            largeEdits.unsigned.removeAll { $0 == Int64(bitPattern: id) }
+            items.append(.error(Int64(bitPattern: id), Tab.Failure(reason)))
         case .appeared(let presence):
             if peers.contains(presence.node) { reportPresence(presence.status, of: presence.node, in: name) }
         case .disappeared(let peer): reportPresence(nil, of: peer, in: name)
@@ -109,7 +126,9 @@ extension Tab.Node {
         let hash = hexadecimal((try? reader.fixed64()) ?? 0) + hexadecimal((try? reader.fixed64()) ?? 0)
         let last = Channel.EntryID("\(batch.author.description):\(batch.last):\(hash)")
         let clock = last.flatMap { channels[name]?.vectorClock(of: $0) } ?? []
-        let edits = batch.operations.map { CBOR.list([.bytes($0.stream), .word($0.change.kind)]) }
+        let edits = batch.operations.filter { !$0.isMarker }.map {
+            CBOR.list([.bytes($0.stream), .word($0.change.kind)])
+        }
         let members: [CBOR.Field] = [
             .field("author", CBOR(batch.author)), .field("sequence", .number(batch.last)),
             .field("time", .time(batch.time.milliseconds)), .field("edits", .list(edits)),
@@ -117,6 +136,10 @@ extension Tab.Node {
         ]
         items.append(.event("operation", .object(Self.fields(naming: name) + members)))
     }
+}
+
+extension Tab.Failure {
+    init(_ reason: Channel.RefusalReason) { self.init(reason.code, explained: Bytes(reason.description)) }
 }
 
 extension Channel.RefusalReason {
@@ -156,7 +179,7 @@ extension Channel.EditRequest {
     fileprivate init(_ item: CBOR) throws(Tab.Failure) {
         let (path, first, second) = (try item[at: 1].strings(), item[at: 3], item[at: 4])
         guard path.count <= 8 else { throw Tab.Failure("bad-argument", "maps nest at most 8 levels deep") }
-        var edit: Channel.Edit
+        let edit: Channel.Edit
         switch try item[at: 2].string() {
         case "write": edit = .write(try first.optionalString())
         case "add": edit = .add(try first.integer())
@@ -171,7 +194,6 @@ extension Channel.EditRequest {
         case "clear": edit = .clear(try first.string())
         case _: throw Tab.Failure("bad-argument", "there is no such kind of edit")
         }
-        for key in path.reversed() { edit = .at(key, edit) }
-        self.init(try item[at: 0].string(), edit)
+        self.init(try item[at: 0].string(), edit, at: path)
     }
 }

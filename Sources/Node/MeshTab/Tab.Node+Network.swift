@@ -42,7 +42,10 @@ extension Tab.Node {
         if joined.contains(peer) { reportPeers() }
         guard frame.kind == .custom else { return stepServices(.frame(frame, from: peer)) }
         guard let packet = ChannelPacket(content: frame.body.storage) else { return }
-        if case .probe(let probe) = packet, probe.kind != .question { noteAnswer(probe, from: peer) }
+        if case .probe(let probe) = packet, probe.kind != .question {
+            noteAnswer(probe, from: peer)
+            noteConfirmation(probe, from: peer)
+        }
         guard case .message(let name, let message) = packet else { return stepChannels(.receive(packet, from: peer)) }
         // A tab stores only what its application has opened, so it follows no invitation to a closed channel.
         guard channels.contains(name), let allowed = network.screened(message, from: peer) else { return }
@@ -53,12 +56,22 @@ extension Tab.Node {
 
     private mutating func reportDeparture(of peer: NodeID, _ reason: Room.Failure) {
         peers.removeAll { $0 == peer }
+        stopAwaiting(peer, isMissed: reason.cause != .left)
         guard !joined.contains(peer) else { return joined.removeAll { $0 == peer } }
         reportPresence(of: peer, isHere: false)
         let members: [CBOR.Field] = [
             .field("peer", CBOR(peer)), .field("code", .text(reason.code)), .field("message", .text(reason.message)),
         ]
         items.append(.event("leave", .object(members)))
+    }
+
+    mutating func reportClocks() {
+        let before = skewed
+        skewed = peers.filter { network.clockSkew(of: $0) != nil }
+        for peer in skewed where !before.contains(peer) {
+            let failure = Tab.Failure("clock", "the peer's clock and this device's differ by more than a minute")
+            items.append(failure.problem(with: peer))
+        }
     }
 
     mutating func reportPeers() {

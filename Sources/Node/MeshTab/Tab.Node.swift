@@ -87,6 +87,10 @@ extension Tab {
         /// The channels whose operations are reported.
         var traced: [Bytes] = []
         var syncs: [Sync] = []
+        var largeEdits: LargeEdits = LargeEdits()
+        var delivery: Delivery = Delivery()
+        /// The peers whose clocks were last seen to differ from this tab's.
+        var skewed: [NodeID] = []
         var tick: Int64 = 0
 
         package init(_ plan: Plan) {
@@ -122,6 +126,9 @@ extension Tab {
                 stepNetwork(.tick)
                 stepServices(.tick)
                 tick += 1
+                largeEdits.arriving.removeAll { [tick] in $0.deadline <= tick }
+                if tick % 4 == 0 { askForConfirmations() }
+                reportClocks()
                 sendBeaconIfDue()
             case .timer(.channels(let timer)): stepChannels(.timer(timer))
             case .timer(.service(let part, let code)): stepServices(.timer(part, code))
@@ -132,6 +139,7 @@ extension Tab {
             case .receive: break
             }
             if !syncs.isEmpty { advanceSyncs() }
+            if !delivery.calls.isEmpty { advanceFlush() }
             for effect in effects {
                 switch effect {
                 case .send, .output: awaitsDisk = true
@@ -191,11 +199,16 @@ extension Tab {
                     try invite(call)
                 } else if call.method == "sync" {
                     try beginSync(call)
+                } else if call.method == "flush" {
+                    beginFlush(call)
+                } else if call.method == "commit" {
+                    effects.append(.output(.done(call.id)))
                 } else if call.method.hasPrefix("signal.") {
                     try performSignalling(call)
                 } else if call.method == "unwatch" || call.method.hasPrefix("channel.") {
                     try performOnChannel(call)
                 } else {
+                    if call.method == "state.set" { delivery.hasWritten = true }
                     stepServices(.call(call))
                 }
             } catch {
@@ -241,6 +254,7 @@ extension Tab {
                 case .emit(let item): items.append(item)
                 case .emitWhenDurable(let item): effects.append(.output(item))
                 case .confirmSending(let call):
+                    awaitConfirmations(ofBroadcast: true)
                     let full = Failure("crowded", "a peer's queue is full, so the message did not go to all; send less")
                     items.append(network.droppedFrames == dropped ? .done(call) : .error(call, full))
                 case .ask(let part, let request):

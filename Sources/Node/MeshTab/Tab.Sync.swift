@@ -25,8 +25,12 @@ extension Tab {
         let call: Int64
         /// The tick at which the call fails.
         let deadline: Int64
+        /// The channels that a peer must hold in order to count, unless they are empty; likewise the shared state.
+        let required: [Bytes]
+        let requiresState: Bool
         /// Whether the tab has found its peers, and has begun to compare.
         var hasBegun: Bool = false
+        /// The peers that count: as far as is known, they hold the required data, and may pass it on.
         var peers: [NodeID] = []
         var pending: [Comparison] = []
     }
@@ -37,8 +41,15 @@ extension Tab.Node {
     mutating func beginSync(_ call: Tab.Call) throws(Tab.Failure) {
         guard syncs.count < 64 else { throw Tab.Failure("crowded", "too many calls of sync() are in progress") }
         let timeout = Interval.milliseconds(Int64(try call.arguments["timeout"].count()))
+        let deadline = tick + 2 + timeout.nanoseconds / Room.Network.tickInterval.nanoseconds
+        var required: [Bytes] = []
+        for channel in call.arguments["channels"].elements {
+            let name = try Self.qualifiedName(of: channel)
+            if channels[name]?.heads.isEmpty == false { required.append(name) }
+        }
         syncs.append(
-            Tab.Sync(call: call.id, deadline: tick + 2 + timeout.nanoseconds / Room.Network.tickInterval.nanoseconds))
+            Tab.Sync(
+                call: call.id, deadline: deadline, required: required, requiresState: call.arguments["state"].isTrue))
     }
 
     mutating func advanceSyncs() {
@@ -65,16 +76,24 @@ extension Tab.Node {
     }
 
     private func listComparisons(of sync: inout Tab.Sync) {
-        (sync.hasBegun, sync.peers) = (true, peers)
+        sync.hasBegun = true
         for peer in peers {
+            // Nobody accepts from a reader what an absent author has written.
+            var counts = network.mayWrite(peer)
             if Services.features.contains(.messages), network.peer(peer)?.features.contains(.messages) == true {
                 sync.pending.append(Tab.Sync.Comparison(peer: peer, channel: nil))
+            } else if sync.requiresState {
+                counts = false
             }
             for name in channels.names {
                 // An outsider must not learn the name of a closed channel.
-                guard let node = channels[name], node.roster == nil || node.members.contains(peer) else { continue }
-                sync.pending.append(Tab.Sync.Comparison(peer: peer, channel: name, ownHeads: node.heads))
+                if let node = channels[name], node.roster == nil || node.members.contains(peer) {
+                    sync.pending.append(Tab.Sync.Comparison(peer: peer, channel: name, ownHeads: node.heads))
+                } else if sync.required.contains(name) {
+                    counts = false
+                }
             }
+            if counts { sync.peers.append(peer) }
         }
     }
 
@@ -108,7 +127,9 @@ extension Tab.Node {
         else { return }
         var comparison = syncs[index].pending.remove(at: place)
         switch answer.kind {
-        case .absent: return
+        case .absent:
+            if syncs[index].required.contains(answer.channel) { syncs[index].peers.removeAll { $0 == peer } }
+            return
         case .lacksBatches, .hasBatches:
             if answer.roster == node.roster?.hash {
                 comparison.peerHeads = comparison.peerHeads ?? answer.heads

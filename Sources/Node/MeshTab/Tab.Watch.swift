@@ -2,7 +2,7 @@ import MeshCore
 import MeshPortable
 
 extension Tab {
-    /// A CRDT, or the members of a closed channel, whose value the host is sent after every change.
+    /// A CRDT, or the members of a closed channel, whose value or change the host is sent after every change.
     struct Watch: Sendable {
         private enum Kind: Sendable { case register, counter, set, list, text, map, log, members }
 
@@ -14,6 +14,9 @@ extension Tab {
         private var last: CBOR?
         /// The entries of a log that the host has.
         private var entries: [Channel.EntryID] = []
+        /// The text or the list that the host has.
+        private var text: Channel.Text = Channel.Content.empty.text
+        private var list: Channel.List<Bytes> = Channel.Content.empty.list
 
         init(_ arguments: CBOR, in channel: Bytes) throws(Failure) {
             self.channel = channel
@@ -32,10 +35,13 @@ extension Tab {
             }
         }
 
-        /// Returns the value, or for a log its changed end; `nil` if the host has it.
+        /// Whether the host has been sent a value.
+        var hasBegun: Bool { last != nil }
+
+        /// Returns the value, the changed end of a log, or the delta of a text or list; `nil` if the host has it.
         mutating func update(from node: Channel.Node) -> CBOR? {
             isStale = false
-            var content = kind == .log ? nil : node.content(of: stream)
+            var content = kind == .register || kind == .map ? node.content(of: stream) : node.storedStreams[stream]
             for key in path { content = content?.map[key] }
             let found = content ?? .empty
             let value: CBOR
@@ -43,8 +49,12 @@ extension Tab {
             case .register: value = .strings(found.register.values)
             case .counter: value = .integer(found.counter.value)
             case .set: value = .strings(found.set.values)
-            case .list: value = .strings(found.list.elements)
-            case .text: value = .bytes(Bytes(found.text.elements))
+            case .list:
+                defer { list = found.list }
+                return report("list", found.list.delta(from: list).map { CBOR($0) { .strings($0) } })
+            case .text:
+                defer { text = found.text }
+                return report("text", found.text.delta(from: text).map { CBOR($0) { .bytes(Bytes($0)) } })
             case .map:
                 value = .list(found.keys.map { .list([.bytes($0), CBOR(optional: found.map[$0]?.register.value)]) })
             case .log: return updateLog(from: node)
@@ -52,6 +62,30 @@ extension Tab {
             }
             defer { last = value }
             return value == last ? nil : value
+        }
+
+        private mutating func report(_ name: StaticString, _ steps: [CBOR]) -> CBOR? {
+            defer { last = .some(.null) }
+            return steps.isEmpty && hasBegun ? nil : .object([.field(name, .list(steps))])
+        }
+
+        /// Converts an index to a position, which is the ID of the element before it, or a position to its index.
+        func convertPosition(for call: Call, in node: Channel.Node) throws(Failure) -> CBOR {
+            let content = node.storedContent(of: stream, at: path)
+            guard call.method == "channel.locate" else {
+                let index = try call.arguments["index"].count()
+                let range = index - 1..<index
+                let ids = kind == .text ? node.ids(in: range, of: content.text) : node.ids(in: range, of: content.list)
+                return .text(Bytes(ids.first?.description ?? ""))
+            }
+            let position = try call.arguments["position"].string()
+            guard !position.isEmpty else { return .integer(0) }
+            guard let id = Channel.EntryID(String(decoding: position.slice, as: UTF8.self)) else {
+                throw Failure("bad-argument", "this is not a position; get one from position()")
+            }
+            let index =
+                kind == .text ? node.index(after: id, in: content.text) : node.index(after: id, in: content.list)
+            return index.map { .integer(Int64($0)) } ?? .null
         }
 
         /// - Complexity: O(new entries) if they follow all others, and otherwise O(entries).
@@ -92,7 +126,9 @@ extension Tab.Node {
 
     mutating func reportWatches() {
         for index in 0..<watches.count where watches.values[index].isStale {
-            guard let node = channels[watches.values[index].channel],
+            let name = watches.values[index].channel
+            let isArriving = largeEdits.arriving.contains { $0.channel == name }
+            guard !isArriving || !watches.values[index].hasBegun, let node = channels[name],
                 let value = watches.updateValue(at: index, { $0.update(from: node) })
             else { continue }
             items.append(.item("value", [.integer(watches.keys[index]), value]))

@@ -2,11 +2,13 @@ import CWebRTC
 
 /// The state of a ``PeerConnection``, which only the ``ConnectionThread`` uses.
 @safe final class ConnectionState: @unchecked Sendable {
+    typealias Job = @Sendable (ConnectionState) throws(WebRTCError) -> Void
+
     /// The most remote candidates, which bounds the checks that a peer can have this node send.
     private static let candidateLimit: Int = 32
     private static let queueLimit: Int = 32 << 20
 
-    private let settings: PeerConnection.Settings
+    private var settings: PeerConnection.Settings
     private let onEvent: @Sendable (PeerConnection.Event) -> Void
     private var handle: OpaquePointer?
     private var local: SessionDescription = SessionDescription()
@@ -20,10 +22,25 @@ import CWebRTC
     private var queue: ArraySlice<[UInt8]> = []
     private var queuedBytes: Int = 0
     private(set) var hasEnded: Bool = false
+    /// The calls that wait until the names of the servers are resolved; `nil` if none has to.
+    private var postponed: [Job]?
 
     init(_ settings: PeerConnection.Settings, _ onEvent: @escaping @Sendable (PeerConnection.Event) -> Void) {
         self.settings = settings
         self.onEvent = onEvent
+        postponed = settings.servers.contains { $0.hasName } ? [] : nil
+    }
+
+    func perform(_ job: @escaping Job) {
+        guard !hasEnded else { return }
+        guard postponed == nil else { return postponed?.append(job) ?? () }
+        do throws(WebRTCError) { try job(self) } catch { fail(error.description) }
+    }
+
+    /// Continues with the servers whose addresses are known.
+    func resume(with servers: [ICEServer]) {
+        settings.servers = servers
+        for job in postponed.take() ?? [] { perform(job) }
     }
 
     // MARK: - Negotiation

@@ -40,17 +40,7 @@ package final class ConnectionThread: Sendable {
 
     private static func start() throws(WebRTCError) -> ConnectionThread {
         let thread = ConnectionThread()
-        var id = pthread_t()
-        let status = unsafe pthread_create(
-            &id, nil,
-            { pointer in
-                if let pointer = unsafe pointer {
-                    unsafe Unmanaged<ConnectionThread>.fromOpaque(pointer).takeRetainedValue().run()
-                }
-                return nil
-            }, Unmanaged.passRetained(thread).toOpaque())
-        guard status == 0 else { throw WebRTCError("the thread for WebRTC cannot start (error \(status))") }
-        pthread_detach(id)
+        try DetachedThread.start { thread.run() }
         return thread
     }
 

@@ -6,7 +6,7 @@ package struct ICEServer: Hashable, Sendable, CustomStringConvertible {
 
     package let kind: Kind
     /// A name or an IP address, without brackets.
-    package let host: String
+    package internal(set) var host: String
     package let port: UInt16
     package let username: String
     package let password: String

@@ -38,6 +38,11 @@ package final class PeerConnection: Sendable {
         thread = try ConnectionThread.shared()
         state = ConnectionState(settings, onEvent)
         thread.perform { [thread, state] in thread.add(state) }
+        guard settings.servers.contains(where: { $0.hasName }) else { return }
+        try DetachedThread.start { [thread, state] in
+            let servers = settings.servers.flatMap { $0.resolved() }
+            thread.perform { state.resume(with: servers) }
+        }
     }
 
     deinit { close() }
@@ -62,12 +67,7 @@ package final class PeerConnection: Sendable {
     }
 
     /// Sends the waiting messages that the network takes at once, and ends the connection.
-    package func close() { perform { $0.close() } }
+    package func close() { thread.perform { [state] in if !state.hasEnded { state.close() } } }
 
-    private func perform(_ job: @escaping @Sendable (ConnectionState) throws(WebRTCError) -> Void) {
-        thread.perform { [state] in
-            guard !state.hasEnded else { return }
-            do throws(WebRTCError) { try job(state) } catch { state.fail(error.description) }
-        }
-    }
+    private func perform(_ job: @escaping ConnectionState.Job) { thread.perform { [state] in state.perform(job) } }
 }

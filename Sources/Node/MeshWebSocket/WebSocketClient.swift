@@ -121,29 +121,36 @@ package final class WebSocketClient: Sendable {
         }
         defer { unsafe freeaddrinfo(first) }
         var (next, failure) = unsafe (first, ETIMEDOUT)
-        while let entry = unsafe next?.pointee {
-            unsafe next = entry.ai_next
-            let type = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
-            let descriptor = unsafe socket(entry.ai_family, type, 0)
-            let isStarted =
-                unsafe descriptor >= 0
-                && (Glibc.connect(descriptor, entry.ai_addr, entry.ai_addrlen) == 0 || errno == EINPROGRESS)
-            failure = isStarted ? awaitConnection(descriptor) : errno
+        var attempts: [pollfd] = []
+        defer { for attempt in attempts { _ = Glibc.close(attempt.fd) } }
+        var deadline = Self.seconds
+        while unsafe next != nil || !attempts.isEmpty && Self.seconds < deadline {
+            try checkNotAbandoned()
+            if let entry = unsafe next?.pointee {
+                unsafe next = entry.ai_next
+                let type = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
+                let descriptor = unsafe socket(entry.ai_family, type, 0)
+                guard descriptor >= 0,
+                    unsafe Glibc.connect(descriptor, entry.ai_addr, entry.ai_addrlen) == 0 || errno == EINPROGRESS
+                else {
+                    failure = errno
+                    _ = Glibc.close(descriptor)
+                    continue
+                }
+                attempts.append(pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0))
+                deadline = Self.seconds + Self.timeout
+            }
+            let count = nfds_t(attempts.count)
+            // The next address is tried after this wait, beside the earlier ones (RFC 8305, section 5).
+            _ = unsafe Glibc.poll(&attempts, count, 250)
+            guard let index = attempts.firstIndex(where: { $0.revents != 0 }) else { continue }
+            let descriptor = attempts.remove(at: index).fd
+            var length = socklen_t(MemoryLayout<Int32>.size)
+            if unsafe getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &length) != 0 { failure = errno }
             if failure == 0 { return descriptor }
             _ = Glibc.close(descriptor)
-            try checkNotAbandoned()
         }
-        throw SocketError("cannot connect to \(url.authority)", number: failure)
-    }
-
-    /// Returns the `errno` of a connection attempt, or 0.
-    private func awaitConnection(_ descriptor: Int32) -> Int32 {
-        let deadline = Self.seconds + Self.timeout
-        while !wait(for: descriptor, events: POLLOUT, until: deadline) {
-            if Self.seconds >= deadline || requests.withLock({ $0.closeCode != nil }) { return ETIMEDOUT }
-        }
-        var (failure, length) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
-        return unsafe getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &length) == 0 ? failure : errno
+        throw SocketError("cannot connect to \(url.authority)", number: attempts.isEmpty ? failure : ETIMEDOUT)
     }
 
     /// Writes what is queued, then waits for input or a request.

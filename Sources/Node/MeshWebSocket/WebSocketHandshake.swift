@@ -7,11 +7,15 @@ package import MeshHTTP
 /// Source: RFC 6455, section 4.
 package enum WebSocketHandshake {
     /// Returns whether a request asks for a WebSocket.
-    package static func isRequested(by head: RequestHead) -> Bool { list(head.field("upgrade"), contains: "websocket") }
+    package static func isRequested(by head: RequestHead) -> Bool {
+        head.elements(of: "upgrade").contains { $0.lowercased() == "websocket" }
+    }
 
     /// Checks a request for a WebSocket, and returns the response that accepts it.
     package static func response(to head: RequestHead) throws(RequestError) -> [UInt8] {
-        guard head.method == "GET", !head.isVersion10, list(head.field("connection"), contains: "upgrade") else {
+        guard head.method == "GET", !head.isVersion10,
+            head.elements(of: "connection").contains(where: { $0.lowercased() == "upgrade" })
+        else {
             throw RequestError("a WebSocket needs GET, HTTP/1.1 and Connection: Upgrade")
         }
         guard head.field("sec-websocket-version") == "13" else {

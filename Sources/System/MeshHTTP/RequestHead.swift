@@ -126,6 +126,18 @@ package struct RequestHead {
         return nil
     }
 
+    /// The elements of all fields with this name, which must be in lower case and denote a list (RFC 9110, 5.3).
+    package func elements(of name: String) -> [String] {
+        let text = bytes.span
+        var (position, elements) = (fieldsStart, [String]())
+        while let line = text.takeLine(at: &position), var field = text.field(line) {
+            while text.matches(field.name, name), let element = text.takeElement(of: &field.value) {
+                elements.append(String(decoding: slice(element), as: UTF8.self))
+            }
+        }
+        return elements
+    }
+
     private init(bytes: ArraySlice<UInt8>) { self.bytes = bytes }
 
     private func slice(_ range: Range<Int>) -> ArraySlice<UInt8> {

@@ -90,6 +90,7 @@ enum ModuleGraph {
         "MeshHarness": ["MeshCore", "Simulator", "Scenarios", "SimulationCommands"],
         "MeshCommand": [
             "MeshCore", "Simulator", "Scenarios", "SimulationCommands", "ProtocolCommands", "NodeCommands",
+            "RoomSimulation",
         ],
         "mesh-sim": ["SimulationCommands", "ProtocolCommands"],
         "GuidedFuzzing": ["MeshCore", "Simulator", "Scenarios", "CCoverage"],

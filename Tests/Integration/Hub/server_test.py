@@ -185,9 +185,23 @@ class HTTPTests(HubCase):
         self.assertEqual(hub.request("/?query")[::2], (200, b"web/index.html"))
         _, fields, body = hub.request("/a.wasm", **{"Accept-Encoding": "br, gzip"})
         self.assertEqual((fields["Content-Type"], gzip.decompress(body)), ("application/wasm", b"web/a.wasm"))
-        self.assertEqual(hub.request("/a.wasm", **{"If-None-Match": hub.request("/a.wasm")[1]["ETag"]})[0], 304)
+        for codings, expected in [("gzip;q=0, *", None), ("GZIP; q=0.5", "gzip"), ("br, *;q=0.1", "gzip"), ("br", None)]:
+            self.assertEqual(hub.request("/a.wasm", **{"Accept-Encoding": codings})[1]["Content-Encoding"], expected)
+        tag = hub.request("/a.wasm")[1]["ETag"]
+        for tags, status in [(tag, 304), (f"W/{tag}", 304), (f'"other", {tag}', 304), ("*", 304), ('"other"', 200)]:
+            self.assertEqual(hub.request("/a.wasm", **{"If-None-Match": tags})[0], status, tags)
         for path in ["/../outside", "/%2e%2e/outside", "/..%2foutside", "/.hidden", "/index.html%00", "/absent"]:
             self.assertEqual(hub.request(path)[0], 404, path)
+
+    async def test_a_half_closed_connection_gets_all_its_responses(self):
+        size = 20_000_000
+        (self.folder / "large").write_bytes(bytes(size))
+        hub = await self.hub("--web", str(self.folder))
+        reader, writer = await asyncio.open_connection("127.0.0.1", hub.port)
+        writer.write(b"GET /large HTTP/1.1\r\nHost: a\r\n\r\n" * 2)
+        writer.write_eof()
+        self.assertEqual((await asyncio.wait_for(reader.read(), TIMEOUT)).count(0), 2 * size)
+        writer.close()
 
     async def test_bad_requests_get_their_status(self):
         hub = await self.hub()
@@ -198,6 +212,8 @@ class HTTPTests(HubCase):
             (upgrade + "8\r\n\r\n", [426]),
             (upgrade + "13\r\n\r\n", [400]),
             ("HEAD /health HTTP/1.1\r\nHost: a\r\n\r\nDELETE /health HTTP/1.0\r\n\r\n", [200, 405]),
+            ("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n..OPTIONS * HTTP/1.0\r\n\r\n", [405, 204]),
+            (upgrade.replace("Connection:", "Connection: keep-alive\r\nConnection:") + "8\r\n\r\n", [426]),
         ]:
             reader, writer = await asyncio.open_connection("127.0.0.1", hub.port)
             writer.write(request.encode())
@@ -253,6 +269,10 @@ class CommandTests(HubCase):
             (f"--federate {hub.url}", "--federation-secret-file"),
             (f"--federate {hub.origin}", "ws://HOST"),
             ("--ice turn:127.0.0.1:1", "--turn-secret-file"),
+            ("--ice turn:user:word@127.0.0.1:1", "no credentials"),
+            ("--ice stun://127.0.0.1", "stun:HOST:3478"),
+            ("--ice stun:127.0.0.1?transport=udp", "stun:HOST:3478"),
+            ("--ice stun:127.0.0.1:70000", "stun:HOST:3478"),
         ]:
             command = [PROGRAM, "--listen", "127.0.0.1:0", *arguments.split()]
             result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)

@@ -23,7 +23,7 @@ final class TestHost<Services: TabServices> {
     init(
         link: Bytes = ownerLink, secretKey: PeerKey = SimulatedKeys.issuer, stored: [Bytes] = [],
         seconds: Int64 = 1_000, key: PeerKey = TestRoom.key(0), signalling: StaticString = "hub",
-        hasMedia: Bool = false
+        hasMedia: Bool = false, others: [[Bytes]] = []
     ) {
         keys = SimulatedKeys(key: key, secretKey: secretKey)
         (self.stored, microseconds) = (stored, seconds * 1_000_000)
@@ -32,6 +32,7 @@ final class TestHost<Services: TabServices> {
             .field("key", .bytes(Bytes(key.bytes))), .field("seed", .bytes("12345678")),
             .field("stored", .list(stored.map { .bytes($0) })), .field("record", .flag(true)),
             .field("signalling", .word(signalling)), .field("media", .flag(hasMedia)),
+            .field("others", .list(others.map { .list($0.map { .bytes($0) }) })),
         ]
         step([.item("start", [.object(options)])])
     }
@@ -113,5 +114,11 @@ final class TestHost<Services: TabServices> {
         return lastValue
     }
 
-    var lastValue: CBOR? { items.last { $0[at: 0].isWord("value") }?[at: 2] }
+    /// The value of the watch that has reported last.
+    var lastValue: CBOR? {
+        let reports = items.filter { $0[at: 0].isWord("value") }
+        return reports.last.map { last in
+            reports.filter { $0[at: 1] == last[at: 1] }.reduce(.null) { $1[at: 2].applied(to: $0) }
+        }
+    }
 }

@@ -1,6 +1,7 @@
 // A shared editor: a text CRDT holds the document, and presence carries each peer's selection.
 import { element, find, hueOf } from "../common/dom.js";
 import { enter, listPeers, nameOf } from "../common/page.js";
+import { shareSelections } from "./selections.js";
 
 const room = await enter();
 const channel = room.channel("editor");
@@ -9,22 +10,18 @@ const field = find("text", HTMLTextAreaElement);
 listPeers(room, find("peers"));
 text.bind(field);
 
-/** @type {{ id: string, anchor: number, caret: number }[]} */
-let selections = [];
-let published = "";
+const selections = shareSelections(channel, text, drawSelections);
 
 function publishSelection() {
     const range = [field.selectionStart, field.selectionEnd];
     if (field.selectionDirection === "backward") range.reverse();
-    if (room.role === "reader" || String(range) === published) return;
-    published = String(range);
-    channel.presence.set(range);
+    if (room.role !== "reader") selections.publish(range);
 }
 
 /** Repeats the text behind the field, cut at every end of a selection. */
 function drawSelections() {
     const content = field.value;
-    const ranges = selections.map(({ id, anchor, caret }) => {
+    const ranges = selections.list().map(({ id, anchor, caret }) => {
         const [start, end] = [
             Math.min(anchor, caret, content.length),
             Math.min(Math.max(anchor, caret), content.length),
@@ -43,23 +40,7 @@ function drawSelections() {
     find("mirror").replaceChildren(...parts, "\n");
 }
 
-channel.presence.watch((peers) => {
-    selections = Object.entries(peers).flatMap(([id, range]) => {
-        const isValid =
-            Array.isArray(range) && range.length === 2 && range.every((end) => Number.isInteger(end) && end >= 0);
-        return isValid ? [{ id, anchor: range[0], caret: range[1] }] : [];
-    });
-    drawSelections();
-});
-
-text.watch((_, change) => {
-    // A peer reports its selection again once it has this edit. Until then, the selection moves with the text here.
-    if (change?.local) {
-        const { index, removed, inserted } = change;
-        /** @param {number} place */
-        const moved = (place) => (place <= index ? place : Math.max(index, place - removed) + inserted.length);
-        selections = selections.map(({ id, anchor, caret }) => ({ id, anchor: moved(anchor), caret: moved(caret) }));
-    }
+text.watch(() => {
     drawSelections();
     publishSelection();
 });

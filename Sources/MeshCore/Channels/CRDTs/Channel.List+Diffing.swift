@@ -45,13 +45,6 @@ extension Channel.List where Unit == UInt8 {
         return edits + [.type(added, at: position)]
     }
 
-    /// Translates a dot of an earlier version, because installing a snapshot can renumber the branches.
-    private func translated(_ dot: Channel.Dot, _ base: Self) -> Channel.Dot {
-        let author = base.author(of: dot.branch)
-        guard self.author(of: dot.branch) != author, let branch = branch(of: author) else { return dot }
-        return Channel.Dot(branch: branch, number: dot.number)
-    }
-
     /// Returns the ranges of a span that have not been deleted, in ascending order.
     private func visibleRanges(of span: Channel.Span<Channel.Dot>, in base: Self) -> [(index: Int, count: Int)] {
         var parts: [(index: Int, count: Int)] = []

@@ -26,7 +26,7 @@ extension ChannelHostMachine {
             package var description: String { "\(channel.description): \(record.description)" }
         }
 
-        private(set) var channels: SortedMap<Bytes, Channel.Stable> = SortedMap()
+        package private(set) var channels: SortedMap<Bytes, Channel.Stable> = SortedMap()
 
         package init() {}
 

@@ -68,7 +68,7 @@ final class ControlConnection {
     private var wantsToRead: Bool {
         guard !hasInputEnded else { return false }
         if case .reading = phase, output.isEmpty, !hasMoreSteps { return true }
-        return reader.byteCount < 16 << 10
+        return reader.framer.byteCount < 16 << 10
     }
 
     /// Reads the available input.
@@ -82,7 +82,7 @@ final class ControlConnection {
             case .closing, .lingering, .closed: break
             case .streaming(let source, _) where source.isEndless: break
             case .reading, .serving, .streaming:
-                reader.append(bytes)
+                reader.framer.append(bytes)
                 if output.isEmpty { noteProgress(bytes.count) }
             }
             return false
@@ -120,10 +120,10 @@ final class ControlConnection {
         guard isOverdue(at: now) else { return }
         if !output.isEmpty {
             pool.report(.timeout, "closed a connection whose client did not read its response in time")
-        } else if case .reading = phase, reader.isInHead || reader.isInBody, !reader.isSkipping {
-            let reason = "the \(reader.isInHead ? "head" : "body") of a request did not arrive in time"
+        } else if case .reading = phase, reader.framer.isInHead || reader.framer.isInBody, !reader.framer.isSkipping {
+            let reason = "the \(reader.framer.isInHead ? "head" : "body") of a request did not arrive in time"
             pool.report(.timeout, reason)
-            reader.format.keepsAlive = false
+            reader.framer.format.keepsAlive = false
             return send(HTTPResponse(408, reason))
         }
         close()
@@ -158,8 +158,8 @@ final class ControlConnection {
             return output.isEmpty || isOwner && !pool.memory.isExceeded ? nil : lastProgress + limits.stallTime
         case .closing: return transferEnd
         case .reading:
-            if !output.isEmpty || reader.isInBody { return transferEnd }
-            if reader.isInHead { return transfer.start + limits.headTime }
+            if !output.isEmpty || reader.framer.isInBody { return transferEnd }
+            if reader.framer.isInHead { return transfer.start + limits.headTime }
             // A command connects before it reads standard input.
             return isOwner ? nil : transfer.start + (requestNumber == 0 ? limits.stallTime : limits.idleTime)
         }
@@ -183,7 +183,7 @@ final class ControlConnection {
     }
 
     private func updateUsage() {
-        var new = ClientPool.Usage(bytes: reader.byteCount + output.count)
+        var new = ClientPool.Usage(bytes: reader.framer.byteCount + output.count)
         if case .serving(let byteCount) = phase { (new.bytes, new.requests) = (new.bytes + byteCount, 1) }
         if case .streaming = phase { (new.requests, new.streams) = (1, 1) }
         pool.replace(usage, with: new)
@@ -227,9 +227,9 @@ extension ControlConnection {
     }
 
     private func readRequest(_ start: (HTTPRequest, Route) -> Void) -> Bool {
-        let before = (reader.isInHead, reader.isInBody)
+        let before = (reader.framer.isInHead, reader.framer.isInBody)
         let event = reader.next(admittedBy: pool)
-        if before != (reader.isInHead, reader.isInBody) { beginTransfer() }
+        if before != (reader.framer.isInHead, reader.framer.isInBody) { beginTransfer() }
         switch event {
         case .awaitsContinue: output += "HTTP/1.1 100 Continue\r\n\r\n".utf8
         case .refusal(let error): send(HTTPResponse(error: error))
@@ -246,10 +246,10 @@ extension ControlConnection {
                 close()
                 return false
             }
-            guard reader.incompleteByteCount >= ClientLimits.smallByteCount else { return false }
+            guard reader.framer.incompleteByteCount >= ClientLimits.smallByteCount else { return false }
             updateUsage()
             guard pool.memory.isExceeded else { return false }
-            reader.format.keepsAlive = false
+            reader.framer.format.keepsAlive = false
             overload(.memory, pool.memoryReason)
         }
         return true
@@ -262,15 +262,15 @@ extension ControlConnection {
 
     private func send(_ response: HTTPResponse) {
         beginTransfer()
-        guard let source = response.source, !reader.format.isHead else {
+        guard let source = response.source, !reader.framer.format.isHead else {
             response.source?.cancel()
-            response.write(to: &output, reader.format)
-            return enter(reader.format.keepsAlive ? .reading : .closing)
+            response.write(to: &output, reader.framer.format)
+            return enter(reader.framer.format.keepsAlive ? .reading : .closing)
         }
         // Commands of earlier releases read an endless body as plain lines.
-        let isChunked = !reader.format.isVersion10 && (!source.isEndless || reader.acceptsChunks)
-        if !isChunked || source.isEndless { reader.format.keepsAlive = false }
-        response.write(to: &output, reader.format, isChunked: isChunked)
+        let isChunked = !reader.framer.format.isVersion10 && (!source.isEndless || reader.acceptsChunks)
+        if !isChunked || source.isEndless { reader.framer.format.keepsAlive = false }
+        response.write(to: &output, reader.framer.format, isChunked: isChunked)
         if source.isEndless { reader = RequestReader() }
         enter(.streaming(source, isChunked: isChunked))
     }
@@ -292,7 +292,7 @@ extension ControlConnection {
         case .bytes(let bytes): write(bytes, isChunked: isChunked)
         case .end:
             write([], isChunked: isChunked)
-            enter(reader.format.keepsAlive ? .reading : .closing)
+            enter(reader.framer.format.keepsAlive ? .reading : .closing)
         case .failure(let reason):
             if source.isEndless {
                 for bytes in [HTTPResponse(500, reason).body, []] { write(bytes, isChunked: isChunked) }

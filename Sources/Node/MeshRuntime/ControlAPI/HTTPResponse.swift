@@ -14,15 +14,6 @@ struct HTTPResponse: Sendable {
     /// Produces a body whose length is unknown.
     var source: (any BodySource)?
 
-    /// The properties of a request that determine how its response is written.
-    struct Format {
-        var isHead: Bool = false
-        var isVersion10: Bool = false
-        var keepsAlive: Bool = false
-        /// Headers for browsers, each ending with CRLF.
-        var fields: String = ""
-    }
-
     init(_ value: JSON, status: Int = 200) {
         self.status = status
         body = Array("\(value)\n".utf8)
@@ -73,31 +64,14 @@ struct HTTPResponse: Sendable {
     }
 
     /// Appends the head, and the body unless it has a source.
-    func write(to output: inout [UInt8], _ format: Format, isChunked: Bool = false) {
-        // Append part by part: a concatenated string of this length would need an allocation.
-        output +=
-            (status == 200 ? "HTTP/1.1 200 OK" : "HTTP/1.1 \(status) \(Self.reasonPhrases[status] ?? "Error")").utf8
-        output += "\r\nDate: ".utf8
-        HTTPDate.append(seconds: SystemClock.now.wall.nanoseconds / 1_000_000_000, to: &output)
+    func write(to output: inout [UInt8], _ format: ResponseFormat, isChunked: Bool = false) {
+        format.beginHead(
+            status: status, contentType: contentType, length: source == nil ? body.count : nil, isChunked: isChunked,
+            seconds: SystemClock.now.wall.nanoseconds / 1_000_000_000, in: &output)
         output += Self.cacheField.utf8
-        output += "\r\nContent-Type: ".utf8
-        output += contentType.utf8
-        if source == nil {
-            output += "\r\nContent-Length: ".utf8
-            output += String(body.count).utf8
-        } else if isChunked {
-            output += "\r\nTransfer-Encoding: chunked".utf8
-        }
         // A proxy such as nginx would otherwise hold the lines back until its buffer is full.
-        if source != nil { output += "\r\nX-Accel-Buffering: no".utf8 }
-        if !format.keepsAlive {
-            output += "\r\nConnection: close".utf8
-        } else if format.isVersion10 {
-            output += "\r\nConnection: keep-alive".utf8
-        }
-        output += "\r\n".utf8
+        if source != nil { output += "X-Accel-Buffering: no\r\n".utf8 }
         if !fields.isEmpty { output += fields.utf8 }
-        if !format.fields.isEmpty { output += format.fields.utf8 }
         if !fields.isEmpty, format.fields.hasPrefix("Access-Control-Allow-Origin:") { output += exposureField.utf8 }
         output += "\r\n".utf8
         if !format.isHead { output += body }
@@ -108,7 +82,7 @@ struct HTTPResponse: Sendable {
         #if MUTANTS
         if RuntimeMutant.responsesCacheable.isEnabled { return "" }
         #endif
-        return "\r\nCache-Control: no-store"
+        return "Cache-Control: no-store\r\n"
     }
 
     /// Lets a page of another origin read the fields of Mesh.
@@ -119,13 +93,6 @@ struct HTTPResponse: Sendable {
         let names = fields.split(separator: "\r\n").filter { $0.hasPrefix("Mesh-") }.map { $0.prefix { $0 != ":" } }
         return names.isEmpty ? "" : "Access-Control-Expose-Headers: \(names.joined(separator: ", "))\r\n"
     }
-
-    private static let reasonPhrases: [Int: String] = [
-        400: "Bad Request", 401: "Unauthorized", 403: "Forbidden", 404: "Not Found", 405: "Method Not Allowed",
-        408: "Request Timeout", 409: "Conflict", 410: "Gone", 413: "Content Too Large", 414: "URI Too Long",
-        415: "Unsupported Media Type", 417: "Expectation Failed", 431: "Request Header Fields Too Large",
-        500: "Internal Server Error", 501: "Not Implemented", 503: "Service Unavailable", 504: "Gateway Timeout",
-    ]
 }
 
 /// The response for an operation's result.

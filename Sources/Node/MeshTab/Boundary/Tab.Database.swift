@@ -32,19 +32,30 @@ extension Tab {
             guard Services.isReadable(stable.services) else { throw damaged }
         }
 
+        mutating func apply(_ records: [Record]) {
+            for record in records { stable.apply(record) }
+        }
+
         /// Returns the item that stores some records.
         ///
         /// It replaces all values by a snapshot once they are twice its size, or when deleted data must be erased.
         mutating func commit(_ records: [Record], erases: Bool) -> CBOR {
-            for record in records { stable.apply(record) }
+            apply(records)
             let replaces = erases || laterByteCount > max(snapshotByteCount, 256 << 10)
-            var body = WireWriter()
-            for record in replaces ? stable.records : records { record.encode(into: &body) }
-            var header = WireWriter(appendingTo: [Self.version])
-            header.fixed32(Checksum.crc32c(body.bytes))
-            let value = Bytes(header.take() + body.take())
+            let value = replaces ? snapshot : Self.value(of: records)
             note(value, replaces: replaces)
             return .item("commit", [.bytes(value), .flag(replaces)])
+        }
+
+        /// One value with everything that was loaded or passed to the host.
+        var snapshot: Bytes { Self.value(of: stable.records) }
+
+        private static func value(of records: [Record]) -> Bytes {
+            var body = WireWriter()
+            for record in records { record.encode(into: &body) }
+            var header = WireWriter(appendingTo: [version])
+            header.fixed32(Checksum.crc32c(body.bytes))
+            return Bytes(header.take() + body.take())
         }
 
         private mutating func note(_ value: Bytes, replaces: Bool) {

@@ -11,7 +11,7 @@ extension Tab {
     /// An input is the CBOR list of the wall-clock time, the elapsed time, both in microseconds, and the host's items.
     /// An output is the list of the elapsed time of the next deadline and the items for the host.
     package struct Session<Services: TabServices>: ~Copyable {
-        /// A start that waits for the signature of its pass, and for the verification of its invitation.
+        /// A start that waits for the signature of its pass, the verification of its invitation, and any commit.
         private struct Start {
             var plan: Plan
             let key: PeerKey
@@ -89,7 +89,9 @@ extension Tab {
 
         private mutating func handle(_ item: CBOR, at now: ClockReading) throws(Failure) {
             let name = item[at: 0]
-            if driver != nil {
+            if name.isWord("call"), item[at: 2].isWord("export") {
+                items.append(.done(try item[at: 1].integer(), .bytes(database.snapshot)))
+            } else if driver != nil {
                 guard name.isWord("committed") else { return driver?.take(.command(.item(item)), at: now) ?? () }
                 if let count = committing.take() { driver?.finishCommit(recordCount: count, at: now) }
             } else if name.isWord("link") {
@@ -100,6 +102,8 @@ extension Tab {
                 try prepare(item[at: 1], at: now)
             } else if name.isWord("answer") {
                 try continueStart(try item[at: 1].integer(), item[at: 2].content, at: now)
+            } else if name.isWord("committed") {
+                try continueStart(-1, Bytes(), at: now)
             } else if name.isWord("call") {
                 items.append(.error(try item[at: 1].integer(), Failure("not-ready", "the tab has not started")))
             }
@@ -133,9 +137,12 @@ extension Tab {
         }
 
         private mutating func isCommitDue(at now: ClockReading) -> Bool {
-            var isAwaited = false
-            driver?.configure { swap(&isAwaited, &$0.awaitsDisk) }
-            return isAwaited || now.elapsed >= nextCommit
+            var (isAwaited, isWhole) = (false, true)
+            driver?.configure { node in
+                isWhole = node.largeEdits.unsigned.isEmpty
+                if isWhole { swap(&isAwaited, &node.awaitsDisk) }
+            }
+            return isWhole && (isAwaited || now.elapsed >= nextCommit)
         }
 
         // MARK: - Starting
@@ -174,7 +181,33 @@ extension Tab {
                 guard let request = CBOR.request(operation, withSecret: true) else { throw Self.forged }
                 items.append(request.numbered(Int64(index)))
             }
-            start = Start(plan: plan, key: key, expiry: expiry, unanswered: operations.count)
+            let commitCount = try mergeOthers(options, into: Room.id(of: key), at: now.wall)
+            start = Start(plan: plan, key: key, expiry: expiry, unanswered: operations.count + commitCount)
+        }
+
+        /// Adds the data of the profile's other tabs and of an import, and returns the number of commits.
+        private mutating func mergeOthers(_ options: CBOR, into id: NodeID, at now: Instant) throws(Failure) -> Int {
+            var others: [Database<Services>] = []
+            if let imported = options["import"].content {
+                guard let other = try? Database<Services>(loading: [imported]) else {
+                    throw Failure("bad-argument", "the import is damaged, or is from a newer version of the library")
+                }
+                others.append(other)
+            }
+            for values in options["others"].elements {
+                do throws(Failure) { others.append(try Database(loading: try values.strings())) } catch {
+                    items.append(.item("unmerged", [.text(error.code), .text(error.message)]))
+                }
+            }
+            var (merged, records) = (database, [Record]())
+            for other in others {
+                let added = merged.records(merging: other, into: id, at: now)
+                merged.apply(added)
+                records += added
+            }
+            guard !records.isEmpty else { return 0 }
+            items.append(database.commit(records, erases: false))
+            return 1
         }
 
         private static var forged: Failure { Failure(Room.Failure(.badLink, "its token is not authentic")) }

@@ -87,6 +87,15 @@ extension Tab {
 
         package static func isReadable(_ stable: Stable) -> Bool { stable.isReadable }
 
+        package static func records(merging other: Stable, into own: Stable) -> [Bytes] {
+            other.gossip.records.compactMap { record in
+                guard case .put(let entry) = record,
+                    own.gossip.entry(entry.key).map({ $0.version < entry.version }) ?? true
+                else { return nil }
+                return Bytes([ServicePart.gossip.rawValue] + Room.encode(record).slice)
+            }
+        }
+
         package init(_ plan: Plan) {
             messaging = Messaging(plan)
             storage = Storage(plan)

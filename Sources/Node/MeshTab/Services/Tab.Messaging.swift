@@ -47,6 +47,10 @@ extension Tab {
             guard call.method == "send" || call.method == "state.set" else { throw .unknownMethod }
             guard context.mayWrite else { throw .readOnly }
             guard call.method == "state.set" else { return try send(call, &context) }
+            let peers = context.peers(with: .messages)
+            guard peers.isEmpty || peers.contains(where: { context.network.clockSkew(of: $0.id) != .behind }) else {
+                throw Failure("clock", "no peer would accept the write: this device's clock is over a minute ahead")
+            }
             let (key, value) = (try call.arguments["key"].string(), try call.arguments["value"].optionalString())
             let command = value.map { Gossip.Command.set(key: key, value: $0) } ?? .delete(key: key)
             stepGossip(.command(command), for: call.id, &context)

@@ -13,6 +13,9 @@ package protocol TabServices: Sendable {
     /// Whether all records of a state could be decoded.
     static func isReadable(_ stable: Stable) -> Bool
 
+    /// Returns the records that add another tab's shared state to this tab's.
+    static func records(merging other: Stable, into own: Stable) -> [Bytes]
+
     init(_ plan: Tab.Plan)
 
     mutating func restore(_ stable: Stable)
@@ -68,6 +71,8 @@ extension Tab {
         package static var hasCiphers: Bool { false }
 
         package static func isReadable(_ stable: EveryRecord<Bytes>) -> Bool { true }
+
+        package static func records(merging other: EveryRecord<Bytes>, into own: EveryRecord<Bytes>) -> [Bytes] { [] }
 
         package init(_ plan: Plan) {}
 

@@ -21,6 +21,9 @@ extension Room {
         var tick: Int64 = 0
         /// The wall-clock time of the current input.
         var now: Instant = .zero
+        /// The wall-clock time of the last tick, and the last tick at which that has jumped.
+        var tickTime: Instant?
+        var jumpTick: Int64?
         var outputs: [Output] = []
         var jobs: JobQueue = JobQueue()
 
@@ -130,6 +133,7 @@ extension Room {
 
         private mutating func handleTick() {
             tick += 1
+            noticeJumpOfClock()
             if let deadline = hub.deadline, deadline <= elapsed { stepHub(.timer) }
             for number in connections.keys { advanceConnection(number) }
             advanceMembership()

@@ -45,10 +45,15 @@ struct RecordedRoomChecker: Sendable {
         var digests: [Digest]?
         /// The channel's hash when the value was last compared.
         var comparedHash: UInt64?
+        /// The value, unless this is a log.
+        var current: CBOR = .null
 
         mutating func update(_ value: CBOR) {
             comparedHash = nil
-            guard case .integer(let keptCount) = value["from"] else { return digests = [Digest(of: value)] }
+            guard case .integer(let keptCount) = value["from"] else {
+                current = value.applied(to: current)
+                return digests = [Digest(of: current)]
+            }
             var prefixes = digests.take() ?? []
             prefixes.removeLast(max(prefixes.count - Int(keptCount), 0))
             for entry in value["entries"].elements {

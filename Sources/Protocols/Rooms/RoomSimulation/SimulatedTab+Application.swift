@@ -211,7 +211,7 @@ extension SimulatedTab {
     }
 
     private mutating func show(_ value: CBOR, of type: Bytes) {
-        if type == "text" { application.text = value.content ?? Bytes() }
+        if type == "text" { application.text = value.applied(to: .bytes(application.text)).content ?? Bytes() }
         if type == "counter" { application.counter = value.number }
         guard type == "log" else { return }
         application.log.removeLast(application.log.count - Int(value["from"].number))

@@ -1,4 +1,5 @@
 import MeshCore
+import MeshHTTP
 import MeshRuntime
 import Testing
 

@@ -39,6 +39,9 @@ extension Room {
         var quietTicks: Int64 = 0
         var isRelayed: Bool = false
         var roundTrip: Interval?
+        /// How the peer's clock differed at its last ping.
+        var skew: (direction: ClockSkew, tick: Int64)?
+        var needsPing: Bool = false
         var turn: Turn = .nobody
         var needsOffer: Bool = false
         var peerNeedsOffer: Bool = false

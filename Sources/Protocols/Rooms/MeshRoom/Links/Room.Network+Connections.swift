@@ -53,7 +53,9 @@ extension Room.Network {
         }
         // Packets are expensive in a browser, so only a quiet link is pinged, and usually by the larger id alone.
         let overdue = connection.idleTicks - ticks(settings.linkTimeout) * (id > connection.peer ? 5 : 7) / 12
-        guard overdue >= 0 ? overdue % 2 == 0 : connection.roundTrip == nil && tick % 4 == 0 else { return }
+        let isWanted = connection.roundTrip == nil || connection.needsPing
+        guard overdue >= 0 ? overdue % 2 == 0 : isWanted && tick % 4 == 0 else { return }
+        connections[number]?.needsPing = false
         transmit(.ping, Room.encode(now), on: number)
     }
 
@@ -90,7 +92,10 @@ extension Room.Network {
         case .credit:
             connections[number]?.stream.credit(upTo: Room.decode(UInt64.self, from: body) ?? 0)
             flush(number)
-        case .ping: if phase == .linked, body.count <= 10 { transmit(.pong, body, on: number) }
+        case .ping:
+            guard phase == .linked, body.count <= 10 else { return }
+            transmit(.pong, body, on: number)
+            if let time = Room.decode(Instant.self, from: body) { compareClocks(pingedAt: time, on: number) }
         case .pong: if let time = Room.decode(Instant.self, from: body) { notePong(sentAt: time, on: number) }
         case .goodbye:
             let cause = Room.decode(Room.Failure.self, from: body)?.cause ?? .closed
