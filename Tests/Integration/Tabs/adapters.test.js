@@ -7,29 +7,17 @@ import { join } from "node:path";
 import * as cbor from "../../../web/library/cbor.js";
 import { soleFingerprint } from "../../../web/library/connection.js";
 import { Cryptography } from "../../../web/library/cryptography.js";
-import { diff, differingRange } from "../../../web/library/diff.js";
+import { differingRange } from "../../../web/library/diff.js";
 import { Emitter } from "../../../web/library/emitter.js";
 import { openFileStore } from "../../../web/library/file-store.js";
 import { deriveIdentity } from "../../../web/library/keys.js";
-import { applySplices, fromSplice, OperationQueue, toSplices } from "../../../web/library/operations.js";
+import { applySplices, compose, fromSplices, OperationQueue, toSplices } from "../../../web/library/operations.js";
 import { SequenceBridge } from "../../../web/library/sequence-bridge.js";
 import { decodeValue, encodeValue, fromHex, isWellFormed, toHex, toUTF8 } from "../../../web/library/values.js";
 import { temporaryFolder } from "./support/process.js";
 import { seededRandom } from "./support/random.js";
 
 globalThis.crypto ??= webcrypto;
-
-function commonLength(first, second) {
-    let row = Array(second.length + 1).fill(0);
-    for (const item of first) {
-        const next = [0];
-        second.forEach((other, index) =>
-            next.push(item === other ? row[index] + 1 : Math.max(row[index + 1], next[index])),
-        );
-        row = next;
-    }
-    return row.at(-1);
-}
 
 export const tests = {
     "values survive their encoding, and plain strings are stored as they are"() {
@@ -63,6 +51,11 @@ export const tests = {
             new Map(),
             { inner: new Uint8Array(1) },
             new ArrayBuffer(1),
+            { inner: Buffer.from("a") },
+            [new Date()],
+            new Date(),
+            new (class Point {})(),
+            [undefined],
             cycle,
         ]) {
             assert.throws(() => encodeValue(value), { code: "bad-argument" });
@@ -104,36 +97,47 @@ export const tests = {
         }
     },
 
-    "a diff is as short as the longest common subsequence allows, and splits no character"() {
+    "the differing range of two texts splits no character"() {
         const random = seededRandom(1);
         const characters = ["a", "b", "\n", "😀", "😁", "𠈀"];
-        const draw = () => Array.from({ length: random(12) }, () => characters[random(6)]);
+        const draw = () => Array.from({ length: random(12) }, () => characters[random(6)]).join("");
         for (let round = 0; round < 3000; round++) {
             const [before, after] = [draw(), draw()];
-            const splices = toSplices(diff(before, after));
-            assert.deepEqual(applySplices(before, splices), after);
-            assert.equal(
-                before.length - splices.reduce((sum, { removed }) => sum + removed, 0),
-                commonLength(before, after),
-            );
-            const [old, text] = [before.join(""), after.join("")];
-            for (const steps of [toSplices(diff(old, text)), [differingRange(old, text, random(text.length + 1))]]) {
-                assert.equal(applySplices(old, steps), text);
-                assert.ok(steps.every((_, index) => isWellFormed(applySplices(old, steps.slice(0, index + 1)))));
-                assert.ok(steps.every(({ inserted }) => isWellFormed(inserted)));
-            }
+            const splice = differingRange(before, after, random(after.length + 1));
+            assert.equal(applySplices(before, [splice]), after);
+            assert.ok(isWellFormed(splice.inserted) && isWellFormed(before.slice(0, splice.index)));
         }
-        assert.equal(
-            applySplices("ab".repeat(900), toSplices(diff("ab".repeat(900), "cd".repeat(900)))),
-            "cd".repeat(900),
-        );
     },
 
-    "a diff inserts and deletes whole lines, although they begin like the next"() {
-        for (const start of ["", "- tea\n"]) {
-            const [short, long, index] = [`${start}- buy \n`, `${start}- buy eggs\n- buy \n`, start.length];
-            assert.deepEqual(toSplices(diff(short, long)), [{ index, removed: 0, inserted: "- buy eggs\n" }]);
-            assert.deepEqual(toSplices(diff(long, short)), [{ index, removed: 11, inserted: "" }]);
+    "composed operations do what their parts do"() {
+        const random = seededRandom(1);
+        for (let round = 0; round < 3000; round++) {
+            let [text, all] = ["0123456789", []];
+            for (const letter of "abcde") {
+                const index = random(text.length + 1);
+                const splice = { index, removed: random(text.length - index + 1), inserted: letter.repeat(random(4)) };
+                [text, all] = [applySplices(text, [splice]), compose(all, fromSplices([splice]))];
+                assert.equal(applySplices("0123456789", toSplices(all)), text);
+            }
+        }
+    },
+
+    "the page follows the deltas of a text, also where they cut characters"() {
+        const random = seededRandom(1);
+        const bytes = toUTF8("aé😀水");
+        for (let round = 0; round < 300; round++) {
+            const [bridge, page] = [new SequenceBridge({ type: "text" }), new OperationQueue(true)];
+            let [stored, shown] = [[], ""];
+            for (let step = 0; step < 10; step++) {
+                const [index, start] = [random(stored.length + 1), random(bytes.length)];
+                const inserted = bytes.slice(start, start + random(6));
+                const removed = stored.splice(index, random(4), ...inserted).length;
+                bridge.update({ text: fromSplices([{ index, removed, inserted }]) });
+                shown = applySplices(shown, page.receive(bridge.synchronize()));
+                const fresh = new SequenceBridge({ type: "text" });
+                fresh.update({ text: [Uint8Array.from(stored)] });
+                assert.equal(shown, applySplices("", toSplices(fresh.synchronize().operation ?? [])));
+            }
         }
     },
 
@@ -162,7 +166,7 @@ export const tests = {
                 side.items.slice(index, index + removed).forEach((item) => alive.delete(item));
                 inserted.forEach((item) => alive.add(item));
                 side.items = applySplices(side.items, [{ index, removed, inserted }]);
-                other.inbox.push(side.queue.send(fromSplice({ index, removed, inserted })));
+                other.inbox.push(side.queue.send(fromSplices([{ index, removed, inserted }])));
             }
             for (const side of sides) while (side.inbox.length > 0) deliver(side);
             assert.deepEqual(sides[0].items, sides[1].items, `seed ${seed}`);
@@ -173,9 +177,9 @@ export const tests = {
     "indices stay exact in a text that is not valid UTF-8"() {
         const bridge = new SequenceBridge({ channel: "c", stream: "s", path: [], type: "text" });
         const page = new OperationQueue(true);
-        bridge.update(fromHex("f09f9880" + "f09f" + "c3a9" + "eda080" + "78"));
+        bridge.update({ text: [fromHex("f09f9880" + "f09f" + "c3a9" + "eda080" + "78")] });
         assert.equal(applySplices("", page.receive(bridge.synchronize())), "😀\ufffd\ufffdé\ufffd\ufffd\ufffdx");
-        const { edits } = bridge.receive(page.send(fromSplice({ index: 4, removed: 4, inserted: "ß" })));
+        const edits = bridge.receive(page.send(fromSplices([{ index: 4, removed: 4, inserted: "ß" }])));
         assert.deepEqual(edits, [
             ["s", [], "type", 6, toUTF8("ß")],
             ["s", [], "erase", 8, 5],
@@ -190,7 +194,7 @@ export const tests = {
         const codes = new Set(Array.from(sources.matchAll(pattern), ([, code]) => code));
         assert.ok(["no-path", "no-raft-group", "insecure-context"].every((code) => codes.has(code)));
         const table = fs
-            .readFileSync("docs/guides/browsers.md", "utf8")
+            .readFileSync("docs/reference/browser-library.md", "utf8")
             .split("\n## ")
             .find((part) => part.startsWith("Errors"));
         assert.deepEqual(
@@ -246,6 +250,25 @@ export const tests = {
             rejected,
             rejected.map(() => null),
         );
+    },
+
+    async "a program that only seems to have ended can no longer write to its folder"() {
+        const [folder, moved] = [temporaryFolder(), temporaryFolder()];
+        const first = await openFileStore(folder, "room");
+        await first.commit(Uint8Array.of(1), false);
+        // Another container has another path to the folder, and another machine cannot reach the socket.
+        fs.renameSync(join(folder, "room"), join(moved, "room"));
+        fs.symlinkSync(join(moved, "room"), join(folder, "room"));
+        await assert.rejects(openFileStore(moved, "room"), { code: "store-in-use" });
+        const owner = fs.readdirSync(join(moved, "room")).find((name) => name.startsWith("owner-"));
+        fs.rmSync(join(moved, "room", owner, "socket"));
+        const second = await openFileStore(moved, "room");
+        await second.commit(Uint8Array.of(2), false);
+        await assert.rejects(first.commit(Uint8Array.of(3), false), { code: "store-in-use" });
+        await Promise.all([first.close(), second.close()]);
+        const third = await openFileStore(moved, "room");
+        assert.deepEqual(third.records.map(toHex), ["01", "02"]);
+        await third.close();
     },
 
     async "the file store keeps its key and records, and refuses a second program and damaged files"() {

@@ -74,9 +74,10 @@ export const tests = {
             await Promise.all([top.set("old"), inner.set("old")]);
             await new Promise((resolve) => top.watch((text) => resolve(lengths.push(text.length))));
             const long = "Z".repeat(40_000);
-            return [await window.codeOf(() => top.set(long)), await window.codeOf(() => inner.set(long)), lengths];
+            const writes = [() => top.set(long), () => inner.set(long.repeat(220)), () => doc.counter("n").add()];
+            return [...(await Promise.all(writes.map(window.codeOf))), lengths];
         });
-        assert.deepEqual(results, ["no error", "too-large", [3, 40_000]]);
+        assert.deepEqual(results, ["no error", "too-large", "no error", [3, 40_000]]);
         const read = () => {
             const doc = window.room.channel("doc");
             return [doc.text("top").value.length, doc.map("notes").text("inner").value];

@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { WebSocket } from "./support/browsers.js";
 import { temporaryFolder } from "./support/process.js";
 import { remoteRTCPeerConnection } from "./support/remote-rtc.js";
-import { installLibrary } from "./support/site.js";
+import { installLibrary, serve } from "./support/site.js";
 import { untilEqual } from "./support/wait.js";
 
 function node(...args) {
@@ -47,10 +47,27 @@ export const tests = {
             "--skipDefaultLibCheck",
             "--target",
             "ES2022",
+            "--lib",
+            "ES2022",
             "--module",
             "Node16",
             "application.ts",
         );
+    },
+
+    async "a bundle needs no other file, or only the worker's if the page forbids blobs"(t) {
+        const [{ link }, folder] = [await t.hub(), installLibrary()];
+        writeFileSync(join(folder, "main.js"), 'import { join } from "mesh-room/channels"; window.join = join;');
+        for (const [format, policy] of [["iife", ""], ["esm", "worker-src 'self'"]]) {
+            const options = ["main.js", "--bundle", `--format=${format}`, "--outfile=bundle.js"];
+            assert.equal(spawnSync("esbuild", options, { cwd: folder }).status, 0);
+            const page = `<meta http-equiv="Content-Security-Policy" content="${policy}"><script type="module" src="bundle.js"></script>`;
+            const site = await serve(page, (path) => join(folder, path === "/worker.js" ? "node_modules/mesh-room" : "", path));
+            t.defer(site.close);
+            const tab = await t.page("chromium", site.url);
+            await tab.run(async (link) => (await window.join(link)).channel("doc").counter("n").add(), link);
+            assert.equal(site.requests.length, policy ? 2 : 1);
+        }
     },
 
     async "Node.js links to a tab, keeps its data in a folder, and exits after leaving"(t) {

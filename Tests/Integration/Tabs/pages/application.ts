@@ -1,5 +1,5 @@
 // Compiled against the installed declarations. Each line under `@ts-expect-error` must be rejected.
-import { chain, join, MeshError, observe, Peer } from "mesh-room";
+import { chain, join, MeshError, observe, Peer, SharedMap, SharedText } from "mesh-room";
 import { join as joinChannels } from "mesh-room/channels";
 import { useRoom, useSharedState, useValue } from "mesh-room/react";
 
@@ -19,10 +19,21 @@ export async function main(link: string, field: HTMLTextAreaElement) {
     await setScore(score + (useValue(doc.counter("count")) ?? 0));
     const manual = await joinChannels(link, { signalling: "manual", trickle: true });
     manual.on("signal", ({ text }) => room.receiveSignal(text));
-    (await room.sync({ timeout: 1000 })).includes(room.status.network);
+    (await room.sync({ timeout: 1000, channels: [doc, plans] })).includes(room.status.network);
+    const todos: SharedMap<{ title: string }> = doc.map<{ title: string }>("todos");
+    const body: SharedText = todos.text("body");
+    const index: number | undefined = (await body.locate(await body.position(0)))?.index ?? body.history().undo();
+    await doc.list<number>("list").push(index ?? todos.get("milk")?.title.length ?? 0);
+    doc.log<string>("log").watch((entries) => entries[0].value.toUpperCase());
 
     // @ts-expect-error
     await join(link, { signalling: "none" });
+    // @ts-expect-error
+    await todos.set("milk", { title: 1 });
+    // @ts-expect-error
+    await room.topic<string>("moves").send(4);
+    // @ts-expect-error
+    await doc.register<string>("last").set(4);
     // @ts-expect-error
     room.on("jion", () => {});
     // @ts-expect-error

@@ -25,7 +25,7 @@ for (const file of readdirSync(folder)
             console.log(`ok      ${name} (${((Date.now() - start) / 1000).toFixed(1)} s)`);
         } catch (error) {
             failed += 1;
-            console.log(`FAILED  ${name}\n${error.stack}\n${await fixture.describe()}`);
+            console.log(`FAILED  ${name}\n${error.stack}\n${error.cause?.stack ?? ""}\n${await fixture.describe()}`);
         }
         await fixture.close();
     }

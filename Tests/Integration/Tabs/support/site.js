@@ -56,6 +56,7 @@ export function serveApplication() {
     const modules = join(installLibrary(), "node_modules");
     return serve(PAGE, (path) => {
         if (path.startsWith("/pages/")) return new URL(`..${path}`, import.meta.url).pathname;
+        if (path.startsWith("/rooms/")) return new URL(`../../Rooms/${path.slice(7)}`, import.meta.url).pathname;
         return join(path.startsWith("/mesh-room/") ? modules : "/usr/share/nodejs", path);
     });
 }

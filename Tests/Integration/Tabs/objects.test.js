@@ -1,0 +1,73 @@
+// The identity of the objects of `chain` and `observe`. These tests need no browser and no core.
+import assert from "node:assert/strict";
+import { webcrypto } from "node:crypto";
+import { chain } from "../../../web/library/chain.js";
+import { KeyValue } from "../../../web/library/key-value.js";
+
+globalThis.crypto ??= webcrypto;
+
+class LocalMap extends KeyValue {
+    constructor(written = []) {
+        super(async (assignments) => (this.written.push(...assignments), this.confirm(assignments, false)));
+        this.written = [...written];
+        this.confirm(written, false);
+        this.markLoaded();
+    }
+}
+
+/** Returns the values of the key `a` after two concurrent writes, if either is the later one. */
+async function race(prepare, ...writes) {
+    const base = new LocalMap();
+    await prepare(chain(base).get("a"), base);
+    const maps = writes.map(() => new LocalMap(base.written));
+    await Promise.all(maps.map((map, index) => writes[index](chain(map).get("a"))));
+    const [first, second] = maps.map(({ written }) => written.slice(base.written.length));
+    const merged = [[...first, ...second], [...second, ...first]].map((order) => new LocalMap([...base.written, ...order]));
+    return Promise.all(merged.map((map) => chain(map).get("a").val()));
+}
+
+const OLD = { x: 0, inner: { y: 0 } };
+/** The ways in which `OLD` may have come about. */
+const ORIGINS = [
+    (a) => a.put(OLD),
+    (a) => a.update(OLD),
+    (a) => a.update({ z: 1 }).then(() => a.delete()).then(() => a.update(OLD)),
+    // The keys of earlier versions, and of the command line.
+    (_, map) => map.assign({ a: {}, "a/x": 0, "a/inner": {}, "a/inner/y": 0 }),
+];
+
+export const tests = {
+    async "an update ends with the object that another node has deleted or replaced"() {
+        const update = (a) => a.update({ x: 1, added: 1, inner: { y: 1 } });
+        for (const origin of ORIGINS) {
+            for (const [write, expected] of [
+                [(a) => a.delete(), undefined],
+                [(a) => a.put(5), 5],
+                [(a) => a.put({ new: 1 }), { new: 1 }],
+                [(a) => a.put({}), {}],
+                [(a) => a.delete().then(() => a.update({ new: 1 })), { new: 1 }],
+            ])
+                assert.deepEqual(await race(origin, write, update), [expected, expected], `${origin}; ${write}`);
+        }
+    },
+
+    async "of two assignments one stays whole, and two objects that begin empty are one"() {
+        for (const origin of [...ORIGINS, () => {}]) {
+            const [first, second] = [{ x: 1, inner: { p: 1 } }, { y: 2, inner: { q: 2 } }];
+            assert.deepEqual(await race(origin, (a) => a.put(first), (a) => a.put(second)), [second, first]);
+            const absent = async (a, map) => (await origin(a, map), a.delete());
+            const results = await race(absent, (a) => a.put({}).then(() => a.get("p").put(1)), (a) => a.get("q").put(2));
+            assert.deepEqual(results, [{ p: 1, q: 2 }, { p: 1, q: 2 }]);
+        }
+    },
+
+    async "what earlier versions have stored is read as before, and their updates hide no assigned object"() {
+        const map = new LocalMap();
+        await map.assign({ "users/bob": { age: 1 }, "users/bob/city": "Rome", leaf: 1, "leaf/a~1b": [[2]] });
+        assert.deepEqual(await chain(map).val(), { users: { bob: { age: 1, city: "Rome" } }, leaf: { "a/b": [[2]] } });
+        assert.deepEqual(await chain(map).get("leaf").get("a/b").get("0").val(), [2]);
+        await chain(map).get("todo").put({ title: "milk" });
+        await map.assign({ todo: {}, "todo/done": true });
+        assert.deepEqual([await chain(map).get("todo").val(), map.get("todo/done")], [{ title: "milk" }, true]);
+    },
+};

@@ -1,0 +1,49 @@
+// What the tabs of one profile have saved, and what an application can do with it.
+import assert from "node:assert/strict";
+
+async function read() {
+    const log = window.room.channel("doc").log("log");
+    await log.ready;
+    return [log.value.map(({ value }) => value), window.room.state.value];
+}
+
+const write = (word) => Promise.all([window.room.channel("doc").log("log").append(word), window.room.state.set(word, 1)]);
+
+export const tests = {
+    async "a new tab has what any other has saved, whether that is open or closed"(t) {
+        const [{ link }, offline] = [await t.hub(), { signalling: "manual" }];
+        const [first, second, third] = [
+            await t.tab("chromium", link, offline),
+            await t.tab("chromium", link, offline),
+            await t.tab("chromium", link, offline),
+        ];
+        await second.run(write, "closed");
+        await third.run(write, "open");
+        for (const tab of [first, second]) await tab.run(() => window.room.leave());
+        // The small build cannot merge shared state, and must leave that to the next start.
+        await (await t.tab("chromium", link, { ...offline, entry: "mesh-room/channels" })).run(() => window.room.leave());
+        const later = await t.tab("chromium", link, offline);
+        assert.equal(later.id, first.id);
+        assert.deepEqual(await later.run(read), [["closed", "open"], { closed: 1, open: 1 }]);
+    },
+
+    async "data is erased only while no tab has it open, and an export brings it back"(t) {
+        const { link } = await t.hub();
+        const tab = await t.tab("chromium", link);
+        await tab.run(write, "kept");
+        const results = await tab.run(async (link) => {
+            const { erase, join, requestPersistence } = await window.load("mesh-room");
+            window.exported = await window.room.export();
+            const results = [typeof (await requestPersistence()), await window.codeOf(() => erase(link))];
+            await window.room.leave();
+            await erase(link);
+            results.push((await indexedDB.databases()).length);
+            return [...results, await window.codeOf(() => join(link, { import: window.exported.slice(0, -1) }))];
+        }, link);
+        assert.deepEqual(results, ["boolean", "store-in-use", 0, "bad-argument"]);
+        assert.notEqual(await tab.run((link) => window.enter(link, { import: window.exported }), link), tab.id);
+        await tab.load();
+        await tab.enter();
+        assert.deepEqual(await tab.run(read), [["kept"], { kept: 1 }]);
+    },
+};
