@@ -40,7 +40,7 @@ export async function eraseInBrowser(link, options, wasm) {
 }
 
 /**
- * Asks the browser not to evict this site's data when space is short, and returns whether it agrees. It may ask the user.
+ * Asks the browser not to evict this site's data when space is short, and returns whether it agrees.
  * @returns {Promise<boolean>}
  */
 export async function requestPersistence() {

@@ -257,7 +257,9 @@ export class ChannelRoom extends Emitter {
         checkArgument(Number.isSafeInteger(peers) && peers >= 0, "peers is a number of peers");
         await this.#host.finishWrites();
         const required = {
-            channels: channels.map((channel) => (channel instanceof ClosedChannel ? [channel.name, channel.creator] : channel.name)),
+            channels: channels.map((channel) =>
+                channel instanceof ClosedChannel ? [channel.name, channel.creator] : channel.name,
+            ),
             state: !options.channels && this.hasState,
         };
         let ids = [];

@@ -112,7 +112,11 @@ export class EditQueue {
             return !this.#unsynchronized.add(watch);
         });
         /** @type {Item[]} */
-        const items = Array.from(this.#unsynchronized, (watch) => ["value", watch, this.#bridges.get(watch)?.synchronize()]);
+        const items = Array.from(this.#unsynchronized, (watch) => [
+            "value",
+            watch,
+            this.#bridges.get(watch)?.synchronize(),
+        ]);
         this.#unsynchronized.clear();
         for (const output of others) {
             const [name, call, ...rest] = output;
@@ -120,7 +124,8 @@ export class EditQueue {
                 items.push(output);
                 continue;
             }
-            if (typeof rest[0] === "number" && this.#locating.has(call)) rest[0] = this.#locating.get(call)?.sendIndex(rest[0]);
+            if (typeof rest[0] === "number" && this.#locating.has(call))
+                rest[0] = this.#locating.get(call)?.sendIndex(rest[0]);
             for (const number of this.#combined.get(call) ?? [call]) items.push([name, number, ...rest]);
             this.#combined.delete(call);
             this.#locating.delete(call);
@@ -170,7 +175,9 @@ export class EditQueue {
      * @param {object} args
      */
     #ask(call, method, watch, args) {
-        this.#core.step([["call", call, method, { channel: this.#bridges.get(watch)?.address.channel, watch, ...args }]]);
+        this.#core.step([
+            ["call", call, method, { channel: this.#bridges.get(watch)?.address.channel, watch, ...args }],
+        ]);
         this.#core.dispatch();
     }
 

@@ -1,5 +1,5 @@
 // Node.js has no file locks. So the owner of a folder has a subfolder in it, and writes every file there before it
-// moves the file into place. A program that finds no living owner removes those subfolders. If it was wrong, for example
+// moves the file into place. A program that finds no living owner removes those subfolders. If it was wrong,
 // because the owner is on another machine, that owner can no longer write.
 import { createHash } from "node:crypto";
 import * as fs from "node:fs/promises";

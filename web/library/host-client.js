@@ -70,7 +70,8 @@ export class HostClient {
      */
     handle(name, handler) {
         this.#handlers.set(name, [...(this.#handlers.get(name) ?? []), handler]);
-        return () => void this.#handlers.set(name, this.#handlers.get(name)?.filter((other) => other !== handler) ?? []);
+        return () =>
+            void this.#handlers.set(name, this.#handlers.get(name)?.filter((other) => other !== handler) ?? []);
     }
 
     /**
@@ -139,7 +140,9 @@ export class HostClient {
         if (this.#ending) return Promise.reject(this.#ending);
         const call = ++this.#lastCall;
         this.post(make(call));
-        return new Promise((resolve, reject) => this.#calls.set(call, { resolve: (reply) => resolve(read(reply)), reject }));
+        return new Promise((resolve, reject) =>
+            this.#calls.set(call, { resolve: (reply) => resolve(read(reply)), reject }),
+        );
     }
 
     /**

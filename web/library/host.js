@@ -81,7 +81,11 @@ export class Host {
                 if (this.#edits.take(item)) continue;
                 const [name, ...args] = item;
                 if (name === "start") this.#start(args[0]).catch((error) => this.#stop(error));
-                else if (name === "erase") this.#erase(args[0]).then(() => this.#stop(), (error) => this.#stop(error));
+                else if (name === "erase")
+                    this.#erase(args[0]).then(
+                        () => this.#stop(),
+                        (error) => this.#stop(error),
+                    );
                 else if (name === "channels.adopt") this.#adoptChannels(args[0], args[1]);
                 else if (name !== "echo") this.#inputs.push(item);
                 if (name === "rtc.closed") this.#channels.delete(args[0]);
@@ -202,7 +206,8 @@ export class Host {
     #dispatch() {
         const node = this.#node;
         if (!node) return;
-        for (const output of this.#edits.translate(this.#outputs.splice(0))) this.#perform(output, node.store, node.cryptography);
+        for (const output of this.#edits.translate(this.#outputs.splice(0)))
+            this.#perform(output, node.store, node.cryptography);
     }
 
     /**
@@ -225,7 +230,9 @@ export class Host {
             case "ready":
                 this.#toPage.push(output);
                 if (!this.#mergeFailure) return store.noteMerged();
-                setTimeout(() => this.#run(() => this.#toPage.push(["event", "problem", { peer: null, ...this.#mergeFailure }])));
+                setTimeout(() =>
+                    this.#run(() => this.#toPage.push(["event", "problem", { peer: null, ...this.#mergeFailure }])),
+                );
                 return;
             case "sign":
             case "verify":

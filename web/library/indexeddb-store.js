@@ -23,7 +23,9 @@ export async function openIndexedDBStore(room, formerSlots, isWhole) {
         const slots = await listSlots(room);
         const opening = openDatabase(slot);
         opening.catch(() => {});
-        const [stored, records, merged = /** @type {string[]} */ ([])] = slots.includes(slot) ? await inTime(load(await opening)) : [undefined, []];
+        const [stored, records, merged = /** @type {string[]} */ ([])] = slots.includes(slot)
+            ? await inTime(load(await opening))
+            : [undefined, []];
         if (!stored && records.length > 0)
             throw new Error(`the database ${slot} has records, but its key is unreadable`);
         const identity = stored ?? (await deriveIdentity(randomBytes(32)));
@@ -32,7 +34,9 @@ export async function openIndexedDBStore(room, formerSlots, isWhole) {
             return database;
         });
         saving.catch(() => {});
-        const others = await Promise.all(slots.filter((other) => other !== slot).map((other) => readOther(other, isWhole, merged)));
+        const others = await Promise.all(
+            slots.filter((other) => other !== slot).map((other) => readOther(other, isWhole, merged)),
+        );
         const versions = others.map(({ version }) => version);
         return {
             slot,
@@ -42,7 +46,9 @@ export async function openIndexedDBStore(room, formerSlots, isWhole) {
             noteMerged() {
                 if (versions.every((version) => merged.includes(version))) return;
                 // Without the note, the next start merges again.
-                saving.then((database) => write(database, "identity", (store) => store.put(versions, "merged"))).catch(() => {});
+                saving
+                    .then((database) => write(database, "identity", (store) => store.put(versions, "merged")))
+                    .catch(() => {});
             },
             commit: async (record, replaces) => {
                 await write(await saving, "records", (store) => {
@@ -73,7 +79,8 @@ export async function eraseIndexedDBStore(room) {
     const slots = await listSlots(room);
     const locks = await Promise.all(slots.map((slot) => lock(slot, { ifAvailable: true })));
     try {
-        if (locks.includes(undefined)) throw new MeshError("store-in-use", "a tab has the room open; leave it there first");
+        if (locks.includes(undefined))
+            throw new MeshError("store-in-use", "a tab has the room open; leave it there first");
         for (const slot of slots) await inTime(resultOf(indexedDB.deleteDatabase(slot)));
     } finally {
         await Promise.all(locks.map((taken) => taken?.release()));
@@ -102,11 +109,17 @@ async function readOther(slot, isWhole, merged) {
         const reading = database.transaction(["identity", "records"]);
         const records = reading.objectStore("records");
         const [identity, last] = await inTime(
-            Promise.all([resultOf(reading.objectStore("identity").get("own")), resultOf(records.openKeyCursor(null, "prev"))]),
+            Promise.all([
+                resultOf(reading.objectStore("identity").get("own")),
+                resultOf(records.openKeyCursor(null, "prev")),
+            ]),
         );
         const version = last ? `${toHex(identity?.signing.publicKey ?? [])} ${last.key} ${isWhole}` : "";
         if (!last || merged.includes(version)) return { version };
-        return { version, records: await inTime(resultOf(database.transaction("records").objectStore("records").getAll())) };
+        return {
+            version,
+            records: await inTime(resultOf(database.transaction("records").objectStore("records").getAll())),
+        };
     } catch {
         // The core reports an empty record as unreadable, and starts without it.
         return { version: "", records: [new Uint8Array()] };

@@ -41,7 +41,7 @@ export class Topic {
     }
 
     /**
-     * A broadcast resolves when it is queued for every peer, and a message with `to` when every receiver has confirmed it.
+     * A broadcast resolves when it is queued for every peer, and a message with `to` when each has confirmed it.
      * @param {Message} data
      * @param {SendOptions} [options]
      */

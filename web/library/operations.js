@@ -36,7 +36,8 @@ export function fromSplices(splices) {
 function append(step, operation) {
     const last = operation.at(-1);
     if (typeof step === "number" ? step === 0 : step.length === 0) return;
-    if (typeof step === "number" && typeof last === "number" && step * last > 0) operation[operation.length - 1] = last + step;
+    if (typeof step === "number" && typeof last === "number" && step * last > 0)
+        operation[operation.length - 1] = last + step;
     else if (typeof step === "string" && typeof last === "string") operation[operation.length - 1] = last + step;
     else operation.push(step);
 }
@@ -82,7 +83,7 @@ export function compose(first, second) {
         const count = Math.min(length, Math.abs(next));
         if (typeof step === "number") append(Math.sign(next) * count, result);
         else if (next > 0) append(step.slice(0, count), result);
-        earlier.pop(), later.pop();
+        (earlier.pop(), later.pop());
         if (length > count) earlier.push(typeof step === "number" ? step - count : step.slice(count));
         if (Math.abs(next) > count) later.push(next - Math.sign(next) * count);
     }

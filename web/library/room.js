@@ -36,7 +36,7 @@ export class Room extends ChannelRoom {
 
     /**
      * Sends a message, which peers receive as the event `message`.
-     * A broadcast resolves when it is queued for every peer, and a message with `to` when every receiver has confirmed it.
+     * A broadcast resolves when it is queued for every peer, and a message with `to` when each has confirmed it.
      * @param {import("./values.js").Value} data
      * @param {import("./messages.js").SendOptions} [options]
      */

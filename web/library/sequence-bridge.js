@@ -97,7 +97,10 @@ export class SequenceBridge {
     sendIndex(index) {
         const isText = typeof this.#mirrored === "string";
         while (isText && isInside(this.#mirroredBytes, index)) index += 1;
-        return { ...this.#queue.send(), index: isText ? decodeText(this.#mirroredBytes.subarray(0, index)).length : index };
+        return {
+            ...this.#queue.send(),
+            index: isText ? decodeText(this.#mirroredBytes.subarray(0, index)).length : index,
+        };
     }
 
     /** @param {number} index */

@@ -106,14 +106,19 @@ export async function startSession(link, options, { port, module, formerSlots, h
     const connections = new Connections(host, PeerConnection, { iceServers, iceTransportPolicy }, trickle);
     const room = makeRoom({ host, connections, link: String(link), name, hasHub: signalling === "hub" });
     const { name: browser, version } = environment();
-    const about = toUTF8(JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia, identities: true }));
+    const about = toUTF8(
+        JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia, identities: true }),
+    );
     const ready = new Promise((resolve, reject) => {
         host.handle("ready", resolve);
         host.handle("stopped", reject);
     });
     const start = async () => {
         const flags = { media: hasMedia, record: Boolean(record), persist: Boolean(persist), signalling };
-        host.post(["start", { module: await module, link: String(link), about, formerSlots, import: options.import, ...flags }]);
+        host.post([
+            "start",
+            { module: await module, link: String(link), about, formerSlots, import: options.import, ...flags },
+        ]);
     };
     try {
         await Promise.all([ready, start(), Promise.resolve().then(() => connections.check())]);

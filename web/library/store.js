@@ -22,7 +22,15 @@ export const RELEASED = ":released";
  */
 export async function openMemoryStore() {
     const identity = await deriveIdentity(randomBytes(32));
-    return { slot: undefined, identity, records: [], others: [], noteMerged() {}, commit: async () => {}, close: async () => {} };
+    return {
+        slot: undefined,
+        identity,
+        records: [],
+        others: [],
+        noteMerged() {},
+        commit: async () => {},
+        close: async () => {},
+    };
 }
 
 /** @param {any} error */

@@ -90,7 +90,7 @@ export function bindField(text, editor, field) {
     // The browser's own history knows nothing of other writers.
     listen(field, "keydown", (event) => {
         const isRedo = isRedoKey(event);
-        if (isRedo !== undefined && !event.defaultPrevented) event.preventDefault(), revert(isRedo);
+        if (isRedo !== undefined && !event.defaultPrevented) (event.preventDefault(), revert(isRedo));
     });
     listen(field, "beforeinput", (event) => {
         if (!event.inputType?.startsWith("history") || !event.cancelable) return;

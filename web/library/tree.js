@@ -76,7 +76,9 @@ class Tree {
             branch = next;
         }
         const hasInnerValues = Array.isArray(branch.stored) || Object.keys(inlineFields(branch)).length > 0;
-        return depth === path.length || hasInnerValues ? path.slice(depth).reduce(field, this.#valueOf(branch)) : undefined;
+        return depth === path.length || hasInnerValues
+            ? path.slice(depth).reduce(field, this.#valueOf(branch))
+            : undefined;
     }
 
     /**
@@ -89,7 +91,9 @@ class Tree {
         const result = new Map();
         if (path.length === 0) {
             const former = merges ? [] : Object.keys(this.read([])).map((name) => [name, undefined]);
-            for (const [name, inner] of new Map(/** @type {[string, Value][]} */ ([...former, ...Object.entries(value ?? {})])))
+            for (const [name, inner] of new Map(
+                /** @type {[string, Value][]} */ ([...former, ...Object.entries(value ?? {})]),
+            ))
                 this.#write(this.#child(this.#root, escaped(name)), inner, merges, result);
             return result;
         }
@@ -116,7 +120,8 @@ class Tree {
         for (let depth = names.length; depth >= 0; depth--) {
             const branch = branches[depth];
             branch.cache = undefined;
-            if (branch.stored === undefined && branch.children.size === 0) branches[depth - 1].children.delete(names[depth - 1]);
+            if (branch.stored === undefined && branch.children.size === 0)
+                branches[depth - 1].children.delete(names[depth - 1]);
         }
     }
 
@@ -134,7 +139,12 @@ class Tree {
      * @returns {Branch}
      */
     #child(parent, name) {
-        return parent.children.get(name) ?? { key: parent === this.#root ? name : `${parent.key}/${name}`, children: new Map() };
+        return (
+            parent.children.get(name) ?? {
+                key: parent === this.#root ? name : `${parent.key}/${name}`,
+                children: new Map(),
+            }
+        );
     }
 
     /** @param {Branch} branch */
@@ -176,7 +186,7 @@ class Tree {
         for (const name of [...(fields?.children.keys() ?? [])].sort()) {
             if (!fields || name === ID || isGeneration(name) || (branch === this.#root && name === DELETED)) continue;
             const value = this.#valueOf(this.#child(fields, name));
-            if (value !== undefined) (isObject = true), define(object, unescaped(name), value);
+            if (value !== undefined) ((isObject = true), define(object, unescaped(name), value));
         }
         return (branch.cache = { value: isObject ? object : branch.stored }).value;
     }

@@ -2,6 +2,11 @@
 import { Host } from "./host.js";
 import { eraseIndexedDBStore, openIndexedDBStore, prepareStorage } from "./indexeddb-store.js";
 
-const host = new Host({ post: (items) => postMessage(items), openStore: openIndexedDBStore, eraseStore: eraseIndexedDBStore, WebSocket });
+const host = new Host({
+    post: (items) => postMessage(items),
+    openStore: openIndexedDBStore,
+    eraseStore: eraseIndexedDBStore,
+    WebSocket,
+});
 addEventListener("message", ({ data }) => host.receive(data));
 prepareStorage();

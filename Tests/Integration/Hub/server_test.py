@@ -185,7 +185,7 @@ class HTTPTests(HubCase):
         self.assertEqual(hub.request("/?query")[::2], (200, b"web/index.html"))
         _, fields, body = hub.request("/a.wasm", **{"Accept-Encoding": "br, gzip"})
         self.assertEqual((fields["Content-Type"], gzip.decompress(body)), ("application/wasm", b"web/a.wasm"))
-        for codings, expected in [("gzip;q=0, *", None), ("GZIP; q=0.5", "gzip"), ("br, *;q=0.1", "gzip"), ("br", None)]:
+        for codings, expected in [("gzip;q=0, *", None), ("GZIP; q=0.5", "gzip"), ("*;q=0.1", "gzip"), ("br", None)]:
             self.assertEqual(hub.request("/a.wasm", **{"Accept-Encoding": codings})[1]["Content-Encoding"], expected)
         tag = hub.request("/a.wasm")[1]["ETag"]
         for tags, status in [(tag, 304), (f"W/{tag}", 304), (f'"other", {tag}', 304), ("*", 304), ('"other"', 200)]:

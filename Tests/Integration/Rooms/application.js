@@ -5,6 +5,7 @@ const characters = (text) => [...text];
 
 export class Application {
     faults = [];
+    errors = [];
     messages = [];
     /** What the user has selected, and the character before the selection. */
     selection = { selected: "", anchor: undefined };
@@ -18,7 +19,8 @@ export class Application {
 
     async join(link, options) {
         this.room = await this.library.join(link, options);
-        this.room.on("error", () => {}).on("message", (message) => this.messages.push(message.id));
+        this.room.on("error", ({ message }) => this.errors.push(message));
+        this.room.on("message", (message) => this.messages.push(message.id));
         const doc = this.room.channel("doc");
         Object.assign(this, { text: doc.text("text"), log: doc.log("log"), list: doc.list("list") });
         this.objects = this.library.chain(doc.map("objects"));
@@ -61,10 +63,14 @@ export class Application {
         // Others may write between the selected characters, but not around them.
         const [first, last] = [characters(selected)[0], characters(selected).pop()];
         const ends = [first, last].map((character) => field.value.indexOf(character));
-        const isWider = selected ? ends.every((index) => index >= 0) && (start < ends[0] || end > field.value.lastIndexOf(last) + last.length) : end > start;
+        const isWider = selected
+            ? ends.every((index) => index >= 0) &&
+              (start < ends[0] || end > field.value.lastIndexOf(last) + last.length)
+            : end > start;
         if (isWider) this.faults.push(`the selection has grown to ${end - start} characters`);
         const isAnchored = !selected && this.isOriginal(anchor);
-        if (isAnchored && before !== anchor) this.faults.push(`the caret has moved from after ${anchor} to after ${before}`);
+        if (isAnchored && before !== anchor)
+            this.faults.push(`the caret has moved from after ${anchor} to after ${before}`);
         if (!text && start === end) start -= before?.length ?? 0;
         const deleted = field.value.slice(start, end);
         field.setRangeText(text, start, end, "end");
@@ -96,11 +102,20 @@ export class Application {
     /** Presses undo or redo, and returns the characters that have gone and come. */
     revert(isRedo) {
         const before = this.field.value;
-        const key = Object.assign(new Event("keydown", { cancelable: true }), { key: "z", ctrlKey: true, shiftKey: isRedo });
+        const key = Object.assign(new Event("keydown", { cancelable: true }), {
+            key: "z",
+            ctrlKey: true,
+            shiftKey: isRedo,
+        });
         this.field.dispatchEvent(key);
         const count = (text, character) => text.split(character).length;
-        const [deleted, inserted] = [[before, this.field.value], [this.field.value, before]].map(([text, other]) =>
-            characters(text).filter((character) => count(text, character) > count(other, character)).join(""),
+        const [deleted, inserted] = [
+            [before, this.field.value],
+            [this.field.value, before],
+        ].map(([text, other]) =>
+            characters(text)
+                .filter((character) => count(text, character) > count(other, character))
+                .join(""),
         );
         if (characters(deleted + inserted).some((character) => !this.own.has(character)))
             this.faults.push("an undo has changed what another user wrote");
@@ -174,7 +189,14 @@ export class Application {
     sync(options) {
         return this.room.sync(options).catch((error) => {
             if (!["unavailable", "unsynced"].includes(error.code)) throw error;
+            this.syncFailure = error.message;
         });
+    }
+
+    describe() {
+        const { id, status, peers } = this.room;
+        const links = peers.map((peer) => [peer.id, peer.link, peer.problem?.code]);
+        return JSON.stringify([id, status.hub, links, this.syncFailure, this.errors.slice(-3)]);
     }
 
     peers() {
@@ -184,7 +206,11 @@ export class Application {
     /** Broadcasts, leaves, and returns the messages that the promises say were delivered, and to whom. */
     async leave(ids = [], size = 0) {
         const [sent, receivers] = [[], this.peers()];
-        for (const id of ids) await this.room.send({ id, padding: "x".repeat(size) }).then(() => sent.push(id), () => {});
+        for (const id of ids)
+            await this.room.send({ id, padding: "x".repeat(size) }).then(
+                () => sent.push(id),
+                () => {},
+            );
         const isDelivered = await this.room.leave().then(
             () => true,
             (error) => (error.code === "undeliverable" ? false : Promise.reject(error)),

@@ -50,6 +50,7 @@ const server = createServer(async (socket) => {
     if (offer) offer.attach(socket);
     else socket.destroy();
 });
+await once(server.listen({ port: 0, host: "127.0.0.1", exclusive: true }), "listening");
 
 /** Stops or resumes all traffic of this process's links. */
 export function setDown(value) {
@@ -79,14 +80,13 @@ export class RTCPeerConnection {
     }
 
     async createOffer() {
-        if (!server.listening) await once(server.listen(0, "127.0.0.1"), "listening");
         offers.set(this.#id.toString("hex"), this);
         return this.createAnswer();
     }
 
     async createAnswer() {
         const fingerprint = this.#id.toString("hex").match(/../g).join(":");
-        return { sdp: `a=fingerprint:sha-256 ${fingerprint}\r\nport ${server.address()?.port}\r\n` };
+        return { sdp: `a=fingerprint:sha-256 ${fingerprint}\r\nport ${server.address().port}\r\n` };
     }
 
     async setLocalDescription(description) {
@@ -127,7 +127,7 @@ export class RTCPeerConnection {
     #receive() {
         if (isDown || !connections.has(this) || !this.localDescription || !this.remoteDescription) return;
         const opening = this.#channels.filter(({ readyState }) => readyState === "connecting");
-        for (const channel of opening) (channel.readyState = "open"), channel.onopen?.();
+        for (const channel of opening) ((channel.readyState = "open"), channel.onopen?.());
         while (this.#incoming.length >= 4 && this.#incoming.length >= 4 + (this.#incoming.readUInt32BE() >> 1)) {
             const header = this.#incoming.readUInt32BE();
             const data = this.#incoming.subarray(4, 4 + (header >> 1));

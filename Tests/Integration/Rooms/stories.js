@@ -46,8 +46,13 @@ while (!(link = printed.match(/(http:\S+#\S+)\n/)?.[1])) printed += await once(h
 
 for (let seed = Number(first); seed <= Number(last); seed++) {
     const story = new Story(seed, { link, open, cut, setClock: (tab, offset) => tab.call("setClock", offset) });
-    const error = await story.run().then(() => story.close()).catch((error) => error);
-    console.log(JSON.stringify({ seed, error: error?.message, steps: error && story.transcript, counts: story.counts }));
+    const error = await story
+        .run()
+        .then(() => story.close())
+        .catch((error) => error);
+    console.log(
+        JSON.stringify({ seed, error: error?.message, steps: error && story.transcript, counts: story.counts }),
+    );
     if (!error) continue;
     idle.length = 0;
     for (const worker of Object.values(cluster.workers)) worker.process.kill("SIGKILL");

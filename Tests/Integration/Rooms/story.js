@@ -1,14 +1,25 @@
 // Generates what the users of a room do, and judges what they see.
 //
-// A platform has `link`, `open(profile)`, which returns a tab with `call(method, ...args)` and `close()`, and `cut(tab)`,
-// which returns a function that ends the outage. It may have `setClock(tab, offset)`.
+// A platform has `link`, `open(profile)`, which returns a tab with `call(method, ...args)` and `close()`, and
+// `cut(tab)`, which returns a function that ends the outage. It may have `setClock(tab, offset)`.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom } from "../Tabs/support/random.js";
 import { Ledger } from "./ledger.js";
 import { YjsTwin } from "./yjs-twin.js";
 
-const EDITS = { type: 10, select: 5, backspace: 3, compose: 2, undo: 3, redo: 1, paste: 3, burst: 1, object: 6, state: 1 };
+const EDITS = {
+    type: 10,
+    select: 5,
+    backspace: 3,
+    compose: 2,
+    undo: 3,
+    redo: 1,
+    paste: 3,
+    burst: 1,
+    object: 6,
+    state: 1,
+};
 const FAULTS = { reload: 2, workOffline: 2, closeTab: 1, outage: 1, clock: 1, farewell: 1, secondTab: 1, retire: 1 };
 
 export class Story {
@@ -33,7 +44,9 @@ export class Story {
         if (hasReader) (await this.#addUser(await this.#users[0].tab.call("invite", "reader"))).isReader = true;
         // Each story leaves some actions out, so that the others meet more often.
         const weights = Object.entries({ ...EDITS, ...(this.twin ? { reload: 1, position: 3 } : FAULTS) });
-        const actions = weights.flatMap(([name, weight]) => (name === "type" || this.random(4) ? Array(weight).fill(name) : []));
+        const actions = weights.flatMap(([name, weight]) =>
+            name === "type" || this.random(4) ? Array(weight).fill(name) : [],
+        );
         await this.#settle();
         for (let step = 0; step < stepCount; step++) {
             const user = this.#pick(this.#users.filter(({ isReader }) => !isReader));
@@ -46,7 +59,7 @@ export class Story {
     }
 
     async close() {
-        for (const user of this.#users) await user.restore?.(), await user.tab.close(true);
+        for (const user of this.#users) (await user.restore?.(), await user.tab.close(true));
     }
 
     #pick(items) {
@@ -59,7 +72,8 @@ export class Story {
 
     /** Characters that no story has twice; some take two UTF-16 units. */
     #characters(length) {
-        const next = () => String.fromCodePoint((++this.#count < 20_000 && this.random(5) ? 0x4e00 : 0x20000) + this.#count);
+        const next = () =>
+            String.fromCodePoint((++this.#count < 20_000 && this.random(5) ? 0x4e00 : 0x20000) + this.#count);
         return Array.from({ length }, next).join("");
     }
 
@@ -192,7 +206,11 @@ export class Story {
             await sleep(600);
             await this.#compareWithTwin();
         }
-        assert.equal(await this.#pick(this.#users).tab.call("locate", position), expected(), "a position differs from Yjs's");
+        assert.equal(
+            await this.#pick(this.#users).tab.call("locate", position),
+            expected(),
+            "a position differs from Yjs's",
+        );
     }
 
     // MARK: Faults
@@ -231,7 +249,10 @@ export class Story {
         await sleep(1000);
         for (const other of present.filter(({ id }) => receivers.includes(id))) {
             const messages = await this.#collect(other.tab);
-            assert.ok(sent.every((id) => messages.includes(id)), "leave() has resolved, but a broadcast has not arrived");
+            assert.ok(
+                sent.every((id) => messages.includes(id)),
+                "leave() has resolved, but a broadcast has not arrived",
+            );
             this.#note("delivered messages", sent.length);
         }
         await this.#join(user);
@@ -274,7 +295,8 @@ export class Story {
             for (let attempt = 0; ; attempt++) {
                 const ids = await user.tab.call("sync", { peers: others.length, timeout: 20_000 });
                 if (others.every((id) => ids?.includes(id))) break;
-                assert.ok(attempt < 9, "the peers do not sync in three minutes");
+                const states = attempt < 9 ? [] : await Promise.all(this.#users.map(({ tab }) => tab.call("describe")));
+                assert.ok(attempt < 9, `the peers do not sync in three minutes: ${states}`);
                 await sleep(1000);
             }
         }

@@ -15,7 +15,10 @@ export class YjsTwin {
     /** Begins a user's history anew, as a new binding does. */
     bind(user) {
         this.#histories.get(user)?.destroy();
-        this.#histories.set(user, new Y.UndoManager(this.#text, { trackedOrigins: new Set([user]), captureTimeout: 0 }));
+        this.#histories.set(
+            user,
+            new Y.UndoManager(this.#text, { trackedOrigins: new Set([user]), captureTimeout: 0 }),
+        );
     }
 
     apply({ index, deleted, inserted }, user) {

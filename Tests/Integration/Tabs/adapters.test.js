@@ -64,7 +64,7 @@ export const tests = {
 
     "stored text is read as JSON exactly if JSON.parse accepts it"() {
         const random = seededRandom(1);
-        const parts = [..." \n\t\r\u00a0-+.eE019\"[]{}x", "true", "false", "null"];
+        const parts = [...' \n\t\r\u00a0-+.eE019"[]{}x', "true", "false", "null"];
         for (let round = 0; round < 20_000; round++) {
             const text = Array.from({ length: random(6) }, () => parts[random(parts.length)]).join("");
             let expected;
@@ -187,9 +187,13 @@ export const tests = {
     },
 
     "the manual explains every error code"() {
-        const sources = execFileSync("grep", ["-rh", "", "web/library", "Sources/Node/MeshTab", "Sources/Protocols/Rooms/MeshRoom"], {
-            encoding: "utf8",
-        });
+        const sources = execFileSync(
+            "grep",
+            ["-rh", "", "web/library", "Sources/Node/MeshTab", "Sources/Protocols/Rooms/MeshRoom"],
+            {
+                encoding: "utf8",
+            },
+        );
         const pattern = /(?:(?:MeshError|Failure)\(\s*|code: |case \.\w+: \()"([a-z-]+)",/g;
         const codes = new Set(Array.from(sources.matchAll(pattern), ([, code]) => code));
         assert.ok(["no-path", "no-raft-group", "insecure-context"].every((code) => codes.has(code)));

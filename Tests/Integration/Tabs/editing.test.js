@@ -19,8 +19,13 @@ async function runStories(t, seeds, stepCount) {
         t.defer(() => sites.get(profile).close());
         const tab = await t.page("chromium", sites.get(profile).url);
         await tab.run(async () => {
-            const [library, { Application }] = await Promise.all(["mesh-room", "/rooms/application.js"].map(window.load));
-            window.application = new Application(library, document.body.appendChild(document.createElement("textarea")));
+            const [library, { Application }] = await Promise.all(
+                ["mesh-room", "/rooms/application.js"].map(window.load),
+            );
+            window.application = new Application(
+                library,
+                document.body.appendChild(document.createElement("textarea")),
+            );
         });
         const call = (...message) => tab.run((method, ...args) => window.application[method](...args), ...message);
         return { call, close: () => t.closeTab(tab) };
@@ -122,6 +127,10 @@ export const tests = {
 
 export const longTests = {
     async "eight generated stories lose nothing"(t) {
-        await runStories(t, Array.from({ length: 8 }, (_, index) => index + 1), 40);
+        await runStories(
+            t,
+            Array.from({ length: 8 }, (_, index) => index + 1),
+            40,
+        );
     },
 };

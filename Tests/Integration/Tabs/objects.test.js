@@ -22,7 +22,10 @@ async function race(prepare, ...writes) {
     const maps = writes.map(() => new LocalMap(base.written));
     await Promise.all(maps.map((map, index) => writes[index](chain(map).get("a"))));
     const [first, second] = maps.map(({ written }) => written.slice(base.written.length));
-    const merged = [[...first, ...second], [...second, ...first]].map((order) => new LocalMap([...base.written, ...order]));
+    const merged = [
+        [...first, ...second],
+        [...second, ...first],
+    ].map((order) => new LocalMap([...base.written, ...order]));
     return Promise.all(merged.map((map) => chain(map).get("a").val()));
 }
 
@@ -31,7 +34,11 @@ const OLD = { x: 0, inner: { y: 0 } };
 const ORIGINS = [
     (a) => a.put(OLD),
     (a) => a.update(OLD),
-    (a) => a.update({ z: 1 }).then(() => a.delete()).then(() => a.update(OLD)),
+    (a) =>
+        a
+            .update({ z: 1 })
+            .then(() => a.delete())
+            .then(() => a.update(OLD)),
     // The keys of earlier versions, and of the command line.
     (_, map) => map.assign({ a: {}, "a/x": 0, "a/inner": {}, "a/inner/y": 0 }),
 ];
@@ -53,11 +60,28 @@ export const tests = {
 
     async "of two assignments one stays whole, and two objects that begin empty are one"() {
         for (const origin of [...ORIGINS, () => {}]) {
-            const [first, second] = [{ x: 1, inner: { p: 1 } }, { y: 2, inner: { q: 2 } }];
-            assert.deepEqual(await race(origin, (a) => a.put(first), (a) => a.put(second)), [second, first]);
+            const [first, second] = [
+                { x: 1, inner: { p: 1 } },
+                { y: 2, inner: { q: 2 } },
+            ];
+            assert.deepEqual(
+                await race(
+                    origin,
+                    (a) => a.put(first),
+                    (a) => a.put(second),
+                ),
+                [second, first],
+            );
             const absent = async (a, map) => (await origin(a, map), a.delete());
-            const results = await race(absent, (a) => a.put({}).then(() => a.get("p").put(1)), (a) => a.get("q").put(2));
-            assert.deepEqual(results, [{ p: 1, q: 2 }, { p: 1, q: 2 }]);
+            const results = await race(
+                absent,
+                (a) => a.put({}).then(() => a.get("p").put(1)),
+                (a) => a.get("q").put(2),
+            );
+            assert.deepEqual(results, [
+                { p: 1, q: 2 },
+                { p: 1, q: 2 },
+            ]);
         }
     },
 

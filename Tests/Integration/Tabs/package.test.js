@@ -58,11 +58,17 @@ export const tests = {
     async "a bundle needs no other file, or only the worker's if the page forbids blobs"(t) {
         const [{ link }, folder] = [await t.hub(), installLibrary()];
         writeFileSync(join(folder, "main.js"), 'import { join } from "mesh-room/channels"; window.join = join;');
-        for (const [format, policy] of [["iife", ""], ["esm", "worker-src 'self'"]]) {
+        for (const [format, policy] of [
+            ["iife", ""],
+            ["esm", "worker-src 'self'"],
+        ]) {
             const options = ["main.js", "--bundle", `--format=${format}`, "--outfile=bundle.js"];
             assert.equal(spawnSync("esbuild", options, { cwd: folder }).status, 0);
-            const page = `<meta http-equiv="Content-Security-Policy" content="${policy}"><script type="module" src="bundle.js"></script>`;
-            const site = await serve(page, (path) => join(folder, path === "/worker.js" ? "node_modules/mesh-room" : "", path));
+            const page = `<meta http-equiv="Content-Security-Policy" content="${policy}">
+                <script type="module" src="bundle.js"></script>`;
+            const site = await serve(page, (path) =>
+                join(folder, path === "/worker.js" ? "node_modules/mesh-room" : "", path),
+            );
             t.defer(site.close);
             const tab = await t.page("chromium", site.url);
             await tab.run(async (link) => (await window.join(link)).channel("doc").counter("n").add(), link);

@@ -7,7 +7,8 @@ async function read() {
     return [log.value.map(({ value }) => value), window.room.state.value];
 }
 
-const write = (word) => Promise.all([window.room.channel("doc").log("log").append(word), window.room.state.set(word, 1)]);
+const write = (word) =>
+    Promise.all([window.room.channel("doc").log("log").append(word), window.room.state.set(word, 1)]);
 
 export const tests = {
     async "a new tab has what any other has saved, whether that is open or closed"(t) {
@@ -21,7 +22,9 @@ export const tests = {
         await third.run(write, "open");
         for (const tab of [first, second]) await tab.run(() => window.room.leave());
         // The small build cannot merge shared state, and must leave that to the next start.
-        await (await t.tab("chromium", link, { ...offline, entry: "mesh-room/channels" })).run(() => window.room.leave());
+        await (
+            await t.tab("chromium", link, { ...offline, entry: "mesh-room/channels" })
+        ).run(() => window.room.leave());
         const later = await t.tab("chromium", link, offline);
         assert.equal(later.id, first.id);
         assert.deepEqual(await later.run(read), [["closed", "open"], { closed: 1, open: 1 }]);

@@ -14,10 +14,14 @@ export function shareSelections(channel, text, draw) {
 
     async function locateAll() {
         const own = ++round;
-        const peers = Object.entries(channel.presence.value).filter(([, ends]) => Array.isArray(ends) && ends.length === 2);
+        const peers = Object.entries(channel.presence.value).filter(
+            ([, ends]) => Array.isArray(ends) && ends.length === 2,
+        );
         // A peer may send anything.
         const locate = (/** @type {string} */ position) => text.locate(position).catch(() => undefined);
-        const located = await Promise.all(peers.map(async ([id, ends]) => ({ id, ends: await Promise.all(ends.map(locate)) })));
+        const located = await Promise.all(
+            peers.map(async ([id, ends]) => ({ id, ends: await Promise.all(ends.map(locate)) })),
+        );
         if (own !== round) return;
         selections = located;
         draw();
