@@ -1,4 +1,5 @@
 import { checkArgument } from "./errors.js";
+import { ID, isGeneration, presentedKey, presentedValue, storedKey } from "./generations.js";
 import { areEqual, checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
 import { changeTogether, Watchable } from "./watchable.js";
 
@@ -40,6 +41,9 @@ export class KeyValue extends Watchable {
     #isUnreported = false;
     /** Whether a call has waited for the stored values. Until they are loaded, every later write then waits too. */
     #hasWaited = false;
+    /** Whether a write has waited for them, because its key may name the field of an object. */
+    #isPostponing = false;
+    #getStored = (/** @type {string} */ key) => this.#shown.get(key)?.value;
     #write;
 
     /**
@@ -53,8 +57,8 @@ export class KeyValue extends Watchable {
 
     /** @returns {Readonly<Record<string, Item>>} */
     get value() {
-        const entry = (/** @type {string} */ key) => [key, this.#shown.get(key)?.value];
-        return (this.#snapshot ??= Object.fromEntries([...this.#shown.keys()].sort().map(entry)));
+        const entry = (/** @type {string} */ key) => [key, this.get(key)];
+        return (this.#snapshot ??= Object.fromEntries(this.#valueKeys().map(entry)));
     }
 
     /**
@@ -62,16 +66,20 @@ export class KeyValue extends Watchable {
      * @returns {Item | undefined}
      */
     get(key) {
-        return this.#shown.get(key)?.value;
+        return typeof key === "string" ? presentedValue(this.#getStored(storedKey(key, this.#getStored))) : undefined;
     }
 
     /** @param {string} key */
     has(key) {
-        return this.#shown.has(key);
+        return this.get(key) !== undefined;
     }
 
     keys() {
-        return [...this.#shown.keys()].sort();
+        return this.#valueKeys();
+    }
+
+    #valueKeys() {
+        return [...this.#shown.keys()].flatMap((key) => presentedKey(key, this.#getStored) ?? []).sort();
     }
 
     /**
@@ -99,7 +107,7 @@ export class KeyValue extends Watchable {
     }
 
     /**
-     * Like `assign`, with values that `make` computes from those that all earlier calls have left.
+     * Like `assign`, with stored keys that `make` computes from those that all earlier calls have left.
      * @param {() => Record<string, Value>} make
      */
     async assignInOrder(make) {
@@ -117,7 +125,7 @@ export class KeyValue extends Watchable {
     }
 
     /**
-     * Calls `follower` for each key now, and for each changed key before any watcher.
+     * Calls `follower` for each stored key now, and for each changed key before any watcher.
      * @param {(key: string, value: Item | undefined) => void} follower
      */
     followKeys(follower) {
@@ -177,7 +185,9 @@ export class KeyValue extends Watchable {
      */
     clearDuring(deletion) {
         if (this.isLoaded) {
-            const all = this.keys().map((key) => /** @type {Assignment} */ ([key, null]));
+            const all = [...new Set([...this.#shown.keys(), ...this.keys()])].map(
+                (key) => /** @type {Assignment} */ ([key, null]),
+            );
             // The caller of the deletion gets its error.
             this.#showDuring(deletion, all).catch(() => {});
         } else {
@@ -191,7 +201,35 @@ export class KeyValue extends Watchable {
 
     /** @param {Assignment[]} assignments */
     #apply(assignments) {
-        return this.#hasWaited ? this.inOrder(() => this.#applyNow(assignments)) : this.#applyNow(assignments);
+        const apply = () => this.#applyNow(assignments.flatMap((assignment) => this.#toStored(assignment)));
+        if (this.#hasWaited) return this.inOrder(apply);
+        this.#isPostponing ||= assignments.some(([key]) => key.includes("/"));
+        if (this.isLoaded || !this.#isPostponing) return apply();
+        // Until its turn, it shows under the keys that it names.
+        const write = this.inOrder(() =>
+            changeTogether(() => {
+                const result = apply();
+                this.#settleAll(assignments);
+                return result;
+            }),
+        );
+        return this.#showDuring(write, assignments);
+    }
+
+    /**
+     * @param {Assignment} assignment
+     * @returns {Assignment[]}
+     */
+    #toStored([key, bytes]) {
+        const stored = storedKey(key, this.#getStored);
+        const id = `${stored}/${ID}`;
+        const endsObject = isGeneration(this.#getStored(id)) && !(bytes && isPlainObject(decodeValue(bytes)));
+        return endsObject
+            ? [
+                  [stored, bytes],
+                  [id, null],
+              ]
+            : [[stored, bytes]];
     }
 
     /** @param {Assignment[]} assignments */
@@ -205,19 +243,23 @@ export class KeyValue extends Watchable {
      * @param {Assignment[]} assignments
      */
     async #showDuring(write, assignments) {
-        const keys = assignments.map(([key]) => key);
         for (const assignment of assignments) {
             const [key] = assignment;
             this.#pending.set(key, (this.#pending.get(key) ?? new Set()).add(assignment));
             this.#lastPending.set(key, assignment);
         }
-        this.#show(keys);
+        this.#show(assignments.map(([key]) => key));
         try {
             await write;
         } finally {
-            for (const assignment of assignments) this.#settle(assignment);
-            this.#show(keys);
+            this.#settleAll(assignments);
         }
+    }
+
+    /** @param {Assignment[]} assignments */
+    #settleAll(assignments) {
+        for (const assignment of assignments) this.#settle(assignment);
+        this.#show(assignments.map(([key]) => key));
     }
 
     /** @param {Assignment} assignment */
@@ -242,7 +284,7 @@ export class KeyValue extends Watchable {
             if (old && bytes ? old === bytes || areEqual(old, bytes) : !old && !bytes) continue;
             if (bytes) this.#shown.set(key, { bytes, value: decodeValue(bytes) });
             else this.#shown.delete(key);
-            for (const follower of this.#followers) follower(key, this.get(key));
+            for (const follower of this.#followers) follower(key, this.#getStored(key));
             isChanged = true;
         }
         if (!isChanged) return;

@@ -67,7 +67,7 @@ export async function observe(map) {
         }
         // What cannot be stored throws at the assignment.
         for (const leaf of Object.values(values)) if (leaf !== undefined) encodeValue(leaf);
-        map.assign(values);
+        map.assignInOrder(() => values);
         return result;
     }
 

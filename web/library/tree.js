@@ -1,9 +1,7 @@
 // Nested objects in a flat map. Each field is one key, so that concurrent writes to different fields are all kept. An
-// array is one value. docs/reference/formats.md describes the keys.
-//
-// An object has an identity, its generation, which is part of the keys of its fields. A write to a deleted or replaced
-// object therefore never shows in another. An object that begins empty takes the generation that every node would
-// choose, so that two nodes which both create it get the same one.
+// array is one value. An object that begins empty takes the generation that every node would choose, so that two nodes
+// which both create it get the same one.
+import { DELETED, generationOf, ID, isGeneration, MARK, presentedValue } from "./generations.js";
 import { randomBytes } from "./keys.js";
 import { isPlainObject, toHex } from "./values.js";
 
@@ -14,14 +12,6 @@ import { isPlainObject, toHex } from "./values.js";
  * A key of the map, and those that continue it.
  * @typedef {{ key: string, stored?: Value, children: Map<string, Branch>, cache?: { value: Value } }} Branch
  */
-
-/** The field of an object's own key that holds its generation. It is what earlier versions of the library show. */
-const MARK = "~needs a newer mesh-room";
-/** The key that repeats the generation, because earlier versions overwrite the object's own key when they update it. */
-const ID = "~id";
-/** Precedes the key of a deleted object whose generation was predictable. The value is the next generation. */
-const DELETED = "~deleted";
-const GENERATION = /^~g[0-9a-f]{12}$/;
 
 /** @type {WeakMap<KeyValue, Tree>} */
 const trees = new WeakMap();
@@ -43,7 +33,7 @@ export function read(map, path) {
 }
 
 /**
- * Returns the keys and values that put `value` at a path, for `KeyValue.assign`.
+ * Returns the stored keys and values that put `value` at a path.
  * @param {KeyValue} map
  * @param {string[]} path
  * @param {Value} value `undefined` deletes.
@@ -159,8 +149,7 @@ class Tree {
      */
     #generationOf(branch) {
         if (branch === this.#root) return "";
-        if (isPlainObject(branch.stored))
-            return [field(branch.stored, MARK), branch.children.get(ID)?.stored].find(isGeneration) ?? "";
+        if (isPlainObject(branch.stored)) return generationOf(branch.stored, branch.children.get(ID)?.stored);
         // Fields without the key of their object make one, unless that was deleted.
         return branch.children.size > 0 && this.#deletionOf(branch).stored === undefined ? "" : undefined;
     }
@@ -253,11 +242,6 @@ function newGeneration() {
     return `~g${toHex(randomBytes(6))}`;
 }
 
-/** @param {Value} value */
-function isGeneration(value) {
-    return typeof value === "string" && GENERATION.test(value);
-}
-
 /**
  * @param {Branch} branch
  * @param {string} generation
@@ -284,7 +268,7 @@ function removeBelow(parent, result) {
  * @param {Branch} branch
  */
 function inlineFields({ stored }) {
-    return isPlainObject(stored) && !isGeneration(field(stored, MARK)) ? stored : {};
+    return isPlainObject(stored) ? presentedValue(stored) : {};
 }
 
 /**

@@ -91,7 +91,19 @@ export const tests = {
         assert.deepEqual(await chain(map).val(), { users: { bob: { age: 1, city: "Rome" } }, leaf: { "a/b": [[2]] } });
         assert.deepEqual(await chain(map).get("leaf").get("a/b").get("0").val(), [2]);
         await chain(map).get("todo").put({ title: "milk" });
-        await map.assign({ todo: {}, "todo/done": true });
-        assert.deepEqual([await chain(map).get("todo").val(), map.get("todo/done")], [{ title: "milk" }, true]);
+        await map.assignInOrder(() => ({ todo: {}, "todo/done": true }));
+        assert.deepEqual(await chain(map).get("todo").val(), { title: "milk" });
+    },
+
+    async "a map presents the fields of an object under their paths"() {
+        for (const origin of ORIGINS) {
+            const map = new LocalMap();
+            await origin(chain(map).get("a"), map);
+            await Promise.all([map.set("a/inner/y", 1), map.delete("a/x")]);
+            assert.deepEqual(map.value, { a: {}, "a/inner": {}, "a/inner/y": 1 });
+            assert.deepEqual(await chain(map).val(), { a: { inner: { y: 1 } } });
+            await chain(map).delete();
+            assert.deepEqual(map.keys(), []);
+        }
     },
 };

@@ -1,0 +1,63 @@
+// The keys under which `chain` and `observe` store objects; see docs/reference/formats.md.
+//
+// An object has an identity, its generation, which is part of the keys of its fields. A write to a deleted or replaced
+// object therefore never shows in another. A map presents those keys without the generations, as `user/age`.
+import { isPlainObject } from "./values.js";
+
+/** @typedef {import("./values.js").Value} Value */
+
+/** The field of an object's own key that holds its generation. It is what earlier versions of the library show. */
+export const MARK = "~needs a newer mesh-room";
+/** The key that repeats the generation, because earlier versions overwrite the object's own key when they update it. */
+export const ID = "~id";
+/** Precedes the key of a deleted object whose generation was predictable. The value is the next generation. */
+export const DELETED = "~deleted";
+const EMPTY = Object.freeze({});
+
+/** @param {Value} value */
+export function isGeneration(value) {
+    return typeof value === "string" && /^~g[0-9a-f]{12}$/.test(value);
+}
+
+/**
+ * Returns "" for the first generation.
+ * @param {Record<string, Value>} own The value of an object's key.
+ * @param {Value} id That of its key `ID`.
+ * @returns {string}
+ */
+export function generationOf(own, id) {
+    return [own[MARK], id].find(isGeneration) ?? "";
+}
+
+/**
+ * Returns the stored key for one that a map presents.
+ * @param {string} key
+ * @param {(stored: string) => Value} get
+ */
+export function storedKey(key, get) {
+    return key.split("/").reduce((parent, name) => {
+        const own = get(parent);
+        const generation = isPlainObject(own) && generationOf(own, get(`${parent}/${ID}`));
+        return generation ? `${parent}/${generation}/${name}` : `${parent}/${name}`;
+    });
+}
+
+/**
+ * Returns the key under which a map presents a stored one; `undefined` if it does not.
+ * @param {string} stored
+ * @param {(stored: string) => Value} get
+ */
+export function presentedKey(stored, get) {
+    if (!stored.includes("/")) return stored;
+    const names = stored.split("/").filter((name) => !isGeneration(name));
+    if ((names[0] === DELETED || names.at(-1) === ID) && isGeneration(get(stored))) return undefined;
+    return storedKey(names.join("/"), get) === stored ? names.join("/") : undefined;
+}
+
+/**
+ * @param {Value} stored
+ * @returns {Value}
+ */
+export function presentedValue(stored) {
+    return isPlainObject(stored) && isGeneration(stored[MARK]) ? EMPTY : stored;
+}
