@@ -19,14 +19,18 @@ export class History {
      */
     #opposite;
     #lastEditTime = -Infinity;
+    #wasComposing = false;
+    #isComposing;
     #editor;
 
     /**
      * @param {import("./sequences.js").Editor} editor
      * @param {object} [source] The origin of the edits to record; by default all of this page.
+     * @param {() => boolean} [isComposing] Whether the edits of one input are still coming, however slowly.
      */
-    constructor(editor, source) {
+    constructor(editor, source, isComposing = () => false) {
         this.#editor = editor;
+        this.#isComposing = isComposing;
         /** Ends the recording, and forgets all steps. */
         this.stop = () => (unfollow(), void (this.#undoable.length = this.#redoable.length = 0));
         const unfollow = editor.follow((change, before, origin) => {
@@ -57,13 +61,15 @@ export class History {
 
     /** Makes the next edit a step of its own, however soon it follows. */
     endStep() {
-        this.#lastEditTime = -Infinity;
+        [this.#lastEditTime, this.#wasComposing] = [-Infinity, false];
     }
 
     /** @param {Operation} reversal */
     #record(reversal) {
         const now = performance.now();
-        if (now - this.#lastEditTime >= PAUSE && this.#undoable.push([]) > DEPTH) this.#undoable.shift();
+        const continues = now - this.#lastEditTime < PAUSE || (this.#wasComposing && this.#isComposing());
+        this.#wasComposing = this.#isComposing();
+        if (!continues && this.#undoable.push([]) > DEPTH) this.#undoable.shift();
         extend(this.#undoable, reversal);
         this.#lastEditTime = now;
         this.#redoable.length = 0;

@@ -75,6 +75,8 @@ export async function observe(map) {
     function set(target, name, value) {
         checkArgument(typeof name === "string", "a shared object has no symbol keys");
         const adopted = adopt(value, current(target));
+        // As in `state.todos = state.todos || {}`, which must not replace the object.
+        if (isContainer(adopted) && adopted === target[name]) return true;
         write(target, name, () => {
             if (value === undefined) delete target[name];
             else if (Object.hasOwn(target, name)) target[name] = adopted;

@@ -1,4 +1,4 @@
-import { differingRange } from "./diff.js";
+import { differingRange, splitsCharacter } from "./diff.js";
 import { History } from "./history.js";
 import { compose, fromSplices, movedIndex, toSplices, transform } from "./operations.js";
 
@@ -21,7 +21,7 @@ export function bindField(text, editor, field) {
     // A field drops or changes line ends, which would shift its indices. Each is shown as one other character.
     const hidden = field.tagName === "TEXTAREA" ? /\r/g : /[\r\n]/g;
     const displayed = (/** @type {string} */ value) => value.replace(hidden, " ");
-    const [wasReadOnly, listening, history] = [field.readOnly, new AbortController(), new History(editor, field)];
+    const [wasReadOnly, listening] = [field.readOnly, new AbortController()];
     const { signal } = listening;
     /**
      * The text that the field has shown before the user's latest input; `undefined` until it is loaded.
@@ -29,13 +29,19 @@ export function bindField(text, editor, field) {
      */
     let base;
     /**
-     * Changing a field aborts the composition of an input method, so other changes wait here until it ends.
+     * Changing a field aborts the composition of an input method, so other changes are shown only when it ends.
      * @type {import("./operations.js").Operation | undefined}
      */
     let postponed;
+    /**
+     * The selection that the next input replaces.
+     * @type {number[] | undefined}
+     */
+    let replaced;
+    const history = new History(editor, field, () => postponed !== undefined);
 
     function showText() {
-        base = displayed(text.value);
+        [base, postponed] = [displayed(text.value), undefined];
         if (field.value !== base) field.value = base;
     }
 
@@ -52,15 +58,21 @@ export function bindField(text, editor, field) {
 
     function storeInput() {
         if (base === undefined) return;
-        const others = postponed ?? [];
-        const typed = fromSplices([differingRange(base, field.value, field.selectionEnd ?? undefined)]);
-        postponed = undefined;
-        for (const change of toSplices(transform(others, typed, false))) showChange(change);
-        base = field.value;
-        editor.apply(toSplices(transform(typed, others, true)), field).catch((error) => {
-            if (!signal.aborted && !postponed) showText();
+        const typed = fromSplices([typedRange(base, field.value, field.selectionEnd ?? undefined, replaced)]);
+        const splices = toSplices(transform(typed, postponed ?? [], true));
+        [base, postponed, replaced] = [field.value, postponed && transform(postponed, typed, false), undefined];
+        editor.apply(splices, field).catch((error) => {
+            if (!signal.aborted) showText();
             editor.host.report(error);
         });
+    }
+
+    /** Browsers do not always report the end of a composition, for example if a script has moved the field. */
+    function endComposition() {
+        if (!postponed) return;
+        storeInput();
+        for (const change of toSplices(postponed)) showChange(change);
+        [base, postponed] = [field.value, undefined];
     }
 
     /** @param {boolean} isRedo */
@@ -78,6 +90,7 @@ export function bindField(text, editor, field) {
     });
     const unfollow = editor.follow((change, _, origin) => {
         if (base === undefined || origin === field) return;
+        replaced = undefined;
         if (postponed) return void (postponed = compose(postponed, fromSplices([change])));
         // A script may have assigned to the field.
         if (field.value !== base) field.value = base;
@@ -93,27 +106,30 @@ export function bindField(text, editor, field) {
         if (isRedo !== undefined && !event.defaultPrevented) (event.preventDefault(), revert(isRedo));
     });
     listen(field, "beforeinput", (event) => {
+        replaced =
+            event.inputType === "insertFromDrop" ? undefined : [field.selectionStart ?? 0, field.selectionEnd ?? 0];
         if (!event.inputType?.startsWith("history") || !event.cancelable) return;
         event.preventDefault();
         revert(event.inputType === "historyRedo");
     });
     listen(field, "input", (event) => {
-        if (postponed) return;
-        if (!event.inputType?.startsWith("history")) return storeInput();
-        showText();
-        revert(event.inputType === "historyRedo");
+        if (event.inputType?.startsWith("history")) return (showText(), revert(event.inputType === "historyRedo"));
+        storeInput();
+        if (event.isComposing === false) endComposition();
     });
     listen(field, "compositionstart", () => void (base !== undefined && (postponed ??= [])));
-    listen(field, "compositionend", storeInput);
+    for (const type of ["compositionend", "blur"]) listen(field, type, endComposition);
     // A reset fires no input event, so the next keystroke would replace the text of all peers.
     const onReset = (/** @type {Event} */ { target }) => {
-        if (target === field.form) field.defaultValue = displayed(text.value);
+        if (target !== field.form) return;
+        endComposition();
+        field.defaultValue = displayed(text.value);
     };
     for (const root of [field.ownerDocument, field.form]) listen(root, "reset", onReset, true);
 
     function end() {
         if (signal.aborted) return;
-        if (postponed) storeInput();
+        endComposition();
         listening.abort();
         for (const release of [unwatch, unfollow, unhandle, history.stop]) release();
         // What is typed from now on would be lost.
@@ -131,6 +147,27 @@ export function bindField(text, editor, field) {
     bindings.set(field, stop);
     if (editor.host.isLeaving) end();
     return stop;
+}
+
+/**
+ * Returns what an input has changed. All of a selection is replaced, even if the new text begins or ends alike.
+ * @param {string} before
+ * @param {string} after
+ * @param {number | undefined} caret
+ * @param {number[]} selection The one before the input, if that is known.
+ */
+function typedRange(before, after, caret, [start, end] = [0, 0]) {
+    const rest = before.slice(end);
+    const isReplaced =
+        start < end &&
+        caret !== undefined &&
+        caret >= start &&
+        after.slice(caret) === rest &&
+        after.startsWith(before.slice(0, start)) &&
+        ![start, end].some((index) => splitsCharacter(before, index));
+    return isReplaced
+        ? { index: start, removed: end - start, inserted: after.slice(start, caret) }
+        : differingRange(before, after, caret);
 }
 
 /**

@@ -87,12 +87,7 @@ class Tree {
                 this.#write(this.#child(this.#root, escaped(name)), inner, merges, result);
             return result;
         }
-        let branch = this.#child(this.#root, escaped(path[0]));
-        for (const name of path.slice(1)) {
-            if (value === undefined && !this.#isObject(branch)) return new Map();
-            branch = this.#child(this.#open(branch, result), escaped(name));
-        }
-        this.#write(branch, value, merges, result);
+        this.#writeIn(this.#root, path, value, merges, result);
         return result;
     }
 
@@ -170,7 +165,7 @@ class Tree {
     #valueOf(branch) {
         if (branch.cache) return branch.cache.value;
         const fields = this.#fieldsOf(branch);
-        const object = fields === branch ? JSON.parse(JSON.stringify(inlineFields(branch))) : {};
+        const object = JSON.parse(JSON.stringify(inlineFields(branch)));
         let isObject = isPlainObject(branch.stored);
         for (const name of [...(fields?.children.keys() ?? [])].sort()) {
             if (!fields || name === ID || isGeneration(name) || (branch === this.#root && name === DELETED)) continue;
@@ -208,6 +203,29 @@ class Tree {
     }
 
     /**
+     * Writes at a path inside the object at a key.
+     * @param {Branch} branch
+     * @param {string[]} path
+     * @param {Value} value
+     * @param {boolean} merges
+     * @param {Map<string, Value>} result
+     */
+    #writeIn(branch, path, value, merges, result) {
+        const [name, ...rest] = path;
+        const child = this.#child(this.#open(branch, result), escaped(name));
+        const inline =
+            branch === this.#root ? {} : inlineFields({ ...branch, stored: result.get(branch.key) ?? branch.stored });
+        const isInside = rest.length > 0 || (merges && isPlainObject(value));
+        // A field's own key overrides a value in that of its object, but can neither delete it nor change a part of it.
+        if (Object.hasOwn(inline, name) && (isInside ? this.#valueOf(child) === undefined : value === undefined)) {
+            result.set(branch.key, changed(inline, path, value, merges));
+            if (isInside) return;
+        }
+        if (rest.length === 0) this.#write(child, value, merges, result);
+        else if (value !== undefined || this.#isObject(child)) this.#writeIn(child, rest, value, merges, result);
+    }
+
+    /**
      * The keys of shared state reach peers one by one, so the new ones come first.
      * @param {Branch} branch
      * @param {Value} value
@@ -217,18 +235,17 @@ class Tree {
     #write(branch, value, merges, result) {
         const wasObject = this.#isObject(branch);
         const entries = isPlainObject(value) ? Object.entries(value) : undefined;
-        /** @param {Branch} fields */
-        const writeFields = (fields) => {
-            for (const [name, inner] of entries ?? []) {
-                if (inner !== undefined || fields.children.has(escaped(name)))
-                    this.#write(this.#child(fields, escaped(name)), inner, true, result);
-            }
-        };
-        if (entries && (merges || (entries.length === 0 && !wasObject))) return writeFields(this.#open(branch, result));
+        if (entries && (merges || (entries.length === 0 && !wasObject))) {
+            this.#open(branch, result);
+            for (const [name, inner] of entries) this.#writeIn(branch, [name], inner, true, result);
+            return;
+        }
         const deletion = this.#deletionOf(branch);
         if (entries) {
             const generation = newGeneration();
-            writeFields(this.#child(branch, generation));
+            const fields = this.#child(branch, generation);
+            for (const [name, inner] of entries)
+                if (inner !== undefined) this.#write(this.#child(fields, escaped(name)), inner, true, result);
             mark(branch, generation, result);
         }
         if (wasObject && ["", this.#nextGeneration(branch)].includes(this.#generationOf(branch) ?? ""))
@@ -269,6 +286,23 @@ function removeBelow(parent, result) {
  */
 function inlineFields({ stored }) {
     return isPlainObject(stored) ? presentedValue(stored) : {};
+}
+
+/**
+ * Returns a copy of a value, with another one at a path.
+ * @param {Value} old
+ * @param {string[]} path
+ * @param {Value} value
+ * @param {boolean} merges
+ * @returns {Value}
+ */
+function changed(old, path, value, merges) {
+    if (path.length === 0 && !(merges && isPlainObject(value))) return value;
+    if (value === undefined && !isPlainObject(old)) return old;
+    const copy = isPlainObject(old) ? { ...old } : {};
+    for (const [name, inner] of path.length > 0 ? [[path[0], value]] : Object.entries(value))
+        define(copy, name, changed(field(old, name), path.slice(1), inner, merges));
+    return copy;
 }
 
 /**

@@ -73,8 +73,10 @@ export class Application {
             this.faults.push(`the caret has moved from after ${anchor} to after ${before}`);
         if (!text && start === end) start -= before?.length ?? 0;
         const deleted = field.value.slice(start, end);
+        const isComposing = inputType === "insertCompositionText";
+        field.dispatchEvent(Object.assign(new Event("beforeinput"), { inputType, isComposing }));
         field.setRangeText(text, start, end, "end");
-        field.dispatchEvent(Object.defineProperty(new Event("input"), "inputType", { value: inputType }));
+        field.dispatchEvent(Object.assign(new Event("input"), { inputType, isComposing }));
         for (const character of deleted + text) this.own.add(character);
         if (text || deleted) this.lastTyped = text;
         this.selection = { selected: "", anchor: characters(field.value.slice(0, start + text.length)).pop() };
@@ -91,11 +93,12 @@ export class Application {
     }
 
     /** Types with an input method, during which changes of others may arrive. */
-    async compose(text, milliseconds) {
+    async compose(text, milliseconds, isInterrupted) {
         this.field.dispatchEvent(new Event("compositionstart"));
         const change = this.input(text, "insertCompositionText");
         await new Promise((resolve) => setTimeout(resolve, milliseconds));
-        this.field.dispatchEvent(new Event("compositionend"));
+        // A browser reports no end if a script has interrupted it.
+        this.field.dispatchEvent(new Event(isInterrupted ? "blur" : "compositionend"));
         return change;
     }
 

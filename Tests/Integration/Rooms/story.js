@@ -142,7 +142,7 @@ export class Story {
     }
 
     async compose(user) {
-        const composing = user.tab.call("compose", this.#characters(2), this.twin ? 0 : 400);
+        const composing = user.tab.call("compose", this.#characters(2), this.twin ? 0 : 400, this.random(3) === 0);
         const other = this.#pick(this.#users);
         if (!this.twin && other !== user && !other.isReader) await this.#act(this.#pick(["type", "backspace"]), other);
         await this.#noteInput(user, await composing);

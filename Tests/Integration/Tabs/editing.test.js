@@ -103,6 +103,29 @@ export const tests = {
         assert.deepEqual(states, ["mi+neni", true, false]);
     },
 
+    async "input replaces all of a selection, and is stored after a composition that a script has interrupted"(t) {
+        const tab = await t.tab("chromium", (await t.hub()).link);
+        await tab.run(async () => {
+            window.text = window.room.channel("doc").text("body");
+            window.field = document.body.appendChild(document.createElement("textarea"));
+            await window.text.set("cat hat");
+            window.text.bind(window.field);
+            await new Promise((resolve) => window.text.watch((_, change) => resolve((window.change = change))));
+            window.field.focus();
+            window.field.select();
+        });
+        await tab.call("Input.insertText", { text: "cat bat" });
+        await tab.untilEqual(() => window.change, { index: 0, removed: 7, inserted: "cat bat", local: true });
+        await tab.call("Input.imeSetComposition", { text: "n", selectionStart: 1, selectionEnd: 1 });
+        await tab.run(async () => {
+            document.body.append(window.field);
+            window.field.focus();
+            await window.text.insert(0, "R");
+        });
+        await tab.call("Input.insertText", { text: "x" });
+        await tab.untilEqual(() => [window.text.value, window.field.value], ["Rcat batnx", "Rcat batnx"]);
+    },
+
     async "CodeMirror shares the editor's document and cursors, and undoes only its own edits"(t) {
         const { link } = await t.hub(0, "--web", "/usr/share/javascript");
         const [plain, rich] = [

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { webcrypto } from "node:crypto";
 import { chain } from "../../../web/library/chain.js";
 import { KeyValue } from "../../../web/library/key-value.js";
+import { observe } from "../../../web/library/observe.js";
 
 globalThis.crypto ??= webcrypto;
 
@@ -93,6 +94,27 @@ export const tests = {
         await chain(map).get("todo").put({ title: "milk" });
         await map.assignInOrder(() => ({ todo: {}, "todo/done": true }));
         assert.deepEqual(await chain(map).get("todo").val(), { title: "milk" });
+    },
+
+    async "assigning an observed object to its own place writes nothing"() {
+        const map = new LocalMap();
+        const state = await observe(map);
+        state.todos = { old: 1 };
+        const count = map.written.length;
+        state.todos = state.todos || {};
+        assert.equal(map.written.length, count);
+    },
+
+    async "a chain writes inside an object that the map has stored as one value"() {
+        const map = new LocalMap();
+        const a = chain(map).get("a");
+        await map.set("a", { gone: 1, inner: { kept: 1, gone: 1 }, replaced: 1 });
+        await a.get("gone").delete();
+        await a.get("inner").get("gone").delete();
+        await a.update({ inner: { added: 1 }, replaced: 2 });
+        assert.deepEqual(await a.val(), { inner: { kept: 1, added: 1 }, replaced: 2 });
+        await a.update({ replaced: undefined });
+        assert.deepEqual(await a.keys(), ["inner"]);
     },
 
     async "a map presents the fields of an object under their paths"() {

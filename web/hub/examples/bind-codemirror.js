@@ -16,8 +16,11 @@ export function bindCodeMirror(editor, text, room) {
         if (origin === "shared") return;
         const [start, end] = [editor.indexFromPos(from), editor.indexFromPos(to)];
         isTyping = true;
-        // An edit that fails is undone by a change of the text.
-        text.replace(start, end - start, lines.join("\n"));
+        text.replace(start, end - start, lines.join("\n")).catch((error) => {
+            if (editor.getValue() !== text.value)
+                editor.replaceRange(text.value, at(0), at(editor.getValue().length), "shared");
+            throw error;
+        });
         isTyping = false;
     });
     text.watch((value, change) => {
