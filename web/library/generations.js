@@ -21,25 +21,41 @@ export function isGeneration(value) {
 
 /**
  * Returns "" for the first generation.
- * @param {Record<string, Value>} own The value of an object's key.
+ * @param {Value} own The value of an object's key.
  * @param {Value} id That of its key `ID`.
  * @returns {string}
  */
 export function generationOf(own, id) {
-    return [own[MARK], id].find(isGeneration) ?? "";
+    return [isPlainObject(own) && own[MARK], id].find(isGeneration) ?? "";
 }
 
 /**
  * Returns the stored key for one that a map presents.
  * @param {string} key
  * @param {(stored: string) => Value} get
+ * @param {(id: string, generation: string) => void} [recreate] For a write: is told to begin a deleted object anew.
  */
-export function storedKey(key, get) {
+export function storedKey(key, get, recreate) {
     return key.split("/").reduce((parent, name) => {
-        const own = get(parent);
-        const generation = isPlainObject(own) && generationOf(own, get(`${parent}/${ID}`));
+        const [own, next] = [get(parent), get(`${DELETED}/${parent}`)];
+        let generation = generationOf(own, get(`${parent}/${ID}`));
+        if (recreate && !generation && !isPlainObject(own) && isGeneration(next))
+            recreate(`${parent}/${ID}`, (generation = next));
         return generation ? `${parent}/${generation}/${name}` : `${parent}/${name}`;
     });
+}
+
+/** @param {string} stored */
+export function withoutGenerations(stored) {
+    return stored.replace(/\/~g[0-9a-f]{12}(?=\/)/g, "");
+}
+
+/**
+ * Escapes the name of a field as a JSON Pointer does (RFC 6901).
+ * @param {string} name
+ */
+export function escaped(name) {
+    return name.replaceAll("~", "~0").replaceAll("/", "~1");
 }
 
 /**
@@ -49,9 +65,9 @@ export function storedKey(key, get) {
  */
 export function presentedKey(stored, get) {
     if (!stored.includes("/")) return stored;
-    const names = stored.split("/").filter((name) => !isGeneration(name));
-    if ((names[0] === DELETED || names.at(-1) === ID) && isGeneration(get(stored))) return undefined;
-    return storedKey(names.join("/"), get) === stored ? names.join("/") : undefined;
+    if ((stored.startsWith(`${DELETED}/`) || stored.endsWith(`/${ID}`)) && isGeneration(get(stored))) return undefined;
+    const key = withoutGenerations(stored);
+    return storedKey(key, get) === stored ? key : undefined;
 }
 
 /**

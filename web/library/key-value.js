@@ -1,5 +1,5 @@
 import { checkArgument } from "./errors.js";
-import { ID, isGeneration, presentedKey, presentedValue, storedKey } from "./generations.js";
+import { DELETED, escaped, isGeneration, presentedKey, presentedValue, storedKey } from "./generations.js";
 import { areEqual, checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
 import { changeTogether, Watchable } from "./watchable.js";
 
@@ -221,15 +221,20 @@ export class KeyValue extends Watchable {
      * @returns {Assignment[]}
      */
     #toStored([key, bytes]) {
-        const stored = storedKey(key, this.#getStored);
-        const id = `${stored}/${ID}`;
-        const endsObject = isGeneration(this.#getStored(id)) && !(bytes && isPlainObject(decodeValue(bytes)));
-        return endsObject
-            ? [
-                  [stored, bytes],
-                  [id, null],
-              ]
-            : [[stored, bytes]];
+        /** @type {Assignment[]} */
+        const result = [];
+        /** @type {(id: string, generation: string) => void} */
+        const recreate = (id, generation) => void result.push([id, encodeValue(generation)]);
+        const stored = storedKey(key, this.#getStored, bytes ? recreate : undefined);
+        result.push([stored, bytes]);
+        // The CRDTs under a key have no generation.
+        if (!bytes && stored !== key) result.push([key, null]);
+        const value = bytes?.[0] === "{".charCodeAt(0) ? decodeValue(bytes) : undefined;
+        for (const name of isPlainObject(value) ? Object.keys(value) : []) {
+            const deletion = `${DELETED}/${storedKey(`${key}/${escaped(name)}`, this.#getStored)}`;
+            if (isGeneration(this.#getStored(deletion))) result.push([deletion, null]);
+        }
+        return result;
     }
 
     /** @param {Assignment[]} assignments */

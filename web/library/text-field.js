@@ -40,6 +40,8 @@ export function bindField(text, editor, field) {
     let replaced;
     const history = new History(editor, field, () => postponed !== undefined);
 
+    const selection = () => [field.selectionStart ?? 0, field.selectionEnd ?? 0];
+
     function showText() {
         [base, postponed] = [displayed(text.value), undefined];
         if (field.value !== base) field.value = base;
@@ -47,7 +49,7 @@ export function bindField(text, editor, field) {
 
     /** @param {import("./operations.js").Splice} change */
     function showChange({ index, removed, inserted }) {
-        const [start, end, direction] = [field.selectionStart ?? 0, field.selectionEnd ?? 0, field.selectionDirection];
+        const [[start, end], direction] = [selection(), field.selectionDirection];
         const moved = (/** @type {number} */ place) => movedIndex(place, index, removed, inserted.length);
         // A selection never grows at its ends, or the next key would delete what the user has not selected.
         const first = start < end && start === index ? index + inserted.length : moved(start);
@@ -58,9 +60,11 @@ export function bindField(text, editor, field) {
 
     function storeInput() {
         if (base === undefined) return;
-        const typed = fromSplices([typedRange(base, field.value, field.selectionEnd ?? undefined, replaced)]);
-        const splices = toSplices(transform(typed, postponed ?? [], true));
-        [base, postponed, replaced] = [field.value, postponed && transform(postponed, typed, false), undefined];
+        const change = typedRange(base, field.value, field.selectionEnd ?? undefined, replaced);
+        // Against a peer's insertion at the same index, new text stays at the caret, and a replacement at the old text.
+        const [typed, isFirst] = [fromSplices([change]), change.removed === 0];
+        const splices = toSplices(transform(typed, postponed ?? [], isFirst));
+        [base, postponed, replaced] = [field.value, postponed && transform(postponed, typed, !isFirst), undefined];
         editor.apply(splices, field).catch((error) => {
             if (!signal.aborted) showText();
             editor.host.report(error);
@@ -106,8 +110,8 @@ export function bindField(text, editor, field) {
         if (isRedo !== undefined && !event.defaultPrevented) (event.preventDefault(), revert(isRedo));
     });
     listen(field, "beforeinput", (event) => {
-        replaced =
-            event.inputType === "insertFromDrop" ? undefined : [field.selectionStart ?? 0, field.selectionEnd ?? 0];
+        // An input method selects the word that it changes, although the user has not.
+        if (!event.isComposing) replaced = event.inputType === "insertFromDrop" ? undefined : selection();
         if (!event.inputType?.startsWith("history") || !event.cancelable) return;
         event.preventDefault();
         revert(event.inputType === "historyRedo");
@@ -117,7 +121,9 @@ export function bindField(text, editor, field) {
         storeInput();
         if (event.isComposing === false) endComposition();
     });
-    listen(field, "compositionstart", () => void (base !== undefined && (postponed ??= [])));
+    listen(field, "compositionstart", () => {
+        if (base !== undefined) [postponed, replaced] = [postponed ?? [], selection()];
+    });
     for (const type of ["compositionend", "blur"]) listen(field, type, endComposition);
     // A reset fires no input event, so the next keystroke would replace the text of all peers.
     const onReset = (/** @type {Event} */ { target }) => {
@@ -160,6 +166,7 @@ function typedRange(before, after, caret, [start, end] = [0, 0]) {
     const rest = before.slice(end);
     const isReplaced =
         start < end &&
+        after !== before &&
         caret !== undefined &&
         caret >= start &&
         after.slice(caret) === rest &&

@@ -1,7 +1,16 @@
 // Nested objects in a flat map. Each field is one key, so that concurrent writes to different fields are all kept. An
 // array is one value. An object that begins empty takes the generation that every node would choose, so that two nodes
 // which both create it get the same one.
-import { DELETED, generationOf, ID, isGeneration, MARK, presentedValue } from "./generations.js";
+import {
+    DELETED,
+    escaped,
+    generationOf,
+    ID,
+    isGeneration,
+    MARK,
+    presentedValue,
+    withoutGenerations,
+} from "./generations.js";
 import { randomBytes } from "./keys.js";
 import { isPlainObject, toHex } from "./values.js";
 
@@ -144,7 +153,8 @@ class Tree {
      */
     #generationOf(branch) {
         if (branch === this.#root) return "";
-        if (isPlainObject(branch.stored)) return generationOf(branch.stored, branch.children.get(ID)?.stored);
+        const generation = generationOf(branch.stored, branch.children.get(ID)?.stored);
+        if (generation || isPlainObject(branch.stored)) return generation;
         // Fields without the key of their object make one, unless that was deleted.
         return branch.children.size > 0 && this.#deletionOf(branch).stored === undefined ? "" : undefined;
     }
@@ -166,6 +176,9 @@ class Tree {
         if (branch.cache) return branch.cache.value;
         const fields = this.#fieldsOf(branch);
         const object = JSON.parse(JSON.stringify(inlineFields(branch)));
+        for (const name of Object.keys(object))
+            if (fields && this.#deletionOf(this.#child(fields, escaped(name))).stored !== undefined)
+                delete object[name];
         let isObject = isPlainObject(branch.stored);
         for (const name of [...(fields?.children.keys() ?? [])].sort()) {
             if (!fields || name === ID || isGeneration(name) || (branch === this.#root && name === DELETED)) continue;
@@ -197,7 +210,7 @@ class Tree {
      */
     #open(branch, result) {
         if (isPlainObject(branch.stored)) return this.#fieldsOf(branch) ?? branch;
-        const generation = this.#isObject(branch) ? "" : this.#nextGeneration(branch);
+        const generation = (this.#isObject(branch) ? this.#generationOf(branch) : this.#nextGeneration(branch)) ?? "";
         mark(branch, generation, result);
         return generation ? this.#child(branch, generation) : branch;
     }
@@ -212,14 +225,14 @@ class Tree {
      */
     #writeIn(branch, path, value, merges, result) {
         const [name, ...rest] = path;
-        const child = this.#child(this.#open(branch, result), escaped(name));
-        const inline =
-            branch === this.#root ? {} : inlineFields({ ...branch, stored: result.get(branch.key) ?? branch.stored });
-        const isInside = rest.length > 0 || (merges && isPlainObject(value));
-        // A field's own key overrides a value in that of its object, but can neither delete it nor change a part of it.
-        if (Object.hasOwn(inline, name) && (isInside ? this.#valueOf(child) === undefined : value === undefined)) {
-            result.set(branch.key, changed(inline, path, value, merges));
-            if (isInside) return;
+        let child = this.#child(this.#open(branch, result), escaped(name));
+        const deletion = this.#deletionOf(child);
+        const inline = deletion.stored === undefined ? field(inlineFields(branch), name) : undefined;
+        if (inline !== undefined && rest.length === 0 && value === undefined) result.set(deletion.key, newGeneration());
+        // The field's own key would hide what its object's key holds of it.
+        if (isPlainObject(inline) && (rest.length > 0 || merges) && this.#valueOf(child) === undefined) {
+            result.set(child.key, inline);
+            child = { ...child, stored: inline, cache: undefined };
         }
         if (rest.length === 0) this.#write(child, value, merges, result);
         else if (value !== undefined || this.#isObject(child)) this.#writeIn(child, rest, value, merges, result);
@@ -251,6 +264,8 @@ class Tree {
         if (wasObject && ["", this.#nextGeneration(branch)].includes(this.#generationOf(branch) ?? ""))
             result.set(deletion.key, newGeneration());
         if (!entries) result.set(branch.key, value);
+        // The CRDTs under a key have no generation.
+        if (value === undefined) result.set(withoutGenerations(branch.key), undefined);
         for (const parent of [branch, deletion]) removeBelow(parent, result);
     }
 }
@@ -286,31 +301,6 @@ function removeBelow(parent, result) {
  */
 function inlineFields({ stored }) {
     return isPlainObject(stored) ? presentedValue(stored) : {};
-}
-
-/**
- * Returns a copy of a value, with another one at a path.
- * @param {Value} old
- * @param {string[]} path
- * @param {Value} value
- * @param {boolean} merges
- * @returns {Value}
- */
-function changed(old, path, value, merges) {
-    if (path.length === 0 && !(merges && isPlainObject(value))) return value;
-    if (value === undefined && !isPlainObject(old)) return old;
-    const copy = isPlainObject(old) ? { ...old } : {};
-    for (const [name, inner] of path.length > 0 ? [[path[0], value]] : Object.entries(value))
-        define(copy, name, changed(field(old, name), path.slice(1), inner, merges));
-    return copy;
-}
-
-/**
- * Escapes as a JSON Pointer does (RFC 6901).
- * @param {string} name
- */
-function escaped(name) {
-    return name.replaceAll("~", "~0").replaceAll("/", "~1");
 }
 
 /** @param {string} name */

@@ -190,6 +190,7 @@ class HTTPTests(HubCase):
         tag = hub.request("/a.wasm")[1]["ETag"]
         for tags, status in [(tag, 304), (f"W/{tag}", 304), (f'"other", {tag}', 304), ("*", 304), ('"other"', 200)]:
             self.assertEqual(hub.request("/a.wasm", **{"If-None-Match": tags})[0], status, tags)
+        self.assertEqual([hub.request("/a.wasm", **{"If-Match": tags})[0] for tags in (tag, f"W/{tag}")], [200, 412])
         for path in ["/../outside", "/%2e%2e/outside", "/..%2foutside", "/.hidden", "/index.html%00", "/absent"]:
             self.assertEqual(hub.request(path)[0], 404, path)
 

@@ -126,6 +126,40 @@ export const tests = {
         await tab.untilEqual(() => [window.text.value, window.field.value], ["Rcat batnx", "Rcat batnx"]);
     },
 
+    async "an input method changes only what differs, and its word stays where it is"(t) {
+        const tab = await t.tab("chromium", (await t.hub()).link);
+        await tab.run(async () => {
+            window.text = window.room.channel("doc").text("body");
+            window.field = document.body.appendChild(document.createElement("textarea"));
+            await window.text.set("hello");
+            window.text.bind(window.field);
+            await null;
+            window.field.focus();
+        });
+        const values = () => [window.text.value, window.field.value];
+        const caret = { selectionStart: 5, selectionEnd: 5 };
+        await tab.call("Input.imeSetComposition", { text: "hello", ...caret, replacementStart: 0, replacementEnd: 5 });
+        await tab.run(() => window.text.insert(2, "X"));
+        await tab.call("Input.insertText", { text: "hello!" });
+        await tab.untilEqual(values, ["heXllo!", "heXllo!"]);
+        await tab.call("Input.imeSetComposition", { text: "にほ", selectionStart: 2, selectionEnd: 2 });
+        await tab.run(() => window.text.insert(7, "+"));
+        await tab.call("Input.insertText", { text: "日本" });
+        await tab.untilEqual(values, ["heXllo!+日本", "heXllo!+日本"]);
+    },
+
+    async "deleting a key inside an assigned object clears the text under it"(t) {
+        const tab = await t.tab("chromium", (await t.hub()).link);
+        const left = await tab.run(async () => {
+            const map = window.room.channel("doc").map("map");
+            const card = await (await window.load("mesh-room")).chain(map).get("card").put({ title: "a" });
+            await Promise.all(["card/first", "card/second"].map((key) => map.text(key).set("secret")));
+            await Promise.all([map.delete("card/first"), card.get("second").delete()]);
+            return [map.keys(), map.text("card/first").value, map.text("card/second").value];
+        });
+        assert.deepEqual(left, [["card", "card/title"], "", ""]);
+    },
+
     async "CodeMirror shares the editor's document and cursors, and undoes only its own edits"(t) {
         const { link } = await t.hub(0, "--web", "/usr/share/javascript");
         const [plain, rich] = [

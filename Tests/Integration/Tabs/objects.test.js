@@ -42,6 +42,7 @@ const ORIGINS = [
             .then(() => a.update(OLD)),
     // The keys of earlier versions, and of the command line.
     (_, map) => map.assign({ a: {}, "a/x": 0, "a/inner": {}, "a/inner/y": 0 }),
+    (_, map) => map.set("a", OLD),
 ];
 
 export const tests = {
@@ -86,6 +87,17 @@ export const tests = {
         }
     },
 
+    async "concurrent writes to different fields are all kept"() {
+        for (const origin of ORIGINS) {
+            const results = await race(
+                origin,
+                (a) => a.get("x").delete(),
+                (a) => a.get("inner").update({ z: 1 }),
+            );
+            assert.deepEqual(results, Array(2).fill({ inner: { y: 0, z: 1 } }), String(origin));
+        }
+    },
+
     async "what earlier versions have stored is read as before, and their updates hide no assigned object"() {
         const map = new LocalMap();
         await map.assign({ "users/bob": { age: 1 }, "users/bob/city": "Rome", leaf: 1, "leaf/a~1b": [[2]] });
@@ -115,17 +127,24 @@ export const tests = {
         assert.deepEqual(await a.val(), { inner: { kept: 1, added: 1 }, replaced: 2 });
         await a.update({ replaced: undefined });
         assert.deepEqual(await a.keys(), ["inner"]);
+        await map.set("a", { gone: 2 });
+        assert.equal(await a.get("gone").val(), 2);
     },
 
     async "a map presents the fields of an object under their paths"() {
-        for (const origin of ORIGINS) {
+        for (const origin of ORIGINS.slice(0, -1)) {
             const map = new LocalMap();
             await origin(chain(map).get("a"), map);
             await Promise.all([map.set("a/inner/y", 1), map.delete("a/x")]);
             assert.deepEqual(map.value, { a: {}, "a/inner": {}, "a/inner/y": 1 });
             assert.deepEqual(await chain(map).val(), { a: { inner: { y: 1 } } });
+            await map.delete("a");
+            assert.deepEqual(await chain(map).val(), { a: { inner: { y: 1 } } });
             await chain(map).delete();
             assert.deepEqual(map.keys(), []);
+            await map.set("a/x", 2);
+            await chain(map).get("a").update({ z: 3 });
+            assert.deepEqual(map.value, { a: {}, "a/x": 2, "a/z": 3 });
         }
     },
 };
