@@ -21,8 +21,12 @@ export function bindField(text, editor, field) {
     // A field drops or changes line ends, which would shift its indices. Each is shown as one other character.
     const hidden = field.tagName === "TEXTAREA" ? /\r/g : /[\r\n]/g;
     const displayed = (/** @type {string} */ value) => value.replace(hidden, " ");
-    const [wasReadOnly, listening] = [field.readOnly, new AbortController()];
-    const { signal } = listening;
+    const wasReadOnly = field.readOnly;
+    /**
+     * What ends the binding; empty once that has happened.
+     * @type {(() => void)[]}
+     */
+    const releases = [];
     /**
      * The text that the field has shown before the user's latest input; `undefined` until it is loaded.
      * @type {string | undefined}
@@ -66,7 +70,7 @@ export function bindField(text, editor, field) {
         const splices = toSplices(transform(typed, postponed ?? [], isFirst));
         [base, postponed, replaced] = [field.value, postponed && transform(postponed, typed, !isFirst), undefined];
         editor.apply(splices, field).catch((error) => {
-            if (!signal.aborted) showText();
+            if (releases.length > 0) showText();
             editor.host.report(error);
         });
     }
@@ -103,7 +107,10 @@ export function bindField(text, editor, field) {
     });
 
     /** @type {(target: EventTarget | null, type: string, listener: (event: any) => void, capture?: true) => void} */
-    const listen = (target, type, listener, capture) => target?.addEventListener(type, listener, { signal, capture });
+    const listen = (target, type, listener, capture) => {
+        target?.addEventListener(type, listener, capture);
+        releases.push(() => target?.removeEventListener(type, listener, capture));
+    };
     // The browser's own history knows nothing of other writers.
     listen(field, "keydown", (event) => {
         const isRedo = isRedoKey(event);
@@ -134,10 +141,9 @@ export function bindField(text, editor, field) {
     for (const root of [field.ownerDocument, field.form]) listen(root, "reset", onReset, true);
 
     function end() {
-        if (signal.aborted) return;
+        if (releases.length === 0) return;
         endComposition();
-        listening.abort();
-        for (const release of [unwatch, unfollow, unhandle, history.stop]) release();
+        for (const release of releases.splice(0)) release();
         // What is typed from now on would be lost.
         field.readOnly = true;
     }
@@ -149,7 +155,7 @@ export function bindField(text, editor, field) {
         field.readOnly = wasReadOnly;
     }
 
-    const unhandle = editor.host.handle("leaving", end);
+    releases.push(unwatch, unfollow, history.stop, editor.host.handle("leaving", end));
     bindings.set(field, stop);
     if (editor.host.isLeaving) end();
     return stop;

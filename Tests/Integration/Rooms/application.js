@@ -58,7 +58,8 @@ export class Application {
     input(text, inputType = "insertText") {
         const { field } = this;
         const { selected, anchor } = this.selection;
-        let [start, end] = [field.selectionStart, field.selectionEnd];
+        let start = field.selectionStart;
+        const end = field.selectionEnd;
         const before = characters(field.value.slice(0, start)).pop();
         // Others may write between the selected characters, but not around them.
         const [first, last] = [characters(selected)[0], characters(selected).pop()];
