@@ -19,18 +19,18 @@ export class History {
      */
     #opposite;
     #lastEditTime = -Infinity;
-    #wasComposing = false;
-    #isComposing;
+    #lastComposition = 0;
+    #composition;
     #editor;
 
     /**
      * @param {import("./sequences.js").Editor} editor
      * @param {object} [source] The origin of the edits to record; by default all of this page.
-     * @param {() => boolean} [isComposing] Whether the edits of one input are still coming, however slowly.
+     * @param {() => number} [composition] Numbers the input whose edits are one step, however slow; 0 for none.
      */
-    constructor(editor, source, isComposing = () => false) {
+    constructor(editor, source, composition = () => 0) {
         this.#editor = editor;
-        this.#isComposing = isComposing;
+        this.#composition = composition;
         /** Ends the recording, and forgets all steps. */
         this.stop = () => (unfollow(), void (this.#undoable.length = this.#redoable.length = 0));
         const unfollow = editor.follow((change, before, origin) => {
@@ -61,14 +61,16 @@ export class History {
 
     /** Makes the next edit a step of its own, however soon it follows. */
     endStep() {
-        [this.#lastEditTime, this.#wasComposing] = [-Infinity, false];
+        [this.#lastEditTime, this.#lastComposition] = [-Infinity, 0];
     }
 
     /** @param {Operation} reversal */
     #record(reversal) {
         const now = performance.now();
-        const continues = now - this.#lastEditTime < PAUSE || (this.#wasComposing && this.#isComposing());
-        this.#wasComposing = this.#isComposing();
+        const composition = this.#composition();
+        const continues =
+            now - this.#lastEditTime < PAUSE || (composition > 0 && composition === this.#lastComposition);
+        this.#lastComposition = composition;
         if (!continues && this.#undoable.push([]) > DEPTH) this.#undoable.shift();
         extend(this.#undoable, reversal);
         this.#lastEditTime = now;

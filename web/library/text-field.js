@@ -42,7 +42,8 @@ export function bindField(text, editor, field) {
      * @type {number[] | undefined}
      */
     let replaced;
-    const history = new History(editor, field, () => postponed !== undefined);
+    let compositionCount = 0;
+    const history = new History(editor, field, () => (postponed ? compositionCount : 0));
 
     const selection = () => [field.selectionStart ?? 0, field.selectionEnd ?? 0];
 
@@ -129,6 +130,7 @@ export function bindField(text, editor, field) {
         if (event.isComposing === false) endComposition();
     });
     listen(field, "compositionstart", () => {
+        compositionCount += 1;
         if (base !== undefined) [postponed, replaced] = [postponed ?? [], selection()];
     });
     for (const type of ["compositionend", "blur"]) listen(field, type, endComposition);
