@@ -218,7 +218,7 @@ class HTTPTests(HubCase):
         ]:
             reader, writer = await asyncio.open_connection("127.0.0.1", hub.port)
             writer.write(request.encode())
-            lines = (await asyncio.wait_for(reader.read(), TIMEOUT)).split(b"\r\n")
+            lines = (await asyncio.wait_for(reader.read(), TIMEOUT)).splitlines()
             writer.close()
             self.assertEqual([int(line[9:12]) for line in lines if line.startswith(b"HTTP/1.1 ")], statuses)
 

@@ -63,7 +63,7 @@ export const tests = {
     async "Chromium and Firefox converge across a hidden tab, a reload, a killed hub and an offline period"(t) {
         const hub = await t.hub();
         const [hidden, firefox] = await t.linkedTabs(["chromium", "firefox"], hub.link);
-        const small = await t.tab("chromium", hub.link, { entry: "mesh-room/channels" });
+        const small = await t.tab("chromium", hub.link, { entry: "mesh-room/channels", host: "127.0.0.1" });
         const [tabs, names] = [[hidden, firefox, small], []];
         const edit = (phase) =>
             Promise.all(

@@ -102,14 +102,16 @@ export const tests = {
             window.room.channel("doc").log("log").append(value);
             window.room.channel(`only ${value}`).counter("count").add();
             window.room.state.set(value, 1);
-            const peers = await window.room.sync({ timeout: 90_000 });
+            const peers = await window.room.sync({ timeout: 90_000, channels: [window.room.channel("doc")] });
             const log = window.room.channel("doc").log("log");
             await log.ready;
             return [peers, log.value.map(({ value }) => value), Object.keys(window.room.state.value).sort()];
         };
         assert.deepEqual(await first.run(write, "a"), [[], ["a"], ["a"]]);
-        const second = await t.tab("chromium", hub.link);
+        const second = await t.tab("chromium", hub.link, { host: "127.0.0.1" });
         assert.deepEqual(await second.run(write, "b"), [[first.id], ["a", "b"], ["a", "b"]]);
+        // The peer has not opened the other channel.
+        assert.deepEqual(await second.run(() => window.room.sync({ timeout: 90_000 })), []);
         await second.run(() => window.room.leave());
         await first.untilEqual(() => window.room.peers, []);
         assert.deepEqual(

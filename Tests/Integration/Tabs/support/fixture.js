@@ -60,9 +60,9 @@ export class Fixture {
         return tab;
     }
 
-    /** Opens a page that has joined as `window.room`. */
-    async tab(browser, link, options = {}) {
-        const tab = await this.page(browser);
+    /** Opens a page that has joined as `window.room`. With another `host`, it shares no storage with the others. */
+    async tab(browser, link, { host = "localhost", ...options } = {}) {
+        const tab = await this.page(browser, (await this.site()).url.replace("localhost", host));
         tab.enter = async () => (tab.id = await tab.run((...args) => window.enter(...args), link, options));
         await tab.enter();
         return tab;
