@@ -21,7 +21,7 @@ extension Tab {
         /// A channel that no application can name, because that is not UTF-8.
         static var channel: Bytes { Bytes([0xff]) }
         /// The ticks for which a call waits: 30 s, like `sync()` by default.
-        static var patience: Int64 { 120 }
+        static var timeoutTicks: Int64 { 120 }
 
         var receivers: [Receiver] = []
         var lastProbe: Int64 = 0
@@ -48,7 +48,7 @@ extension Tab.Node {
 
     mutating func beginFlush(_ call: Tab.Call) {
         if delivery.hasWritten { awaitConfirmations(ofBroadcast: false) }
-        if delivery.calls.isEmpty { delivery.deadline = tick + Tab.Delivery.patience }
+        if delivery.calls.isEmpty { delivery.deadline = tick + Tab.Delivery.timeoutTicks }
         delivery.calls.append(call.id)
         askForConfirmations()
     }

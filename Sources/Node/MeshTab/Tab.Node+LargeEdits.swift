@@ -11,7 +11,7 @@ extension Tab {
         /// The set element whose removal is the marker; that changes nothing, also on nodes that do not know it.
         static var marker: Bytes { Bytes([0xff] + ("continued" as Bytes).storage) }
         /// The ticks for which a peer's next batch is awaited: 6 s, as for any message on a link.
-        static var patience: Int64 { 24 }
+        static var timeoutTicks: Int64 { 24 }
 
         /// This tab's calls that have unsigned batches.
         var unsigned: [Int64] = []
@@ -90,7 +90,7 @@ extension Tab.Node {
     mutating func noteArrival(of batch: Channel.Batch, in name: Bytes) {
         largeEdits.arriving.removeAll { $0.channel == name && $0.author == batch.author }
         guard batch.author != network.id, batch.operations.last?.isMarker == true else { return }
-        largeEdits.arriving.append((name, batch.author, tick + Tab.LargeEdits.patience))
+        largeEdits.arriving.append((name, batch.author, tick + Tab.LargeEdits.timeoutTicks))
     }
 }
 
