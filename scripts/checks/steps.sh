@@ -33,6 +33,7 @@ steps=(
     "embedded|integration|beside|every scenario has the same digests under wasm32"
     "processes|integration|beside|unmodified programs get the same results on virtual hosts as on real ones, and etcd, Redis Sentinel and SQLite get their verdicts"
     "real-nodes|integration|beside|real nodes on virtual hosts lose no write to a careful operator, and report every loss to a careless one"
+    "maintenance|integration|beside|attached databases equal plain SQLite through generated schemas, migrations and commands of an operator"
     "simulated-rooms|integration|beside|generated users of the JavaScript library lose nothing through reloads, closed tabs, outages and wrong clocks"
     "crash-matrix|integration|beside|the log survives 6,000 each of crash points, flipped bits, truncated files, full disks and recycled files; a Raft group survives 2,000 crash points, and 400 with bit rot"
     "decoders|integration|beside|200,000 corrupt messages, 20,000 corrupt logs and corrupt handshakes, tokens and datagrams are read without a trap, in bounded memory"
@@ -243,6 +244,8 @@ step_wrong-steps() {
 step_afternoon() { scripts/campaigns/afternoon; }
 
 step_channel() { Benchmarks/scale/channel; }
+
+step_maintenance() { Tests/Integration/Maintenance/run; }
 
 step_simulated-tables() { Tests/Integration/Tables/run; }
 

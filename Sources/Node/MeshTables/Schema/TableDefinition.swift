@@ -184,11 +184,16 @@ struct TableDefinition {
 
     /// Returns a name that SQLite tells from that of another column or table, and Swift's `==` does not.
     func ambiguousName(_ connection: Connection) throws(TablesError) -> String? {
-        let names = (columns.map { $0.name } + generatedColumns).map { $0.folded }
-        if Set(names).count < names.count { return names.first { name in names.count { $0 == name } > 1 } }
         let tables = try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'")
-        let folded = name.folded
-        return tables.count { $0.folded == folded } > 1 ? name : nil
+        let names = columns.map { $0.name } + generatedColumns
+        // Folding changes the letter of a decomposed É and not the composed one, so it can also part two spellings.
+        func isAmbiguous(_ name: String, among names: [String]) -> Bool {
+            let folded = name.folded
+            return names.count { $0 == name || $0.folded == folded } > 1
+        }
+        let hasTwins = Set(names).count < names.count || Set(names.map { $0.folded }).count < names.count
+        if hasTwins { return names.first { isAmbiguous($0, among: names) } }
+        return isAmbiguous(name, among: tables) ? name : nil
     }
 
     /// Returns why a connection cannot read rows by their key, such as a missing collation.

@@ -84,9 +84,10 @@ struct VerdictTests {
         #expect(risks.count == parts.count && zip(risks, parts).allSatisfy { $0.contains($1) }, "\(risks)")
     }
 
-    @Test func `Names that differ only in their Unicode normalization are refused`() throws {
+    @Test(arguments: ["caf\u{e9}, cafe\u{301}", "\u{c9}tage, E\u{301}tage", "CAF\u{e9}, cafE\u{301}"])
+    func `Names that differ only in their Unicode normalization are refused`(columns: String) throws {
         let computers = try Computers()
-        try computers.run("a", "CREATE TABLE t (k PRIMARY KEY, caf\u{e9}, cafe\u{301})")
+        try computers.run("a", "CREATE TABLE t (k PRIMARY KEY, \(columns))")
         #expect(throws: TablesError.self) { try computers["a"].share(["t"]) }
     }
 
