@@ -40,16 +40,22 @@ extension HubServer {
     private static let requestLimit: Int = 16_384
     private static let methods: String = "GET, HEAD, OPTIONS"
 
-    /// Answers the next request of a client, and returns whether there was a complete one.
+    /// Answers the next request of a client, and returns whether more may follow at once.
     func serveRequest(of client: Client) -> Bool {
-        guard client.codec == nil, !client.isEnding else { return false }
+        let taken: Result<RequestHead, RequestError>? = client.http.read { framer in
+            do throws(RequestError) { return try framer.takeHead(limit: Self.requestLimit).map { .success($0) } } catch
+            {
+                return .failure(error)
+            }
+        }
+        guard let taken else { return client.http.isEnding }
         var response: Response
         do throws(RequestError) {
-            guard let head = try client.requests.takeHead(limit: Self.requestLimit) else { return false }
+            let head = try taken.get()
             _ = try head.host()
             let hasBody = try BodyReader.length(of: head) != 0
-            if !client.requests.skipBody(of: head, limit: Self.requestLimit) {
-                client.requests.format.keepsAlive = false
+            if !client.http.framer.skipBody(of: head, limit: Self.requestLimit) {
+                client.http.framer.format.keepsAlive = false
             }
             let isGlobal = head.method == "OPTIONS" && head.target.elementsEqual("*".utf8)
             guard let target = isGlobal ? [] : head.pathAndQuery else { throw RequestError("the request needs a path") }
@@ -62,19 +68,18 @@ extension HubServer {
                 response = Response(error)
             }
         } catch {
-            client.requests.format.keepsAlive = false
+            client.http.framer.format.keepsAlive = false
             response = Response(error)
         }
-        response.fields.append("Access-Control-Allow-Origin: \(options.corsOrigin)")
-        client.stream.write(response.encoded(as: client.requests.format))
-        // The allowance for the download assumes at least 16 KiB a second.
-        let seconds = 10 + response.body.count / 16_384
-        if client.requests.format.keepsAlive {
-            client.deadline = uptime + seconds
-        } else {
-            end(client, within: seconds)
-        }
+        send(response, to: client)
         return true
+    }
+
+    func send(_ response: Response, to client: Client) {
+        var response = response
+        response.fields.append("Access-Control-Allow-Origin: \(options.corsOrigin)")
+        client.stream.write(response.encoded(as: client.http.framer.format))
+        client.http.endResponse()
     }
 
     private func upgrade(_ client: Client, _ head: RequestHead, target: Bytes) throws(RequestError) {
@@ -84,9 +89,9 @@ extension HubServer {
         client.codec = WebSocketCodec(
             .server, messageLimit: isHub ? WebSocketClient.messageLimit : options.messageLimit)
         if isHub { client.queueLimit = 64 << 20 }
-        client.deadline = nil
+        client.http.beginServing()
         step(.accepted(client.socket, target: target, source: client.source))
-        receive(exchange(&client.requests, with: RequestFramer()).input, from: client)
+        receive(exchange(&client.http.framer, with: RequestFramer()).input, from: client)
     }
 
     private func answer(_ head: RequestHead, path: ArraySlice<UInt8>) throws(RequestError) -> Response {

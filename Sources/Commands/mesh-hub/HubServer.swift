@@ -15,26 +15,28 @@ final class HubServer {
         let socket: Hub.Socket
         let stream: SocketStream
         let source: Bytes?
-        var requests: RequestFramer = RequestFramer()
+        var http: ServerConnection
         var codec: WebSocketCodec?
-        /// The uptime at which the connection is dropped; `nil` while the hub machine is in charge of it.
-        var deadline: Int?
-        /// Whether nothing more is sent after the queued bytes.
-        var isEnding: Bool = false
-        var hasFinished: Bool = false
-        /// Whether the client has closed its side, which cancels no request (RFC 9112, 9.6).
-        var hasInputEnded: Bool = false
-        var awaitsSpace: Bool = false
+        var polledEvents: (forReading: Bool, forWriting: Bool) = (true, false)
         /// The most bytes that may wait for a WebSocket that does not read.
         var queueLimit: Int = 8 << 20
 
-        init(_ socket: Hub.Socket, _ stream: SocketStream, source: Bytes?) {
+        init(_ socket: Hub.Socket, _ stream: SocketStream, source: Bytes?, at now: Instant) {
             self.socket = socket
             self.stream = stream
             self.source = source
+            http = ServerConnection(HubServer.timeouts, at: now)
         }
+
+        var isSending: Bool { stream.queuedCount > 0 }
+        /// When the connection is dropped; `nil` while the hub machine is in charge of it.
+        var deadline: Instant? { http.deadline(isSending: isSending) }
     }
 
+    /// A hub is public, so it waits for less time than a node, and its downloads must pass a slow mobile link.
+    private static var timeouts: ServerConnection.Timeouts {
+        ServerConnection.Timeouts(head: .seconds(10), stall: .seconds(10), idle: .seconds(10), minimumRate: 16 << 10)
+    }
     /// The most connections that are not open WebSockets; the one that expires first makes room for another.
     private static let httpConnectionLimit: Int = 512
     private static let listenerTag: UInt64 = .max
@@ -69,6 +71,8 @@ final class HubServer {
         limit.rlim_cur = limit.rlim_max
         _ = unsafe setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
     }
+
+    private var now: Instant { .zero + .seconds(Int64(uptime)) }
 
     private func loadCertificate() throws(SocketError) {
         guard let certificate = options.certificate, let key = options.key else { return }
@@ -122,8 +126,19 @@ final class HubServer {
         uptime += 1
         if !isListening, !hub.isShutDown { watch(listener.descriptor, EPOLL_CTL_ADD, tag: Self.listenerTag) }
         isListening = true
-        for client in clients.values where client.deadline ?? .max < uptime { drop(client, "timed out") }
+        for client in clients.values {
+            client.http.now = now
+            // The poller reports a slow reader's progress late.
+            if client.deadline ?? now < now { flush(client) }
+            if client.deadline ?? now < now { expire(client) }
+        }
         step(.tick)
+    }
+
+    private func expire(_ client: Client) {
+        guard let error = client.http.timeOut(isSending: client.isSending) else { return drop(client, "timed out") }
+        send(Response(error), to: client)
+        unflushed.insert(client.socket)
     }
 
     private func shutDown() {
@@ -202,9 +217,8 @@ final class HubServer {
                 guard let arrival = try listener.accept() else { return }
                 let stream = try SocketStream(arrival.descriptor, tls: tls)
                 let isExempt = arrival.isLoopback && !options.limitsLoopback
-                let client = Client(hub.makeSocket(), stream, source: isExempt ? nil : arrival.source)
+                let client = Client(hub.makeSocket(), stream, source: isExempt ? nil : arrival.source, at: now)
                 makeRoom(for: client)
-                client.deadline = uptime + 10
                 clients[client.socket] = client
                 watch(stream.descriptor, EPOLL_CTL_ADD, tag: client.socket)
             }
@@ -228,12 +242,16 @@ final class HubServer {
     private func read(_ client: Client) {
         do throws(SocketError) {
             guard let bytes = try client.stream.read() else {
-                guard client.codec == nil, !client.hasInputEnded else { return drop(client, "the connection ended") }
-                client.hasInputEnded = true
-                return updateEvents(of: client)
+                guard client.codec == nil, !client.http.hasInputEnded else {
+                    return drop(client, "the connection ended")
+                }
+                return client.http.hasInputEnded = true
             }
-            guard !client.isEnding else { return }
-            if client.codec == nil { client.requests.append(bytes[...]) } else { receive(bytes[...], from: client) }
+            if client.codec == nil || client.http.isEnding {
+                client.http.receive(bytes[...], isSending: client.isSending)
+            } else {
+                receive(bytes[...], from: client)
+            }
         } catch {
             drop(client, Bytes(error.description))
         }
@@ -261,41 +279,43 @@ final class HubServer {
 
     private func flush(_ client: Client) {
         do throws(SocketError) {
-            // One response at a time, so that a client that does not read cannot make the server buffer many.
-            repeat { try client.stream.flush() } while client.stream.queuedCount == 0 && serveRequest(of: client)
+            repeat {
+                let byteCount = try client.stream.flush()
+                client.http.noteSent(byteCount, isAll: !client.isSending)
+            } while !client.isSending && advance(client)
         } catch {
             return drop(client, Bytes(error.description))
         }
-        let queued = client.stream.queuedCount
-        guard client.codec == nil ? client.requests.byteCount <= 1 << 17 : queued <= client.queueLimit else {
+        guard client.codec == nil || client.stream.queuedCount <= client.queueLimit else {
             return drop(client, "the client does not read")
         }
-        if queued == 0, client.isEnding, !client.hasFinished {
-            client.hasFinished = true
-            client.stream.finish()
-        }
-        if queued == 0, client.hasInputEnded { return drop(client, "the connection ended") }
-        guard client.awaitsSpace != (queued > 0) else { return }
-        client.awaitsSpace = queued > 0
-        updateEvents(of: client)
+        let events = (client.http.wantsToRead(isBusy: client.isSending), client.isSending)
+        guard events != exchange(&client.polledEvents, with: events) else { return }
+        watch(client.stream.descriptor, EPOLL_CTL_MOD, tag: client.socket, forReading: events.0, forWriting: events.1)
     }
 
-    private func updateEvents(of client: Client) {
-        watch(
-            client.stream.descriptor, EPOLL_CTL_MOD, tag: client.socket, forReading: !client.hasInputEnded,
-            forWriting: client.awaitsSpace)
+    /// Does the next thing once the output is empty, and returns whether more may follow at once.
+    private func advance(_ client: Client) -> Bool {
+        switch client.http.nextAction() {
+        case .readRequest: return serveRequest(of: client)
+        case .shutDown:
+            client.stream.finish()
+            return true
+        case .close: drop(client, "the connection ended")
+        case .wait: break
+        }
+        return false
     }
 
     /// Sends what is queued and waits for the peer to close; closing with unread input could discard the last frame.
-    func end(_ client: Client, within seconds: Int = 2) {
-        guard !client.isEnding else { return }
-        (client.isEnding, client.deadline) = (true, uptime + seconds)
+    private func end(_ client: Client) {
+        client.http.end()
         unflushed.insert(client.socket)
     }
 
     private func drop(_ client: Client, _ reason: Bytes) {
+        guard clients.removeValue(forKey: client.socket) != nil else { return }
         watch(client.stream.descriptor, EPOLL_CTL_DEL, tag: client.socket)
-        clients[client.socket] = nil
         if client.codec != nil { step(.closed(client.socket, reason: reason)) }
     }
 }

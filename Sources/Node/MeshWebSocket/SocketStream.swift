@@ -72,11 +72,13 @@ import Glibc
         if unsafe session == nil { outgoing += bytes } else { plaintext += bytes }
     }
 
-    /// Sends as much as the socket accepts.
+    /// Sends as much as the socket accepts, and returns the number of bytes.
     ///
     /// Call it after every read too, which may have advanced the TLS handshake.
-    package func flush() throws(SocketError) {
+    @discardableResult
+    package func flush() throws(SocketError) -> Int {
         try encrypt()
+        let before = queuedCount
         while queuedCount > 0 {
             let count = unsafe outgoing.withUnsafeBytes { [sentCount] bytes in
                 unsafe send(descriptor, bytes.baseAddress?.advanced(by: sentCount), queuedCount, Int32(MSG_NOSIGNAL))
@@ -90,13 +92,14 @@ import Glibc
             }
         }
         if sentCount >= queuedCount, sentCount > 0 { (outgoing, sentCount) = (Array(outgoing[sentCount...]), 0) }
+        return before - queuedCount
     }
 
     /// Tells the peer that nothing more will be written; the queue must be empty.
     package func finish() {
         if let session = unsafe session, unsafe SSL_is_init_finished(session) == 1 {
             _ = unsafe SSL_shutdown(session)
-            try? flush()
+            _ = try? flush()
         }
         _ = shutdown(descriptor, Int32(SHUT_WR))
     }

@@ -191,7 +191,7 @@ package final class WebSocketClient: Sendable {
                 case .closed(let code, let reason):
                     close()
                     stream.write(codec.takeOutput())
-                    try? stream.flush()
+                    _ = try? stream.flush()
                     stream.finish()
                     return .closed(code: code, reason: String(decoding: reason.slice, as: UTF8.self))
                 }

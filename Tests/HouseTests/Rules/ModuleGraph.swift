@@ -41,7 +41,7 @@ enum ModuleGraph {
         "CLinux": [],
         "COpenSSL": [],
         "MeshDriver": ["MeshCore"],
-        "MeshHTTP": [],
+        "MeshHTTP": ["MeshCore"],
         "CWebRTC": ["COpenSSL"],
         "MeshWebRTC": ["CWebRTC"],
         "webrtc-echo": ["MeshWebRTC"],

@@ -9,16 +9,15 @@ struct RequestReader {
         case awaitsContinue
     }
 
-    var framer: RequestFramer = RequestFramer()
     /// Whether the client of the current request can read a body in chunks.
     private(set) var acceptsChunks: Bool = true
     /// The request whose body is being read.
     private var admitted: (request: HTTPRequest, route: Route)?
 
     /// Consumes input until something happens; `nil` if that needs more input.
-    mutating func next(admittedBy pool: ClientPool) -> Event? {
+    mutating func next(from framer: inout RequestFramer, admittedBy pool: ClientPool) -> Event? {
         do throws(RequestError) {
-            if let head = try framer.takeHead(limit: pool.headByteLimit), let event = try admit(head, pool) {
+            if let head = try framer.takeHead(limit: pool.headByteLimit), let event = try admit(head, &framer, pool) {
                 return event
             }
             guard let body = try framer.takeBody(), var whole = admitted.take() else { return nil }
@@ -30,7 +29,9 @@ struct RequestReader {
         }
     }
 
-    private mutating func admit(_ head: RequestHead, _ pool: ClientPool) throws(RequestError) -> Event? {
+    private mutating func admit(_ head: RequestHead, _ framer: inout RequestFramer, _ pool: ClientPool)
+        throws(RequestError) -> Event?
+    {
         // Clients of a Unix socket may give its path as the host, which nothing depends on there.
         let host = pool.listener.access == .owner && head.hasHost ? nil : try head.host()
         let length = try BodyReader.length(of: head)
