@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Reorders the functions of a stripped wasm module without imports, so that gzip compresses it by about a tenth more.
+// Reorders the functions of a stripped wasm module without imports, so that gzip compresses it by about a twentieth more.
 //
 //   scripts/build/browser/reorder.js INPUT OUTPUT
 //
