@@ -8,6 +8,18 @@ export function isContainer(value) {
     return Array.isArray(value) || isPlainObject(value);
 }
 
+/**
+ * Calls `body` for each object and array in a value.
+ * @param {Value} value
+ * @param {string[]} path
+ * @param {(object: object, path: string[]) => unknown} body
+ */
+export function visit(value, path, body) {
+    if (!isContainer(value)) return;
+    body(value, path);
+    for (const [name, inner] of Object.entries(value)) if (isContainer(inner)) visit(inner, [...path, name], body);
+}
+
 /** A mutable copy of a tree. It is updated in place, so that a reference to one of its objects stays valid. */
 export class Mirror {
     /** @type {Record<string, Value>} */
@@ -19,10 +31,37 @@ export class Mirror {
      * @type {Map<object, Value>}
      */
     #updated = new Map();
+    /**
+     * The paths of each object, by their JSON; `undefined` until a write needs them.
+     * @type {WeakMap<object, Map<string, string[]>> | undefined}
+     */
+    #paths;
 
     /** @param {Record<string, Value>} tree */
     update(tree) {
         this.#merge(this.root, tree);
+        this.#updated.clear();
+        this.#paths = undefined;
+    }
+
+    /**
+     * Takes the paths from the objects of a stored value that is about to change. An update must follow.
+     * @param {string[]} path
+     */
+    beginChange(path) {
+        visit(path.reduce(field, this.root), path, (object, at) =>
+            this.#paths?.get(object)?.delete(JSON.stringify(at)),
+        );
+    }
+
+    /**
+     * Updates only one stored value.
+     * @param {string[]} path
+     * @param {Value} value
+     */
+    updateAt(path, value) {
+        const [parent, name] = [path.slice(0, -1).reduce(field, this.root), path[path.length - 1]];
+        if (value !== undefined) this.#index(define(parent, name, this.#merge(field(parent, name), value)), path);
         this.#updated.clear();
     }
 
@@ -37,14 +76,13 @@ export class Mirror {
     /**
      * An object that was assigned twice has two paths, and one that was removed has none.
      * @param {object} target
-     * @param {Value} from
-     * @returns {string[][]}
      */
-    pathsTo(target, from = this.root) {
-        if (from === target) return [[]];
-        return Object.entries(from).flatMap(([name, inner]) =>
-            isContainer(inner) ? this.pathsTo(target, inner).map((path) => [name, ...path]) : [],
-        );
+    pathsTo(target) {
+        if (!this.#paths) {
+            this.#paths = new WeakMap();
+            this.#index(this.root, []);
+        }
+        return [...(this.#paths.get(target)?.values() ?? [])];
     }
 
     /**
@@ -55,6 +93,14 @@ export class Mirror {
         let [value, length] = /** @type {[Value, number]} */ ([this.root, 0]);
         while (length < path.length && !Array.isArray(value)) value = field(value, path[length++]);
         return { prefix: path.slice(0, length), value };
+    }
+
+    /** @type {(value: Value, path: string[]) => void} */
+    #index(value, path) {
+        const paths = this.#paths;
+        visit(value, path, (object, at) =>
+            paths?.set(object, (paths.get(object) ?? new Map()).set(JSON.stringify(at), at)),
+        );
     }
 
     /** @type {(old: Value, value: Value) => Value} */

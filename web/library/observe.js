@@ -1,7 +1,8 @@
 import { checkArgument } from "./errors.js";
-import { isContainer, Mirror } from "./mirror.js";
+import { isContainer, Mirror, visit } from "./mirror.js";
 import { assignments, define, read } from "./tree.js";
 import { encodeValue } from "./values.js";
+import { changeTogether } from "./watchable.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -22,14 +23,14 @@ export async function observe(map) {
     const mirror = new Mirror();
     /** @type {[WeakMap<object, object>, WeakMap<object, object>]} */
     const [proxies, targets] = [new WeakMap(), new WeakMap()];
-    /** @type {unknown} */
-    let mirrored;
+    /** How often a key of the map has changed, and how many of those changes the mirror has. */
+    let [changeCount, mirroredCount] = [0, -1];
+    map.followKeys(() => changeCount++);
 
     /** @type {(target: any) => any} */
     function current(target) {
-        const tree = read(map, []);
-        if (mirrored !== tree) mirror.update(tree);
-        mirrored = tree;
+        if (mirroredCount !== changeCount) mirror.update(read(map, []));
+        mirroredCount = changeCount;
         return target;
     }
 
@@ -40,7 +41,8 @@ export async function observe(map) {
     function adopt(value, parent, ancestors = []) {
         if (!isContainer(value)) return value;
         const target = targets.get(value);
-        const isCyclic = target ? mirror.pathsTo(parent, target).length > 0 : ancestors.includes(value);
+        let isCyclic = ancestors.includes(value);
+        visit(target, [], (inner) => (isCyclic ||= inner === parent));
         checkArgument(!isCyclic, "a shared object cannot contain itself");
         if (target) return target;
         const copy = (/** @type {Value} */ inner) => adopt(inner, parent, [...ancestors, value]);
@@ -59,15 +61,22 @@ export async function observe(map) {
             "this object was removed or replaced by another writer; read it from the shared object again",
         );
         // If the change is not stored, the next access restores the mirror.
-        mirrored = undefined;
+        mirroredCount = -1;
+        const prefixes = paths.map((path) => mirror.storedValue([...path, name]).prefix);
+        for (const prefix of prefixes) mirror.beginChange(prefix);
         const [result, values] = [change(), Object.create(null)];
-        for (const path of paths) {
-            const { prefix, value } = mirror.storedValue([...path, name]);
-            Object.assign(values, assignments(map, prefix, value, false));
-        }
+        for (const prefix of prefixes)
+            Object.assign(values, assignments(map, prefix, mirror.storedValue(prefix).value, false));
         // What cannot be stored throws at the assignment.
         for (const leaf of Object.values(values)) if (leaf !== undefined) encodeValue(leaf);
-        map.assignInOrder(() => values);
+        // Watchers run afterwards, so only this write changes the map, and the rest of the mirror stays current.
+        changeTogether(() => {
+            const before = changeCount;
+            map.assignInOrder(() => values);
+            if (changeCount === before) return;
+            for (const prefix of prefixes) mirror.updateAt(prefix, read(map, prefix));
+            mirroredCount = changeCount;
+        });
         return result;
     }
 

@@ -4,7 +4,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 
-const { chain, join } = await import(process.env.MESH_LIBRARY ?? "../../../.build/library/package/node.js");
+const { chain, join, observe } = await import(process.env.MESH_LIBRARY ?? "../../../.build/library/package/node.js");
 const counts = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [1000, 10_000];
 const folder = mkdtempSync(`${tmpdir()}/mesh-bursts-`);
 const RTCPeerConnection = class {
@@ -17,6 +17,7 @@ const WRITES = {
     text: (text, number) => text.insert((number * 48271) % (text.value.length + 1), "ab"),
     map: (map, number) => map.set(`key ${number}`, number),
     chain: (map, number) => chain(map).get("items").set(number),
+    observe: (state, number) => ((state[`key ${number}`] = {}), (state[`key ${number}`].number = number)),
 };
 
 for (const [name, write] of Object.entries(WRITES)) {
@@ -24,10 +25,13 @@ for (const [name, write] of Object.entries(WRITES)) {
     for (const count of counts) {
         const link = `http://localhost/#room=${name}${count}&secret=${"0".repeat(64)}`;
         const room = await join(link, { folder, signalling: "manual", RTCPeerConnection });
-        const crdt = room.channel("burst")[name === "chain" ? "map" : name]("burst");
+        const crdt = room.channel("burst")[["chain", "observe"].includes(name) ? "map" : name]("burst");
         await crdt.ready;
+        const target = name === "observe" ? await observe(crdt) : crdt;
         const start = process.cpuUsage();
-        await Promise.all(Array.from({ length: count }, (_, number) => write(crdt, number)));
+        await Promise.all(Array.from({ length: count }, (_, number) => write(target, number)));
+        // An assignment has no promise.
+        if (name === "observe") await crdt.set("last", true);
         const { user, system } = process.cpuUsage(start);
         seconds.push(`${count} in ${((user + system) / 1e6).toFixed(2)} s`);
         await room.leave();
