@@ -1,23 +1,30 @@
-import { compose, fromSplices, inverse, toSplices, transform } from "./operations.js";
+import { toSplices } from "./operations.js";
+import { Runs } from "./runs.js";
 
-/** @typedef {import("./operations.js").Operation} Operation */
+/** @typedef {import("./runs.js").Step} Step */
 
 /** Edits that follow each other within this many milliseconds are undone together, as in Yjs. */
 const PAUSE = 500;
-/** The most steps that can be undone, as in CodeMirror; each change of a peer costs time for each. */
+/** The most steps that can be undone, as in CodeMirror; each change costs time for each. */
 const DEPTH = 200;
 
 /** Undoes and redoes the user's own edits of a text or list, and keeps what others have done since. */
 export class History {
-    /** @type {Operation[]} */
+    #runs = new Runs();
+    /** @type {Step[]} */
     #undoable = [];
-    /** @type {Operation[]} */
+    /** @type {Step[]} */
     #redoable = [];
     /**
-     * During an undo or a redo, the stack whose last step reverts it.
-     * @type {Operation[] | undefined}
+     * The last deletions of others. If they undo one, its items return to their places around the user's tombstones.
+     * @type {Step[]}
      */
-    #opposite;
+    #foreign = [];
+    /**
+     * During an undo or a redo: the step that is reverted, and the one that will revert that.
+     * @type {{ reverted: Step, step: Step } | undefined}
+     */
+    #reversal;
     #lastEditTime = -Infinity;
     #lastComposition = 0;
     #composition;
@@ -32,21 +39,26 @@ export class History {
         this.#editor = editor;
         this.#composition = composition;
         /** Ends the recording, and forgets all steps. */
-        this.stop = () => (unfollow(), void (this.#undoable.length = this.#redoable.length = 0));
+        this.stop = () => (unfollow(), void (this.#runs = new Runs()));
         const unfollow = editor.follow((change, before, origin) => {
-            const reversal = fromSplices([inverse(change, before)]);
-            if (origin === this && this.#opposite) return extend(this.#opposite, reversal);
-            if (source ? origin === source : change.local) return this.#record(reversal);
-            for (const stack of [this.#undoable, this.#redoable]) rebase(stack, fromSplices([change]));
+            const reversal = origin === this && this.#reversal;
+            if (reversal) {
+                this.#runs.apply(change, before, reversal.step, (deletion) => deletion === reversal.reverted);
+            } else if (source ? origin === source : change.local) {
+                this.#runs.apply(change, before, this.#currentStep(), () => false);
+            } else {
+                const step = change.removed > 0 ? push(this.#foreign, false) : { isOwn: false };
+                this.#runs.apply(change, before, step, ({ isOwn }) => !isOwn);
+            }
         });
     }
 
     get canUndo() {
-        return this.#undoable.some(hasEffect);
+        return this.#runs.hasEffect(this.#undoable);
     }
 
     get canRedo() {
-        return this.#redoable.some(hasEffect);
+        return this.#runs.hasEffect(this.#redoable);
     }
 
     /** Reverts the last step, and returns the index at which a caret belongs; `undefined` if there is no step. */
@@ -64,57 +76,45 @@ export class History {
         [this.#lastEditTime, this.#lastComposition] = [-Infinity, 0];
     }
 
-    /** @param {Operation} reversal */
-    #record(reversal) {
+    #currentStep() {
         const now = performance.now();
         const composition = this.#composition();
         const continues =
             now - this.#lastEditTime < PAUSE || (composition > 0 && composition === this.#lastComposition);
-        this.#lastComposition = composition;
-        if (!continues && this.#undoable.push([]) > DEPTH) this.#undoable.shift();
-        extend(this.#undoable, reversal);
-        this.#lastEditTime = now;
-        this.#redoable.length = 0;
+        [this.#lastEditTime, this.#lastComposition] = [now, composition];
+        for (const step of this.#redoable.splice(0)) step.stack = undefined;
+        return (continues && this.#undoable.at(-1)) || push(this.#undoable, true);
     }
 
     /**
-     * @param {Operation[]} stack
-     * @param {Operation[]} opposite
+     * @param {Step[]} stack
+     * @param {Step[]} opposite
      */
     #revert(stack, opposite) {
-        let step = stack.pop();
-        // Others may have deleted all that a step had inserted.
-        while (step && !hasEffect(step)) step = stack.pop();
         this.endStep();
-        if (!step) return undefined;
-        const splices = toSplices(step);
-        (this.#opposite = opposite).push([]);
-        this.#editor.apply(splices, this).catch((error) => this.#editor.host.report(error));
-        this.#opposite = undefined;
-        const { index, inserted } = splices[splices.length - 1];
-        return /** @type {number} */ (index + inserted.length);
+        for (let reverted; (reverted = stack.pop()); ) {
+            const splices = toSplices(this.#runs.reversal(reverted));
+            // Others may have deleted all that a step had inserted.
+            if (splices.length > 0) {
+                this.#reversal = { reverted, step: push(opposite, true) };
+                this.#editor.apply(splices, this).catch((error) => this.#editor.host.report(error));
+            }
+            reverted.stack = this.#reversal = undefined;
+            const last = splices.at(-1);
+            if (last) return /** @type {number} */ (last.index + last.inserted.length);
+        }
+        return undefined;
     }
 }
 
-/** @param {Operation} step */
-function hasEffect(step) {
-    return step.some((part) => typeof part !== "number" || part < 0);
-}
-
 /**
- * @param {Operation[]} stack
- * @param {Operation} reversal Is performed before the last step.
+ * Begins a step, and forgets the oldest if the stack is full.
+ * @param {Step[]} stack
+ * @param {boolean} isOwn
  */
-function extend(stack, reversal) {
-    stack.push(compose(reversal, stack.pop() ?? []));
-}
-
-/**
- * Makes the steps apply after a change that stays.
- * @param {Operation[]} stack
- * @param {Operation} change
- */
-function rebase(stack, change) {
-    for (let index = stack.length - 1; index >= 0; index--)
-        [stack[index], change] = [transform(stack[index], change, true), transform(change, stack[index], false)];
+function push(stack, isOwn) {
+    /** @type {Step} */
+    const step = { stack, isOwn };
+    for (const oldest of stack.splice(0, stack.push(step) - DEPTH)) oldest.stack = undefined;
+    return step;
 }

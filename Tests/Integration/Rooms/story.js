@@ -167,7 +167,7 @@ export class Story {
         const piece = () => [this.random(101) / 101, this.#characters(this.#pick([1, 30, 300]))];
         for (const change of await user.tab.call("paste", [piece(), piece()])) {
             this.#ledger.noteChange(change, user.unsaved);
-            this.twin?.apply(change);
+            this.twin?.apply(change, user.profile, "script");
         }
         this.#ledger.save(user.profile, user.unsaved);
     }

@@ -2,39 +2,47 @@
 import { createRequire } from "node:module";
 
 const Y = createRequire(import.meta.url)("yjs");
+// Yjs 13.5 undoes only the first part of a restored item that was split since, so each character stays an item.
+Y.Item.prototype.mergeWith = () => false;
 
 export class YjsTwin {
-    #text = new Y.Doc().getText();
-    #histories = new Map();
+    /** Each user has a document, because Yjs keeps what an undo has restored only in the document that made it. */
+    #users = new Map();
+    #relay = new Y.Doc();
     objects = {};
 
     get value() {
-        return this.#text.toString();
+        return this.#relay.getText().toString();
     }
 
-    /** Begins a user's history anew, as a new binding does. */
+    /** Opens a user's document anew, as a reload does. */
     bind(user) {
-        this.#histories.get(user)?.destroy();
-        this.#histories.set(
-            user,
-            new Y.UndoManager(this.#text, { trackedOrigins: new Set([user]), captureTimeout: 0 }),
-        );
+        const doc = new Y.Doc();
+        Y.applyUpdate(doc, Y.encodeStateAsUpdate(this.#relay));
+        doc.on("update", (update, origin) => {
+            if (origin === this) return;
+            const others = [...this.#users.values()].map(({ text }) => text.doc).filter((other) => other !== doc);
+            for (const other of [this.#relay, ...others]) Y.applyUpdate(other, update, this);
+        });
+        const history = new Y.UndoManager(doc.getText(), { trackedOrigins: new Set(["field"]), captureTimeout: 0 });
+        this.#users.set(user, { text: doc.getText(), history });
     }
 
-    apply({ index, deleted, inserted }, user) {
-        this.#text.doc.transact(() => {
-            this.#text.insert(index, inserted);
-            this.#text.delete(index + inserted.length, deleted.length);
-        }, user ?? "script");
+    apply({ index, deleted, inserted }, user, origin = "field") {
+        const { text } = this.#users.get(user);
+        text.doc.transact(() => {
+            for (const character of inserted) (text.insert(index, character), (index += character.length));
+            text.delete(index, deleted.length);
+        }, origin);
     }
 
     revert(user, isRedo) {
-        this.#histories.get(user)[isRedo ? "redo" : "undo"]();
+        this.#users.get(user).history[isRedo ? "redo" : "undo"]();
     }
 
     /** Returns a function that gives the current index of a place. */
     position(index) {
-        const position = Y.createRelativePositionFromTypeIndex(this.#text, index, -1);
-        return () => Y.createAbsolutePositionFromRelativePosition(position, this.#text.doc).index;
+        const position = Y.createRelativePositionFromTypeIndex(this.#relay.getText(), index, -1);
+        return () => Y.createAbsolutePositionFromRelativePosition(position, this.#relay).index;
     }
 }
