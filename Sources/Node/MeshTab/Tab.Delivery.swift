@@ -22,6 +22,8 @@ extension Tab {
         static var channel: Bytes { Bytes([0xff]) }
         /// The ticks for which a call waits: 30 s, like `sync()` by default.
         static var timeoutTicks: Int64 { 120 }
+        /// The ticks between probes: 2.5 s, after which a quiet link would be pinged anyway.
+        static var probeTicks: Int64 { 10 }
 
         var receivers: [Receiver] = []
         var lastProbe: Int64 = 0

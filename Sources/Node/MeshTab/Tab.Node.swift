@@ -127,7 +127,7 @@ extension Tab {
                 stepServices(.tick)
                 tick += 1
                 largeEdits.arriving.removeAll { [tick] in $0.deadline <= tick }
-                if tick % 4 == 0 { askForConfirmations() }
+                if tick % Tab.Delivery.probeTicks == 0 { askForConfirmations() }
                 reportClocks()
                 sendBeaconIfDue()
             case .timer(.channels(let timer)): stepChannels(.timer(timer))

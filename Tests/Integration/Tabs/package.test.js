@@ -23,8 +23,8 @@ export const tests = {
     async "the downloads have not grown by more than 5 % over their last measured sizes"(t) {
         const [{ link }, { requests }] = [await t.hub(), await t.site()];
         for (const [entry, measured] of [
-            ["mesh-room/channels", 397_000],
-            ["mesh-room", 662_000],
+            ["mesh-room/channels", 395_000],
+            ["mesh-room", 659_000],
         ]) {
             requests.length = 0;
             await t.tab("chromium", link, { entry });
