@@ -33,6 +33,11 @@ export class Application {
         return this.room.id;
     }
 
+    async visit(link) {
+        this.room = await this.library.join(link);
+        this.room.on("error", ({ message }) => this.errors.push(message));
+    }
+
     checkWhole(object, key) {
         if (object === undefined) return;
         const names = Object.keys(object).filter((name) => name !== "token" && name !== "size" && name !== "update");

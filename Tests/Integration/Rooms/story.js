@@ -20,7 +20,7 @@ const EDITS = {
     object: 6,
     state: 1,
 };
-const FAULTS = { reload: 2, workOffline: 2, closeTab: 1, outage: 1, clock: 1, farewell: 1, secondTab: 1, retire: 1 };
+const FAULTS = { reload: 2, workOffline: 2, closeTab: 1, outage: 1, clock: 1, farewell: 1, secondTab: 1, retire: 3 };
 
 export class Story {
     transcript = [];
@@ -28,6 +28,8 @@ export class Story {
     counts = {};
     #ledger = new Ledger();
     #users = [];
+    /** The tab of a writer who is in the room, but opens no channel. */
+    #visitor;
     #count = 0;
 
     constructor(seed, platform) {
@@ -42,6 +44,10 @@ export class Story {
         const hasReader = !this.twin && this.random(3) === 0;
         for (let number = 2 + (hasReader ? 0 : this.random(2)); number > 0; number--) await this.#addUser(this.link);
         if (hasReader) (await this.#addUser(await this.#users[0].tab.call("invite", "reader"))).isReader = true;
+        if (!this.twin && !hasReader && this.#users.length === 2) {
+            this.#visitor = await this.platform.open(this.#token());
+            await this.#visitor.call("visit", this.link);
+        }
         // Each story leaves some actions out, so that the others meet more often.
         const weights = Object.entries({ ...EDITS, ...(this.twin ? { reload: 1, position: 3 } : FAULTS) });
         const actions = weights.flatMap(([name, weight]) =>
@@ -60,6 +66,7 @@ export class Story {
 
     async close() {
         for (const user of this.#users) (await user.restore?.(), await user.tab.close(true));
+        await this.#visitor?.close(true);
     }
 
     #pick(items) {
@@ -273,10 +280,9 @@ export class Story {
         await this.#join(user, { signalling: "manual" });
     }
 
-    /** Gives the device up if sync() says that a peer has everything. */
+    /** Writes, and gives the device up if sync() says that a peer has everything. */
     async retire(user) {
-        await user.tab.call("save");
-        this.#ledger.save(user.profile, user.unsaved);
+        await this.paste(user);
         if (!(await user.tab.call("sync", { peers: 1, timeout: 3000 }))) return;
         this.#note("devices given up");
         await this.#closeTab(user);
