@@ -136,7 +136,7 @@ final class HubServer {
     }
 
     private func expire(_ client: Client) {
-        guard let error = client.http.timeOut(isSending: client.isSending) else { return drop(client, "timed out") }
+        guard let error = client.http.timeOut(isSending: client.isSending) else { return finish(client, "timed out") }
         send(Response(error), to: client)
         unflushed.insert(client.socket)
     }
@@ -301,7 +301,7 @@ final class HubServer {
         case .shutDown:
             client.stream.finish()
             return true
-        case .close: drop(client, "the connection ended")
+        case .close: finish(client, "the connection ended")
         case .wait: break
         }
         return false
@@ -311,6 +311,12 @@ final class HubServer {
     private func end(_ client: Client) {
         client.http.end()
         unflushed.insert(client.socket)
+    }
+
+    /// Drops a connection that has not failed; the client of TLS learns that nothing was cut off.
+    private func finish(_ client: Client, _ reason: Bytes) {
+        if !client.isSending { client.stream.finish() }
+        drop(client, reason)
     }
 
     private func drop(_ client: Client, _ reason: Bytes) {
