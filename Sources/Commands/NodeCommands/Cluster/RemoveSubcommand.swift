@@ -14,7 +14,7 @@ enum RemoveSubcommand {
         details: """
             The running node in FOLDER removes NODE from the voters of the replicated log and revokes its key. This
             needs a running majority both before and after the removal.
-            "mesh status" shows the node ids. If NODE is still running or comes back, it exits with an error; to
+            "mesh peers" shows the node ids. If NODE is still running or comes back, it exits with an error; to
             reuse the machine, run "mesh join" with a new folder. To remove a running node, use "mesh leave".
             With the setting "admins" or "introductions off", FOLDER must be one of the admins.
             """,
