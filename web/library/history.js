@@ -40,12 +40,12 @@ export class History {
         this.#composition = composition;
         /** Ends the recording, and forgets all steps. */
         this.stop = () => (unfollow(), void (this.#runs = new Runs()));
-        const unfollow = editor.follow((change, before, origin) => {
+        const unfollow = editor.follow((change, before, origin, write) => {
             const reversal = origin === this && this.#reversal;
             if (reversal) {
-                this.#runs.apply(change, before, reversal.step, (deletion) => deletion === reversal.reverted);
+                this.#runs.apply(change, before, reversal.step, (deletion) => deletion === reversal.reverted, write);
             } else if (source ? origin === source : change.local) {
-                this.#runs.apply(change, before, this.#currentStep(), () => false);
+                this.#runs.apply(change, before, this.#currentStep(), () => false, write);
             } else {
                 const step = change.removed > 0 ? push(this.#foreign, false) : { isOwn: false };
                 this.#runs.apply(change, before, step, ({ isOwn }) => !isOwn);

@@ -47,11 +47,24 @@ export class Mirror {
     /**
      * Takes the paths from the objects of a stored value that is about to change. An update must follow.
      * @param {string[]} path
+     * @returns {object[]} Those objects.
      */
     beginChange(path) {
-        visit(path.reduce(field, this.root), path, (object, at) =>
-            this.#paths?.get(object)?.delete(JSON.stringify(at)),
-        );
+        /** @type {object[]} */
+        const objects = [];
+        visit(path.reduce(field, this.root), path, (object, at) => {
+            this.#paths?.get(object)?.delete(JSON.stringify(at));
+            objects.push(object);
+        });
+        return objects;
+    }
+
+    /**
+     * A failed write is undone with new objects, so those that it has taken out of the tree must not be written.
+     * @param {object[]} objects
+     */
+    noteFailure(objects) {
+        for (const object of objects) this.#dropped.add(object);
     }
 
     /**
@@ -143,6 +156,7 @@ export class Mirror {
 
 /**
  * Returns the former object for each element of an array: an equal one, or else one with the same field `id`.
+ * Alike objects are matched in order, unless their number has changed, which leaves open which ones remain.
  * @param {Value[]} before
  * @param {Value[]} after
  */
@@ -151,22 +165,33 @@ function matchElements(before, after) {
     const matches = after.map(() => undefined);
     let unmatched = before.filter(isContainer);
     for (const keyOf of [canonical, (/** @type {Value} */ element) => JSON.stringify(field(element, "id"))]) {
-        /** @type {Map<string | undefined, Value[]>} */
-        const candidates = new Map();
-        for (const element of unmatched.reverse()) {
-            const key = keyOf(element);
-            candidates
-                .set(key, candidates.get(key) ?? [])
-                .get(key)
-                ?.push(element);
+        const indices = [...after.keys()].filter((index) => !matches[index] && isContainer(after[index]));
+        const candidates = groupBy(unmatched, keyOf);
+        for (const [key, places] of groupBy(indices, (index) => keyOf(after[index]))) {
+            const alike = candidates.get(key);
+            if (key === undefined || alike?.length !== places.length) continue;
+            places.forEach((index, number) => (matches[index] = alike[number]));
+            candidates.delete(key);
         }
-        for (const [index, element] of after.entries()) {
-            const key = matches[index] === undefined && isContainer(element) ? keyOf(element) : undefined;
-            if (key !== undefined) matches[index] = candidates.get(key)?.pop();
-        }
-        unmatched = [...candidates.values()].flat().reverse();
+        unmatched = [...candidates.values()].flat();
     }
     return matches;
+}
+
+/**
+ * @template Item
+ * @param {Item[]} items
+ * @param {(item: Item) => string | undefined} keyOf
+ */
+function groupBy(items, keyOf) {
+    /** @type {Map<string | undefined, Item[]>} */
+    const groups = new Map();
+    for (const item of items) {
+        const key = keyOf(item);
+        if (!groups.has(key)) groups.set(key, []);
+        groups.get(key)?.push(item);
+    }
+    return groups;
 }
 
 /** @param {Value} value */

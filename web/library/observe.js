@@ -63,7 +63,7 @@ export async function observe(map) {
         // If the change is not stored, the next access restores the mirror.
         mirroredCount = -1;
         const prefixes = paths.map((path) => mirror.storedValue([...path, name]).prefix);
-        for (const prefix of prefixes) mirror.beginChange(prefix);
+        const replaced = prefixes.flatMap((prefix) => mirror.beginChange(prefix));
         const [result, values] = [change(), Object.create(null)];
         for (const prefix of prefixes)
             Object.assign(values, assignments(map, prefix, mirror.storedValue(prefix).value, false));
@@ -72,7 +72,7 @@ export async function observe(map) {
         // Watchers run afterwards, so only this write changes the map, and the rest of the mirror stays current.
         changeTogether(() => {
             const before = changeCount;
-            map.assignInOrder(() => values);
+            map.assignInOrder(() => values).catch((error) => (mirror.noteFailure(replaced), Promise.reject(error)));
             if (changeCount === before) return;
             for (const prefix of prefixes) mirror.updateAt(prefix, read(map, prefix));
             mirroredCount = changeCount;

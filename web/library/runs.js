@@ -10,6 +10,9 @@
  * @typedef {{ length: number, insertedBy: Step[], deletedBy?: Step, content?: any }} Run
  */
 
+/** @type {Step} */
+const FORGOTTEN = { isOwn: true };
+
 /** Which steps have inserted and deleted each part of a text or list. */
 export class Runs {
     /** @type {Run[]} */
@@ -45,15 +48,17 @@ export class Runs {
      * @param {string | readonly any[]} before
      * @param {Step} step
      * @param {(deletion: Step) => boolean} mayRestore
+     * @param {Promise<void>} [write] If it fails, the deleted items return by themselves.
      */
-    apply({ index, removed, inserted }, before, step, mayRestore) {
+    apply({ index, removed, inserted }, before, step, mayRestore, write) {
         const [runs, start, end] = [this.#runs, this.#split(index), this.#split(index + removed)];
         let first = start;
         while (runs[first - 1]?.deletedBy) first--;
         const tombstones = runs.slice(first, end).filter(({ deletedBy }) => deletedBy && mayRestore(deletedBy));
         for (const run of runs.slice(start, end).filter(({ deletedBy }) => !deletedBy)) {
             run.content = before.slice(index, (index += run.length));
-            run.deletedBy = run.insertedBy.includes(step) ? { isOwn: true } : step;
+            run.deletedBy = run.insertedBy.includes(step) ? FORGOTTEN : step;
+            write?.catch(() => (run.deletedBy &&= FORGOTTEN));
         }
         const restored = findParts(inserted, tombstones);
         if (!restored) runs.splice(start, 0, { length: inserted.length, insertedBy: step.isOwn ? [step] : [] });

@@ -19,8 +19,8 @@ import { Watchable } from "./watchable.js";
  */
 
 /**
- * Is told of a change at once, and before any watcher. It must not edit.
- * @typedef {(change: Change<any>, before: any, origin: object | undefined) => void} Follower
+ * Is told of a change at once, and before any watcher. It must not edit. If `write` fails, another change reverts this.
+ * @typedef {(change: Change<any>, before: any, origin: object | undefined, write?: Promise<void>) => void} Follower
  */
 
 /**
@@ -166,7 +166,7 @@ export class Sequence extends Watchable {
         const write = this.#host.track(this.#host.request((call) => ["sequence.edit", this.#watch, message, call]));
         const finish = () => void (this.#lastWrite === write && (this.#lastWrite = undefined));
         (this.#lastWrite = write).then(finish, finish);
-        if (!this.#host.isStopped) this.#apply(changes, true, origin);
+        if (!this.#host.isStopped) this.#apply(changes, true, origin, write);
         return write;
     }
 
@@ -200,8 +200,9 @@ export class Sequence extends Watchable {
      * @param {Splice[]} splices
      * @param {boolean} local
      * @param {object} [origin]
+     * @param {Promise<void>} [write]
      */
-    #apply(splices, local, origin) {
+    #apply(splices, local, origin, write) {
         /** @type {any} */
         let items = this.value;
         this.publishAll(
@@ -209,7 +210,7 @@ export class Sequence extends Watchable {
                 const inserted = encoded.length > 0 ? this.#codec.decode(encoded) : this.#empty;
                 const change = { index, removed, inserted, local };
                 this.#lastChange = this.#lastChange.next = { index, removed, added: inserted.length };
-                for (const follower of this.#followers) follower(change, items, origin);
+                for (const follower of this.#followers) follower(change, items, origin, write);
                 items = applySplices(items, [change]);
                 return [items, change];
             }),

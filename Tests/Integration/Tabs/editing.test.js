@@ -46,6 +46,18 @@ export const tests = {
         await runStories(t, [3], 25);
     },
 
+    async "an edit that has failed leaves nothing to undo"(t) {
+        const tab = await t.tab("chromium", (await t.hub()).link);
+        const result = await tab.run(async () => {
+            const text = window.room.channel("doc").text("body");
+            await text.insert(0, "kept");
+            const history = text.history();
+            const code = await text.replace(0, 2, "x".repeat(9e6)).catch((error) => error.code);
+            return [code, history.canUndo, history.undo() ?? null, text.value];
+        });
+        assert.deepEqual(result, ["too-large", false, null, "kept"]);
+    },
+
     async "a peer's edit arrives where it was made, and positions follow it"(t) {
         const [writer, reader] = await t.linkedTabs(["chromium", "chromium"], (await t.hub()).link);
         const position = await writer.run(async () => {

@@ -1,5 +1,6 @@
 // An observed object must behave like a plain one. These tests need no browser and no core.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { KeyValue } from "../../../web/library/key-value.js";
 import { observe } from "../../../web/library/observe.js";
 import { read } from "../../../web/library/tree.js";
@@ -7,7 +8,7 @@ import { seededRandom } from "./support/random.js";
 
 class LocalMap extends KeyValue {
     constructor() {
-        super(async (assignments) => this.confirm(assignments, false));
+        super(async (assignments) => (this.failure ? Promise.reject(this.failure) : this.confirm(assignments, false)));
         this.markLoaded();
     }
 }
@@ -52,9 +53,33 @@ export const tests = {
                     copy([expected, plain, plain[0]]),
                     `seed ${seed}`,
                 );
-                if (typeof expected === "object") plain.push(expected), observed.push(actual);
+                if (typeof expected === "object") (plain.push(expected), observed.push(actual));
             }
         }
+    },
+
+    async "of equal elements, none is taken for another that a peer has changed"() {
+        const map = new LocalMap();
+        const [state, other] = [await observe(map), await observe(map)];
+        for (const changed of [0, 1, 2]) {
+            state.list = [{ v: 0 }, { v: 0 }, { v: 0 }];
+            const held = [...state.list];
+            other.list[changed].v = 7;
+            for (const element of held) assert.throws(() => (element.w = 1), /removed or replaced/);
+        }
+    },
+
+    async "an object whose replacement has failed refuses to be written"() {
+        const map = new LocalMap();
+        const state = await observe(map);
+        state.object = { x: 1 };
+        const held = state.object;
+        map.failure = new Error("too large");
+        const reported = once(process, "unhandledRejection");
+        state.object = { y: 1 };
+        assert.equal((await reported)[0], map.failure);
+        assert.deepEqual(copy(state), { object: { x: 1 } });
+        assert.throws(() => (held.x = 2), /removed or replaced/);
     },
 
     async "a held element follows the edits of another writer, or refuses to be written"() {
