@@ -29,7 +29,7 @@ struct ManualTests {
         let here = URL(fileURLWithPath: #filePath)
         let root = here.appending(path: "../../../../..").standardized
         let page = try String(
-            contentsOf: root.appendingPathComponent("docs/guides/running-a-cluster.md"), encoding: .utf8)
+            contentsOf: root.appendingPathComponent("docs/guides/embedding-a-node.md"), encoding: .utf8)
         let source = try String(contentsOf: here, encoding: .utf8).split(separator: "\n").map {
             $0.trimmingCharacters(in: .whitespaces)
         }
