@@ -19,7 +19,12 @@ import { isPlainObject, toHex } from "./values.js";
 
 /**
  * A key of the map, and those that continue it.
- * @typedef {{ key: string, stored?: Value, children: Map<string, Branch>, cache?: { value: Value } }} Branch
+ * @typedef {object} Branch
+ * @property {string} key
+ * @property {Value} [stored]
+ * @property {Map<string, Branch>} children
+ * @property {{ value: Value }} [cache]
+ * @property {boolean} [wasCurrent] Whether this is a generation that its object has had on this node.
  */
 
 /** @type {WeakMap<KeyValue, Tree>} */
@@ -110,6 +115,11 @@ class Tree {
             branches.push(this.#child(branches[depth], name));
             branches[depth].children.set(name, branches[depth + 1]);
         }
+        // The change may end the generation of an object.
+        for (const object of branches.slice(-2)) {
+            const fields = object.children.get(currentGeneration(object));
+            if (fields) fields.wasCurrent = true;
+        }
         branches[names.length].stored = stored;
         for (let depth = names.length; depth >= 0; depth--) {
             const branch = branches[depth];
@@ -153,7 +163,7 @@ class Tree {
      */
     #generationOf(branch) {
         if (branch === this.#root) return "";
-        const generation = generationOf(branch.stored, branch.children.get(ID)?.stored);
+        const generation = currentGeneration(branch);
         if (generation || isPlainObject(branch.stored)) return generation;
         // Fields without the key of their object make one, unless that was deleted.
         return branch.children.size > 0 && this.#deletionOf(branch).stored === undefined ? "" : undefined;
@@ -270,6 +280,11 @@ class Tree {
     }
 }
 
+/** @param {Branch} branch */
+function currentGeneration({ stored, children }) {
+    return generationOf(stored, children.get(ID)?.stored);
+}
+
 function newGeneration() {
     return `~g${toHex(randomBytes(6))}`;
 }
@@ -280,16 +295,18 @@ function newGeneration() {
  * @param {Map<string, Value>} result
  */
 function mark({ key, children }, generation, result) {
-    if (generation || children.has(ID)) result.set(`${key}/${ID}`, generation || undefined);
     result.set(key, generation ? { [MARK]: generation } : {});
+    if (generation || children.has(ID)) result.set(`${key}/${ID}`, generation || undefined);
 }
 
 /**
+ * Spares a generation that has never been current here. It may be an assignment that is still arriving, and will win.
  * @param {Branch} parent
  * @param {Map<string, Value>} result
  */
 function removeBelow(parent, result) {
-    for (const branch of parent.children.values()) {
+    for (const [name, branch] of parent.children) {
+        if (isGeneration(name) && !branch.wasCurrent && name !== currentGeneration(parent)) continue;
         if (branch.stored !== undefined && !result.has(branch.key)) result.set(branch.key, undefined);
         removeBelow(branch, result);
     }

@@ -1,6 +1,7 @@
 // The identity of the objects of `chain` and `observe`. These tests need no browser and no core.
 import assert from "node:assert/strict";
 import { webcrypto } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { chain } from "../../../web/library/chain.js";
 import { KeyValue } from "../../../web/library/key-value.js";
 import { observe } from "../../../web/library/observe.js";
@@ -85,6 +86,43 @@ export const tests = {
                 { p: 1, q: 2 },
             ]);
         }
+    },
+
+    async "a write by a node that has only part of an assignment leaves one whole object or none"() {
+        const NEW = { p: 1, q: { r: 2 }, s: 3 };
+        for (const origin of [...ORIGINS, () => {}]) {
+            const base = new LocalMap();
+            await origin(chain(base).get("a"), base);
+            const writer = new LocalMap(base.written);
+            await chain(writer).get("a").put(NEW);
+            for (let count = base.written.length; count <= writer.written.length; count++) {
+                for (const value of [undefined, 5, { other: 1 }]) {
+                    const [arrived, rest] = [writer.written.slice(0, count), writer.written.slice(count)];
+                    const peer = new LocalMap(arrived);
+                    await (value ? chain(peer).get("a").put(value) : chain(peer).get("a").delete());
+                    for (const order of [
+                        [...peer.written, ...rest],
+                        [...arrived, ...rest, ...peer.written.slice(count)],
+                    ]) {
+                        const result = await chain(new LocalMap(order)).get("a").val();
+                        assert.ok(
+                            [NEW, value].some((whole) => isDeepStrictEqual(result, whole)),
+                            `${JSON.stringify(result)} after ${count} keys; ${origin}`,
+                        );
+                    }
+                }
+            }
+        }
+    },
+
+    async "the fields of an assignment that has lost are removed with its author's next write"() {
+        const [loser, winner] = [new LocalMap(), new LocalMap()];
+        await Promise.all([loser, winner].map((map) => chain(map).get("a").put({ x: 1 })));
+        loser.confirm(winner.written, false);
+        await chain(loser).get("a").delete();
+        const keys = [];
+        loser.followKeys((key) => keys.push(key));
+        assert.deepEqual(keys, []);
     },
 
     async "concurrent writes to different fields are all kept"() {
