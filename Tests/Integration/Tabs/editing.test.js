@@ -180,7 +180,10 @@ export const tests = {
         ];
         const value = () => document.querySelector(".CodeMirror")?.CodeMirror.getValue();
         await rich.untilEqual(value, "");
+        // CodeMirror notices its initial focus after 20 ms, and discards any input from before.
+        await rich.until(() => document.querySelector(".CodeMirror-focused") !== null);
         await rich.call("Input.insertText", { text: "mine" });
+        await rich.untilEqual(value, "mine");
         await plain.untilEqual(() => document.querySelector("#text").value, "mine");
         await plain.until(() => document.querySelector(".cursor") !== null);
         await plain.run(() => document.querySelector("#text").setSelectionRange(4, 4));
