@@ -18,6 +18,9 @@ extension SharedDatabase {
             for table in tablesFromParents where table.description.presence != .retired {
                 changes.describe(table)
                 try forEachRow(of: table) { changes.add($0.state.entries, to: $0) }
+                if let mark = try sequenceMark(of: table), try row(mark.id, of: table).state.entries.isEmpty {
+                    changes.add(mark.state.entries, to: mark)
+                }
             }
             for row in try freedRenumberedParents() { changes.add(row.state.entries, to: row) }
             return changes.encoded(after: header)

@@ -96,6 +96,9 @@ final class ChangeCollector {
                 let values = try database.connection.row(touches[index].key, layout)
                 try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
+            if migrations[table.id]?.isFirstShare == true, let mark = try database.sequenceMark(of: table) {
+                try database.write(mark.state.entries, to: mark)
+            }
         }
         migrations = migrations.filter { !$0.value.isExtension }
         for table in database.tables where !migrations.isEmpty {

@@ -37,19 +37,6 @@ extension SharedDatabase {
         try connection.setting("freed id \(table.id)").integer ?? 0
     }
 
-    /// Keeps `AUTOINCREMENT` from choosing the ids of these rows, which SQLite only knows of if it inserts them.
-    func advanceSequence(of table: Table, past rows: [Row]) throws(TablesError) {
-        var highest: Int64 = 0
-        for row in rows where !row.state.isAlive || row.state.has(.number, Entry.wholeRow) {
-            guard try row.id.hasOrigin else { continue }
-            highest = max(highest, try key(of: row)[0].referencedID?.integer ?? 0)
-        }
-        let name = SQLValue(table.name)
-        guard try highest > connection.integer("SELECT seq FROM sqlite_sequence WHERE name = ?", [name]) else { return }
-        try connection.run("DELETE FROM sqlite_sequence WHERE name = ?", [name])
-        try connection.run("INSERT INTO sqlite_sequence VALUES (?, ?)", [name, .integer(highest)])
-    }
-
     /// Whether an id that a row claims has named another row here.
     ///
     /// It does not count if SQLite has reused the id of a deleted row, as it also does without sharing.
@@ -61,23 +48,23 @@ extension SharedDatabase {
         // Only with `AUTOINCREMENT` can an application expect that the id of a deleted row stays unused.
         guard layout.usesSequence, let context = row.remoteContext else { return false }
         let isRenumbered = row.state.has(.number, Entry.wholeRow)
-        // The context of a snapshot does not say what a new database had seen when it wrote the row.
-        var isStranger: Bool = false
-        if row.shownKey == nil, let author = row.claim?.version.author, try row.id.hasOrigin {
-            isStranger = transaction.hasSnapshot && transaction.earlierProgress[author] == .zero
+        // The context of a snapshot says nothing about what the writer of a row had seen.
+        var isUnexplained: Bool = false
+        if row.shownKey == nil || isRenumbered, let claim = row.claim, try row.id.hasOrigin {
+            isUnexplained = transaction.hasSnapshot && !transaction.earlierProgress.includes(claim.version)
             if let number = id.integer, number > 0, try number <= highestFreedID(of: row.table) {
-                if try !context.covers(compactedBatches()) || isStranger { return true }
+                if try !context.covers(compactedBatches()) || isUnexplained { return true }
             }
         }
-        // A database without batches has shown no row.
-        isStranger = isStranger && !transaction.earlierProgress.stamps.isEmpty
-        guard isRenumbered || isStranger || !context.covers(transaction.earlierProgress) else { return false }
+        guard isRenumbered || isUnexplained || !context.covers(transaction.earlierProgress) else { return false }
         return try rows(firstNumbered: id, of: row.table).contains { other in
-            let deletions: [Entry] = other.state[Entry.wholeRow].filter { $0.kind == .deletion }
-            guard other.id != row.id, !other.state.isAlive, !other.wasDuplicate else { return false }
-            return deletions.contains { deletion in
-                isRenumbered || !context.includes(deletion.version)
-                    || isStranger && transaction.earlierProgress.includes(deletion.version)
+            guard other.id != row.id, !other.state.isAlive, !other.wasDuplicate, !other.isSequenceMark else {
+                return false
+            }
+            return other.state[Entry.wholeRow].contains { deletion in
+                guard deletion.kind == .deletion else { return false }
+                let wasKnown: Bool = other.shownKey != nil || transaction.earlierProgress.includes(deletion.version)
+                return isRenumbered || !context.includes(deletion.version) || isUnexplained && wasKnown
             }
         }
     }

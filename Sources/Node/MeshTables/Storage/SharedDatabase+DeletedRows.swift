@@ -52,6 +52,7 @@ extension SharedDatabase {
             found throws(TablesError) in
             guard let table = table(found.integer(3)) else { return }
             let row = try Row(table, stored: found)
+            guard !row.isSequenceMark else { return }
             if row.state.has(.number, Entry.wholeRow) { return renumbered.append(row) }
             if table.layout?.usesSequence == true, let id = try key(of: row)[0].integer {
                 try reserveFreedID(id, of: table)

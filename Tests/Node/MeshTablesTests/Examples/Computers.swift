@@ -10,8 +10,21 @@ final class Computers {
         var leads: [String: Interval] = [:]
     }
 
+    private final class Numbers {
+        private let random: Random
+        private var count: UInt64 = 0
+
+        init(seed: UInt64) { random = Random(seed: seed) }
+
+        func next() -> UInt64 {
+            count += 1
+            return random.bits(2, count)
+        }
+    }
+
     let folder: String
     private let clock = Clock()
+    private let numbers: Numbers
     /// How far the clock of a database is ahead of the others.
     var leads: [String: Interval] {
         get { clock.leads }
@@ -20,7 +33,10 @@ final class Computers {
     private var databases: [String: SharedDatabase] = [:]
 
     /// Creates the databases `a` and `b` with the same schema, shares the tables and exchanges their rows.
-    init(_ schema: String? = nil, _ tables: [SharedTable] = []) throws {
+    ///
+    /// - Parameter seed: Decides the authors' IDs and the origins of rows.
+    init(_ schema: String? = nil, _ tables: [SharedTable] = [], seed: UInt64 = 0) throws {
+        numbers = Numbers(seed: seed)
         let isInMemory = FileManager.default.isWritableFile(atPath: "/dev/shm")
         folder = "\(isInMemory ? "/dev/shm" : FileManager.default.temporaryDirectory.path)/mesh-tables-\(UUID())"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -45,6 +61,8 @@ final class Computers {
             let database = try SharedDatabase(path(name)) { [clock] in
                 clock.now = clock.now + .milliseconds(1)
                 return clock.now + (clock.leads[name] ?? .zero)
+            } randomNumber: { [numbers] in
+                numbers.next()
             }
             databases[name] = database
             return database
@@ -57,7 +75,9 @@ final class Computers {
 
     /// Runs statements as another application.
     func run(_ name: String, _ sql: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
-        try #require(ExternalWriter(path(name))?.run(sql) == true, "\(sql)", sourceLocation: sourceLocation)
+        let writer = ExternalWriter(path(name))
+        writer?.replaceRandom(seed: numbers.next())
+        try #require(writer?.run(sql) == true, "\(sql)", sourceLocation: sourceLocation)
     }
 
     /// Runs statements as another application, and lets Mesh see the result.

@@ -3,19 +3,6 @@ import Testing
 
 /// Both databases have chosen the id 1, and the application on `a` still holds it for Ann.
 struct FormerIDTests {
-    @Test func `A snapshot does not give a deleted row's id to a row of a database that is new here`() throws {
-        let computers = try Computers()
-        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, label)"
-        for name in ["a", "b"] { try computers.add(name, schema, ["t"]) }
-        try computers.commit("a", "INSERT INTO t (label) VALUES ('first')")
-        try computers.commit("a", "DELETE FROM t")
-        try computers.commit("b", "INSERT INTO t (label) VALUES ('second')")
-        try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
-        try computers["a"].resync(with: computers["b"].snapshot())
-        #expect(computers.text("a", "SELECT * FROM t") == "2|second")
-        try computers.expect("SELECT * FROM t", "2|second")
-    }
-
     private let computers: Computers
     private let orders = "SELECT item, name, note FROM orders JOIN people ON person = people.id ORDER BY 1"
 

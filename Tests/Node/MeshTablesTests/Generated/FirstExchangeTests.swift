@@ -130,7 +130,7 @@ private final class FirstExchangeRun {
     private var meanings: [String: Substring] = [:]
     private static let kill = TablesError.noTable("a process that is killed")
 
-    init(seed: UInt64) throws { (computers, self.seed) = (try Computers(), seed) }
+    init(seed: UInt64) throws { (computers, self.seed) = (try Computers(seed: seed), seed) }
 
     func draw(_ count: Int) -> Int {
         draws += 1

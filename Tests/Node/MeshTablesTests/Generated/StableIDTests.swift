@@ -3,13 +3,14 @@ import MeshCore
 import MeshTables
 import Testing
 
-/// Applications insert rows on several machines, which exchange batches in any order, and remember every id they see.
+/// Applications insert rows on several machines, which exchange batches and snapshots, and remember every id they see.
 ///
 /// `MESH_TABLE_RUNS` sets the number of runs.
 struct StableIDTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
 
-    @Test(arguments: 1...runCount) func `An id never comes to name another row`(seed: UInt64) throws {
+    @Test(arguments: Set(1...runCount).union([32, 36, 64, 104]).sorted())
+    func `An id never comes to name another row`(seed: UInt64) throws {
         var draws: UInt64 = 0
         func draw(_ count: Int) -> Int {
             draws += 1
@@ -18,45 +19,66 @@ struct StableIDTests {
         // Without `AUTOINCREMENT`, SQLite itself reuses the ids of deleted rows.
         let deletes = seed % 2 == 0
         let schema = """
-            CREATE TABLE t (id INTEGER PRIMARY KEY \(deletes ? "AUTOINCREMENT" : ""), label TEXT);
+            CREATE TABLE t (id INTEGER PRIMARY KEY \(deletes ? "AUTOINCREMENT" : ""), label TEXT, slot UNIQUE);
             CREATE TABLE child (label TEXT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCADE)
             """
-        let computers = try Computers()
+        let computers = try Computers(seed: seed)
         let names = ["a", "b", "c", "d"].prefix(2 + draw(3))
         for name in names { try computers.add(name, schema, ["t", "child"]) }
         var meanings: [String: Substring] = [:]
         var live: Set<String> = []
+        var story = ""
         func look(at name: String) throws {
-            for row in computers.text(name, "SELECT id, label FROM t").split(separator: " ") {
+            let rows = computers.text(name, "SELECT id, label FROM t")
+            story += "\n\(name) shows \(rows)"
+            for row in rows.split(separator: " ") {
                 let cells = row.split(separator: "|")
                 let earlier = meanings.updateValue(cells[1], forKey: "\(name) \(cells[0])")
-                try #require(earlier == nil || earlier == cells[1], "the id \(cells[0]) in \(name)")
+                try #require(earlier == nil || earlier == cells[1], "the id \(cells[0]) in \(name):\(story)")
             }
         }
         for step in 0..<40 {
             let (name, label) = (names[draw(names.count)], "row\(step)")
-            switch draw(7) {
+            switch draw(10) {
             case 0..<3:
+                // Of two rows that take the slot at once, one is parked.
+                let slot = seed % 4 == 0 && draw(2) == 0 ? "(SELECT 1 EXCEPT SELECT slot FROM t)" : "NULL"
                 try computers.commit(
                     name,
-                    "INSERT INTO t (label) VALUES ('\(label)'); "
+                    "INSERT INTO t (label, slot) VALUES ('\(label)', \(slot)); "
                         + "INSERT INTO child VALUES ('\(label)', last_insert_rowid())"
                 )
                 live.insert(label)
-            case 3 where deletes:
+            case 3...4 where deletes:
                 let last = computers.text(name, "SELECT label FROM t ORDER BY id DESC LIMIT 1")
                 try computers.commit(name, "PRAGMA foreign_keys = ON; DELETE FROM t WHERE label = '\(last)'")
                 live.remove(last)
-            case _:
-                let (receiver, sender) = (try computers[name], try computers[names[draw(names.count)]])
-                try receiver.apply(Array(sender.batches(after: receiver.progress).prefix(1 + draw(8))))
+            case 5:
+                // A database stops waiting for those that have been offline for long.
+                let peers = names.filter { $0 == name || draw(2) == 0 }
+                story += "\n\(name) compacts what \(peers) have"
+                try computers[name].compact(heldBy: peers.map { try computers[$0].progress })
+            case let choice:
+                let source = names[draw(names.count)]
+                let (receiver, sender) = (try computers[name], try computers[source])
+                let isSnapshot = try !receiver.progress.covers(sender.compacted) || choice == 6
+                story += "\n\(source) sends \(isSnapshot ? "a snapshot" : "batches") to \(name)"
+                if isSnapshot {
+                    try receiver.resync(with: sender.snapshot())
+                } else {
+                    try receiver.apply(Array(sender.batches(after: receiver.progress).prefix(1 + draw(8))))
+                }
             }
             try look(at: name)
         }
+        repeat {
+            try computers.commit("a", "UPDATE t SET slot = NULL WHERE slot")
+            try computers.sync()
+            for name in names { try look(at: name) }
+        } while computers.text("a", "SELECT slot FROM t WHERE slot") != ""
         let query = "SELECT t.label FROM t JOIN child ON parent = id AND child.label = t.label ORDER BY 1"
         try computers.expect(query, live.sorted().joined(separator: " "))
         try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
-        for name in names { try look(at: name) }
     }
 
     @Test(arguments: [false, true]) func `The id of a row that was gone before its capture stays unused`(defers: Bool)

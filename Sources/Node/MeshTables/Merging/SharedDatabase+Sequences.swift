@@ -1,0 +1,40 @@
+import MeshCore
+
+/// Keeping the `AUTOINCREMENT` sequence of a database above the ids that its peers have used.
+extension SharedDatabase {
+    /// Keeps `AUTOINCREMENT` from choosing the ids of these rows, which may be deleted, renumbered or parked.
+    func advanceSequence(of table: Table, past rows: [Row]) throws(TablesError) {
+        var highest: Int64 = 0
+        for row in rows where try row.id.hasOrigin {
+            highest = max(highest, try key(of: row)[0].referencedID?.integer ?? 0)
+        }
+        let name = SQLValue(table.name)
+        guard try highest > connection.integer("SELECT seq FROM sqlite_sequence WHERE name = ?", [name]) else { return }
+        try connection.run("DELETE FROM sqlite_sequence WHERE name = ?", [name])
+        try connection.run("INSERT INTO sqlite_sequence VALUES (?, ?)", [name, .integer(highest)])
+    }
+
+    /// Returns a deleted row that passes the sequence on to a peer, or `nil` if the rows of the table do that.
+    ///
+    /// A first share and a snapshot need it, because nothing else remains of the rows that were deleted earlier.
+    func sequenceMark(of table: Table) throws(TablesError) -> Row? {
+        guard let layout = table.layout, layout.hasAutomaticIDs, layout.usesSequence else { return nil }
+        let query: String = """
+            SELECT seq FROM sqlite_sequence WHERE name = ? AND typeof(seq) = 'integer'
+            AND seq > (SELECT coalesce(max(\(layout.definition.keyNames.quotedList)), 0) FROM \(layout.quotedName))
+            """
+        guard let sequence = try connection.value(query, [SQLValue(table.name)]) else { return nil }
+        let row: Row = Row(table, EncodedKey([sequence], origins: [Row.sequenceMarkOrigin]))
+        // The deletion covers no write.
+        row.state.join([Entry(kind: .deletion, version: WriteVersion(stamp: .init(1), author: author))])
+        return row
+    }
+}
+
+extension Row {
+    /// Any number would do, because those of real rows are random.
+    fileprivate static var sequenceMarkOrigin: UInt64 { 1 }
+
+    /// Whether this is the result of ``SharedDatabase/sequenceMark(of:)``, whose id has not named a row.
+    var isSequenceMark: Bool { table.key.count == 1 && (try? id.parts(count: 1).origins) == [Self.sequenceMarkOrigin] }
+}
