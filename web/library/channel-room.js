@@ -95,6 +95,11 @@ export class ChannelRoom extends Emitter {
     id = "";
     /** This node's public key, as `mesh keys` prints it. */
     key = "";
+    /**
+     * The keys under which closed tabs of this profile have saved closed channels or vault data; see the option `key`.
+     * @type {readonly string[]}
+     */
+    otherKeys = [];
     /** The room's name in the link, which is its network at the hub. */
     network = "";
     /** Whether the link has `fallback=1`. */
@@ -123,6 +128,7 @@ export class ChannelRoom extends Emitter {
             Object.assign(this, { expiry: toMilliseconds(expiry), name: name || id });
             this.#update({ network, hub: hasHub ? "connecting" : "unused" });
         });
+        host.handle("slot", (_, otherKeys) => (this.otherKeys = otherKeys));
         host.handle("network", ([network, isFallback]) => this.#update({ network, isFallback }));
         host.handle("signal", (signal) => this.emit("signal", signal));
         host.handle("peers", (/** @type {any[]} */ peers) => {

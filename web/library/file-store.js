@@ -40,6 +40,8 @@ export async function openFileStore(parent, room) {
             records,
             others: [],
             noteMerged() {},
+            otherKeys: [],
+            noteKeyedData() {},
             async commit(record, replaces) {
                 const name = `${String(number++).padStart(12, "0")}.${replaces ? "snapshot" : "record"}`;
                 await write(folder, workplace, name, record);

@@ -4,6 +4,7 @@ import { DataChannels } from "./data-channels.js";
 import { EditQueue } from "./edit-queue.js";
 import { MeshError, messageOf, toFailure } from "./errors.js";
 import { HubSockets } from "./hub-sockets.js";
+import { describeOtherKeys, savesKeyedData, usesKeyedData } from "./keyed-data.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { openMemoryStore, toStoreError } from "./store.js";
 import { concatenate, toHex, toUTF8 } from "./values.js";
@@ -20,13 +21,14 @@ import { concatenate, toHex, toUTF8 } from "./values.js";
  * @property {boolean} persist
  * @property {string} signalling
  * @property {string[]} formerSlots
+ * @property {string} [key]
  * @property {Uint8Array} [import]
  */
 
 /**
  * @typedef {object} HostPlatform
  * @property {(items: Item[]) => void} post Sends to the page.
- * @property {(room: string, formerSlots: string[], isWhole: boolean) => Promise<import("./store.js").Store>} openStore
+ * @property {(room: string, options: StartOptions) => Promise<import("./store.js").Store>} openStore
  * @property {(room: string) => Promise<void>} eraseStore
  * @property {typeof WebSocket} WebSocket
  */
@@ -52,6 +54,9 @@ export class Host {
      * @type {{ code: string, message: string } | undefined}
      */
     #mergeFailure;
+    /** The node's public key, as text. */
+    #key = "";
+    #hasUsedKeyedData = false;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
     /** @type {number | undefined} */
@@ -99,14 +104,15 @@ export class Host {
     }
 
     /** @param {StartOptions} options */
-    async #start({ module, link, about, media, record, persist, signalling, formerSlots, import: imported }) {
+    async #start(options) {
+        const { module, link, about, media, record, persist, signalling, import: imported } = options;
         const { core, secret, room } = await openLink(module, link);
-        const opening = persist ? this.#platform.openStore(room, formerSlots, media) : openMemoryStore();
+        const opening = persist ? this.#platform.openStore(room, options) : openMemoryStore();
         const store = await opening.catch((error) => Promise.reject(toStoreError(error)));
         if (this.#isStopped) return store.close();
         this.#node = { core, store, cryptography: new Cryptography(store.identity, secret.privateKey) };
         const [key, stored] = [store.identity.signing.publicKey, store.records.splice(0)];
-        this.#toPage.push(["slot", store.slot]);
+        this.#toPage.push(["slot", store.slot, store.otherKeys]);
         if (signalling === "local") {
             this.#localChannel = new BroadcastChannel(`mesh/${room}`);
             this.#localChannel.onmessage = ({ data }) => {
@@ -197,10 +203,22 @@ export class Host {
     #stepCore(inputs) {
         const all = this.#inputs.splice(0).concat(inputs);
         if (!this.#node) return [];
+        for (const input of all) if (usesKeyedData(input)) this.#noteKeyedUse(input, this.#node.store);
         const { outputs, deadline } = this.#node.core.step(all);
         this.#wakeAt(deadline);
         this.#outputs = this.#outputs.concat(outputs);
         return outputs;
+    }
+
+    /**
+     * @param {Item} input
+     * @param {import("./store.js").Store} store
+     */
+    #noteKeyedUse(input, store) {
+        if (savesKeyedData(input)) store.noteKeyedData(this.#key);
+        if (!this.#hasUsedKeyedData && store.otherKeys.length > 0)
+            this.#toPage.push(["event", "problem", describeOtherKeys(store.otherKeys)]);
+        this.#hasUsedKeyedData = true;
     }
 
     #dispatch() {
@@ -228,6 +246,7 @@ export class Host {
                 this.#mergeFailure = { code: first, message: `another tab's data is missing here: ${second}` };
                 return;
             case "ready":
+                this.#key = first.key;
                 this.#toPage.push(output);
                 if (!this.#mergeFailure) return store.noteMerged();
                 setTimeout(() =>

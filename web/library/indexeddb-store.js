@@ -1,5 +1,6 @@
 // Each open tab holds one slot: a Web Lock and the database of the same name. Two tabs with one key would equivocate.
 // A tab that opens also reads the other slots, so that no saved work depends on which slot a later tab gets.
+// What belongs to a key cannot be merged, so a slot with such data is taken first, and the others are named.
 import { MeshError } from "./errors.js";
 import { deriveIdentity, randomBytes } from "./keys.js";
 import { RELEASED } from "./store.js";
@@ -12,12 +13,15 @@ const PATIENCE = 30;
 
 /**
  * @param {string} room
- * @param {string[]} formerSlots The slots that this tab held before it was reloaded or left the room.
- * @param {boolean} isWhole Whether this build merges shared state too.
+ * @param {{ formerSlots: string[], media: boolean, key?: string }} options `formerSlots` are those that this tab held
+ *     before it was reloaded or left the room. The build with `media` is the whole one, which merges shared state too.
  * @returns {Promise<import("./store.js").Store>}
  */
-export async function openIndexedDBStore(room, formerSlots, isWhole) {
-    const { slot, release } = await takeSlot(`mesh/${room}/`, formerSlots);
+export async function openIndexedDBStore(room, { formerSlots, media: isWhole, key }) {
+    const keyed = await listKeyedSlots(room);
+    const { slot, release } = await (key === undefined
+        ? takeSlot(`mesh/${room}/`, formerSlots, [...keyed.keys()])
+        : takeSlotOfKey(key, keyed));
     try {
         // A new node need not wait for its database: its key must only be durable before its first record is.
         const slots = await listSlots(room);
@@ -29,7 +33,7 @@ export async function openIndexedDBStore(room, formerSlots, isWhole) {
         if (!stored && records.length > 0)
             throw new Error(`the database ${slot} has records, but its key is unreadable`);
         const identity = stored ?? (await deriveIdentity(randomBytes(32)));
-        const saving = opening.then(async (database) => {
+        let saving = opening.then(async (database) => {
             if (!stored) await write(database, "identity", (store) => store.add(identity, "own"));
             return database;
         });
@@ -38,6 +42,8 @@ export async function openIndexedDBStore(room, formerSlots, isWhole) {
             slots.filter((other) => other !== slot).map((other) => readOther(other, isWhole, merged)),
         );
         const versions = others.map(({ version }) => version);
+        const held = (keyed.size > 0 && (await navigator.locks.query()).held) || [];
+        const left = [...keyed].filter(([other]) => other !== slot && !held.some(({ name }) => name === other));
         return {
             slot,
             identity,
@@ -49,6 +55,16 @@ export async function openIndexedDBStore(room, formerSlots, isWhole) {
                 saving
                     .then((database) => write(database, "identity", (store) => store.put(versions, "merged")))
                     .catch(() => {});
+            },
+            otherKeys: left.map(([, key]) => key),
+            noteKeyedData(key) {
+                if (keyed.has(slot)) return;
+                keyed.set(slot, key);
+                saving = saving.then(async (database) => {
+                    await write(database, "identity", (store) => store.put(key, "keyed"));
+                    return database;
+                });
+                saving.catch(() => {});
             },
             commit: async (record, replaces) => {
                 await write(await saving, "records", (store) => {
@@ -91,6 +107,32 @@ export async function eraseIndexedDBStore(room) {
 async function listSlots(room) {
     const names = (await inTime(indexedDB.databases())).map(({ name = "" }) => name);
     return names.filter((name) => name.startsWith(`mesh/${room}/`));
+}
+
+/**
+ * Returns the key of each slot that has data which belongs to it, starting with the first slot.
+ * @param {string} room
+ * @returns {Promise<Map<string, string>>}
+ */
+async function listKeyedSlots(room) {
+    const slots = (await listSlots(room)).sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
+    const keys = await Promise.all(
+        slots.map(async (slot) => {
+            // The merge reports a slot that cannot be read.
+            const database = await openDatabase(slot).catch(() => {});
+            try {
+                return (
+                    database &&
+                    (await inTime(resultOf(database.transaction("identity").objectStore("identity").get("keyed"))))
+                );
+            } catch {
+                return undefined;
+            } finally {
+                database?.close();
+            }
+        }),
+    );
+    return new Map(slots.flatMap((slot, index) => (keys[index] ? [[slot, keys[index]]] : [])));
 }
 
 /**
@@ -159,14 +201,29 @@ export async function prepareStorage() {
 /**
  * @param {string} prefix
  * @param {string[]} formerSlots
+ * @param {string[]} preferred
  */
-async function takeSlot(prefix, formerSlots) {
+async function takeSlot(prefix, formerSlots, preferred) {
     const former = formerSlots.find((slot) => slot.startsWith(prefix));
     const options = former?.endsWith(RELEASED)
         ? { ifAvailable: true }
         : { signal: /** @type {any} */ (AbortSignal).timeout(HANDOVER_TIMEOUT) };
     let taken = former && (await lock(former.replace(RELEASED, ""), options));
+    for (const slot of preferred) taken ||= await lock(slot, { ifAvailable: true });
     for (let number = 0; !taken; number++) taken = await lock(prefix + number, { ifAvailable: true });
+    return taken;
+}
+
+/**
+ * @param {string} key
+ * @param {Map<string, string>} keyed
+ */
+async function takeSlotOfKey(key, keyed) {
+    const slot = [...keyed.keys()].find((slot) => keyed.get(slot) === key);
+    if (!slot) throw new MeshError("not-found", "no tab of this profile has saved data under that key in this room");
+    // The page may just have been reloaded.
+    const taken = await lock(slot, { signal: /** @type {any} */ (AbortSignal).timeout(HANDOVER_TIMEOUT) });
+    if (!taken) throw new MeshError("store-in-use", "a tab has the room open with that key; leave it there first");
     return taken;
 }
 

@@ -25,6 +25,7 @@ export async function join(link, options = {}) {
         !persist || (typeof folder === "string" && folder),
         "in Node.js, join() needs a folder for the data, or persist: false",
     );
+    checkArgument(options.key === undefined, "in Node.js, the folder decides the key");
     if (!WebSocket && (options.signalling ?? "hub") === "hub")
         throw new MeshError(
             "no-websocket",

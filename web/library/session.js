@@ -15,6 +15,7 @@ import { toUTF8 } from "./values.js";
  * @property {boolean} [persist] `false` keeps the key and the data only in memory.
  * @property {boolean} [record] Keeps the node's inputs in memory, for `recording()`.
  * @property {Uint8Array} [import] The result of a room's `export()`, which is merged into the stored data.
+ * @property {string} [key] In a browser, opens the database of this key, which is one of a room's `otherKeys`.
  * @property {string | URL} [wasm] Where the `.wasm` file is, if not beside the library.
  * @property {string} [folder] In Node.js, where the key and the data are stored.
  * @property {any} [WebSocket] In Node.js, an implementation of this class.
@@ -43,6 +44,7 @@ const OPTIONS = [
     "persist",
     "record",
     "import",
+    "key",
     "wasm",
     "folder",
     "WebSocket",
@@ -76,6 +78,10 @@ export function checkOptions(link, options) {
     checkArgument(
         options.import === undefined || options.import instanceof Uint8Array,
         "the option import takes the Uint8Array that export() has returned",
+    );
+    checkArgument(
+        options.key === undefined || (typeof options.key === "string" && options.persist !== false),
+        "the option key takes one of room.otherKeys, and needs stored data",
     );
     checkArgument(Array.isArray(iceServers), "iceServers must be an array");
     checkArgument(["hub", "local", "manual"].includes(signalling), 'signalling is "hub", "local" or "manual"');
@@ -115,10 +121,8 @@ export async function startSession(link, options, { port, module, formerSlots, h
     });
     const start = async () => {
         const flags = { media: hasMedia, record: Boolean(record), persist: Boolean(persist), signalling };
-        host.post([
-            "start",
-            { module: await module, link: String(link), about, formerSlots, import: options.import, ...flags },
-        ]);
+        const storage = { formerSlots, key: options.key, import: options.import };
+        host.post(["start", { module: await module, link: String(link), about, ...storage, ...flags }]);
     };
     try {
         await Promise.all([ready, start(), Promise.resolve().then(() => connections.check())]);

@@ -12,6 +12,8 @@ export const RELEASED = ":released";
  * @property {Uint8Array[]} records What was committed before, in order.
  * @property {Uint8Array[][]} others The records of the profile's other slots, unless they were merged before.
  * @property {() => void} noteMerged Is called once all of those are part of its own.
+ * @property {string[]} otherKeys Those of the other slots that have keyed data, and that no tab had open.
+ * @property {(key: string) => void} noteKeyedData Notes, before any later commit, that data belongs to its key.
  * @property {(record: Uint8Array, replaces: boolean) => Promise<void>} commit Resolves once the record is durable.
  * @property {() => Promise<void>} close
  */
@@ -28,6 +30,8 @@ export async function openMemoryStore() {
         records: [],
         others: [],
         noteMerged() {},
+        otherKeys: [],
+        noteKeyedData() {},
         commit: async () => {},
         close: async () => {},
     };

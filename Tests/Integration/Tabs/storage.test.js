@@ -1,5 +1,6 @@
 // What the tabs of one profile have saved, and what an application can do with it.
 import assert from "node:assert/strict";
+import { eventually } from "./support/wait.js";
 
 async function read() {
     const log = window.room.channel("doc").log("log");
@@ -28,6 +29,33 @@ export const tests = {
         const later = await t.tab("chromium", link, offline);
         assert.equal(later.id, first.id);
         assert.deepEqual(await later.run(read), [["closed", "open"], { closed: 1, open: 1 }]);
+    },
+
+    async "what belongs to a tab's key is in the next tab, or that names the key which opens it"(t) {
+        const [{ link }, offline] = [await t.hub(), { signalling: "manual" }];
+        const tabs = [];
+        while (tabs.length < 3) tabs.push(await t.tab("chromium", link, offline));
+        const keys = await Promise.all(tabs.map((tab) => tab.run(() => window.room.key)));
+        const readPlans = async () => {
+            const text = window.room.closedChannel("plans", window.room.key).text("text");
+            await text.ready;
+            return [text.value, window.room.otherKeys, window.events.error.map(({ code }) => code)];
+        };
+        await tabs[0].run(readPlans);
+        await tabs[1].run(() => window.room.closedChannel("plans", window.room.key).text("text").set("closed"));
+        await tabs[2].run(() => window.room.storage.create());
+        await eventually(tabs[2], () => window.room.vault.put("diary", "secret"));
+        for (const tab of tabs.slice(0, 2)) await tab.run(() => window.room.leave());
+        const next = await t.tab("chromium", link, offline);
+        assert.deepEqual(await next.run(readPlans), ["closed", [], []]);
+
+        for (const tab of [tabs[2], next]) await tab.run(() => window.room.leave());
+        const last = await t.tab("chromium", link, offline);
+        assert.deepEqual(await last.run(readPlans), ["closed", [keys[2]], ["other-keys"]]);
+        const enter = (key) =>
+            last.run((link, options) => window.codeOf(() => window.enter(link, options)), link, { ...offline, key });
+        assert.deepEqual([await enter(keys[0]), await enter(keys[2])], ["not-found", "no error"]);
+        assert.equal(await eventually(last, () => window.room.vault.get("diary")), "secret");
     },
 
     async "data is erased only while no tab has it open, and an export brings it back"(t) {
