@@ -96,6 +96,16 @@ class Story:
         kind = self.rng.choice(["insert", "update", "update", "count", "delete", "replace"])
         self.write(self.rng.choice(self.machines), self.rng.choice(self.tables), kind)
 
+    def work_offline(self) -> None:
+        """Both machines add a parent and a child before they hear of each other's, and so choose the same ids."""
+        for machine in self.machines:
+            machine.stop(signal.SIGTERM)
+        for machine in self.machines:
+            parent = self.fresh(machine.node)
+            self.run(self.tables[0].insertion(parent), [machine])
+            self.run(self.tables[1].insertion(self.fresh(machine.node), parent), [machine])
+        self.settle()
+
     def insert_fixed_row(self) -> None:
         table, key = self.rng.choice(self.tables), self.rng.randint(-3, 0)
         self.run(table.insertion(f"fixed {key}", clause="OR IGNORE", key=str(key)), self.machines)
@@ -201,7 +211,7 @@ class Story:
         self.settle()
         # Each seed leaves out some kinds of steps, so that a frequent fault does not hide a rare one (swarm testing).
         kinds = [self.insert_fixed_row, self.migrate, self.settle, self.stop, self.inspect, self.open_side_files]
-        weights = {kind: 3 for kind in kinds if self.rng.random() < 0.6}
+        weights = {kind: 3 for kind in [*kinds, self.work_offline] if self.rng.random() < 0.6}
         weights |= {self.any_write: 12, self.measure: 4 * self.has_ballast}
         for step in self.rng.choices(list(weights), list(weights.values()), k=STEPS):
             step()
