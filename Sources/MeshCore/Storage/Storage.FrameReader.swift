@@ -126,6 +126,15 @@ extension Storage {
         private func skippableByteCount(from position: Int) -> Int {
             var rest = window.span.extracting(droppingFirst: position + 8)
             var passed = 0
+            // This loop compiles to vector instructions.
+            while rest.count >= 256 + FrameHeader.byteCount {
+                let block: Span<UInt8> = rest.extracting(first: 256)
+                var bits: UInt8 = 0
+                for index in block.indices { bits |= block[index] }
+                guard bits == 0 else { break }
+                rest = rest.extracting(droppingFirst: 256)
+                passed += 256
+            }
             while rest.count >= FrameHeader.byteCount - 8 {
                 // One bounds check for all eight bytes, so that they are loaded together.
                 let number = rest.extracting(first: 8)
