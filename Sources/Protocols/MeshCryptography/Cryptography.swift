@@ -1,4 +1,4 @@
-package import MeshCore
+public import MeshCore
 
 /// Cryptographic operations that a state machine requests and its driver performs.
 ///
@@ -7,6 +7,7 @@ package import MeshCore
 ///
 /// Every `context` is authenticated but not transmitted, and must be the same for both directions. Begin it with the
 /// name of the purpose, such as `vault manifest`, so that one protocol's signatures mean nothing in another.
+@usableFromInline
 package enum Cryptography {
     /// The size of a signature in bytes.
     package static var signatureByteCount: Int { 64 }
@@ -54,6 +55,7 @@ package enum Cryptography {
     }
 
     /// An operation, and the number by which the machine recognises its answer.
+    @usableFromInline
     package struct Request: Hashable, Traceable, FieldListable {
         /// The machine's number for the request.
         package let id: UInt64
@@ -65,6 +67,7 @@ package enum Cryptography {
             self.operation = operation
         }
 
+        @usableFromInline
         package func list<Sink: FieldSink>(into sink: inout Sink) {
             sink.field(id)
             switch operation {
@@ -81,6 +84,7 @@ package enum Cryptography {
         }
 
         /// The operation and its size, without any secret.
+        @usableFromInline
         package var description: String {
             switch operation {
             case .sign(let bytes, _): "#\(id) sign \(bytes.count) bytes"
@@ -95,6 +99,7 @@ package enum Cryptography {
     }
 
     /// The outcome of a request.
+    @usableFromInline
     package struct Answer: Hashable, Traceable, FieldListable {
         /// The number of the request.
         package let id: UInt64
@@ -106,6 +111,7 @@ package enum Cryptography {
             self.result = result
         }
 
+        @usableFromInline
         package func list<Sink: FieldSink>(into sink: inout Sink) {
             switch result {
             case .success(let bytes): sink.tag(0, id, bytes)
@@ -114,6 +120,7 @@ package enum Cryptography {
         }
 
         /// The size of the result or the failure, without any secret.
+        @usableFromInline
         package var description: String {
             switch result {
             case .success(let bytes): "#\(id) done, \(bytes.count) bytes"

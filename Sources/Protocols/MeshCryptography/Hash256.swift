@@ -1,13 +1,14 @@
-package import MeshCore
+public import MeshCore
 
 /// A 256-bit number: the id of a node or a value, or the XOR distance between two ids.
 ///
 /// It is stored in four words, so comparing distances allocates nothing.
 ///
 /// Source: Maymounkov and Mazières, "Kademlia", IPTPS 2002, section 2.1.
+@usableFromInline
 package struct Hash256: Hashable, Comparable, Traceable, FieldListable, WireCodable {
     /// The words, the most significant first.
-    package let word0, word1, word2, word3: UInt64
+    @usableFromInline package let word0, word1, word2, word3: UInt64
 
     /// The size in bytes.
     package static var byteCount: Int { 32 }
@@ -126,6 +127,7 @@ package struct Hash256: Hashable, Comparable, Traceable, FieldListable, WireCoda
     }
 
     /// Lists the bytes in their order, so that a key or a hash has its standard encoding on the wire.
+    @inlinable
     package func list<Sink: FieldSink>(into sink: inout Sink) {
         sink.fixed64(word0.byteSwapped)
         sink.fixed64(word1.byteSwapped)
@@ -133,6 +135,7 @@ package struct Hash256: Hashable, Comparable, Traceable, FieldListable, WireCoda
         sink.fixed64(word3.byteSwapped)
     }
 
+    @usableFromInline
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             try reader.fixed64().byteSwapped, try reader.fixed64().byteSwapped, try reader.fixed64().byteSwapped,
@@ -145,5 +148,7 @@ package struct Hash256: Hashable, Comparable, Traceable, FieldListable, WireCoda
     }
 
     /// The first eight hexadecimal digits, for traces.
-    package var description: String { String(decoding: hexadecimalDigits(word0).prefix(8), as: UTF8.self) }
+    @usableFromInline package var description: String {
+        String(decoding: hexadecimalDigits(word0).prefix(8), as: UTF8.self)
+    }
 }

@@ -1,14 +1,15 @@
-package import MeshCore
+public import MeshCore
 
 /// A node's whole Ed25519 public key, with the 256-bit id that derives from it.
 ///
 /// The same key verifies the node's signatures and receives what is sealed for it: the provider maps it to an X25519
 /// key, so a node can seal for a peer that it has never met. Keys are ordered by id.
+@usableFromInline
 package struct PeerKey: Hashable, Comparable, Traceable, FieldListable, WireCodable {
     /// The SHA-256 of the key.
-    package let id: Hash256
+    @usableFromInline package let id: Hash256
     /// The key's bytes as a number.
-    let value: Hash256
+    @usableFromInline let value: Hash256
 
     /// The size in bytes.
     package static var byteCount: Int { 32 }
@@ -33,21 +34,24 @@ package struct PeerKey: Hashable, Comparable, Traceable, FieldListable, WireCoda
     @inlinable
     package static func < (left: PeerKey, right: PeerKey) -> Bool { left.id < right.id }
 
+    @inlinable
     package func list<Sink: FieldSink>(into sink: inout Sink) { value.list(into: &sink) }
 
     /// Reads the key and computes its id, so that a peer cannot choose an id.
+    @usableFromInline
     package init(from reader: inout WireReader) throws(WireError) { self.init(try Hash256(from: &reader)) }
 
     /// The start of the id.
-    package var description: String { id.description }
+    @usableFromInline package var description: String { id.description }
 }
 
 /// A node's short name on links, together with its key; only the key authorises anything.
+@usableFromInline
 package struct KeyedNode: Hashable, Traceable, FieldListable, WireCodable {
     /// The address to which messages are sent.
-    package let node: NodeID
+    @usableFromInline package let node: NodeID
     /// The node's public key.
-    package let key: PeerKey
+    @usableFromInline package let key: PeerKey
 
     package init(_ node: NodeID, key: PeerKey) {
         self.node = node
@@ -58,11 +62,13 @@ package struct KeyedNode: Hashable, Traceable, FieldListable, WireCodable {
     @inlinable
     package var id: Hash256 { key.id }
 
+    @inlinable
     package func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(node, key) }
 
+    @usableFromInline
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(try reader.node(), key: try PeerKey(from: &reader))
     }
 
-    package var description: String { node.description }
+    @usableFromInline package var description: String { node.description }
 }

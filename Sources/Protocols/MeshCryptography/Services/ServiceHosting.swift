@@ -1,9 +1,12 @@
-package import MeshCore
+public import MeshCore
 
 /// A state machine that hosts a ``ServiceMachine``: it starts it, gives it its members and routes its effects.
 ///
 /// A conforming type says only where effects go. ``HostedService`` passes them to a real node or a tab, and each
 /// simulation adds its faults.
+///
+/// Other modules specialise an inlinable member only if its type is usable from inline code too.
+@usableFromInline
 package protocol ServiceHosting: StateMachine {
     associatedtype Service: ServiceMachine where Service.Message == Message
 

@@ -1,9 +1,10 @@
-package import MeshCore
+public import MeshCore
 
 /// A protocol that a real node runs beside its built-in ones, with cryptography and the member list supplied.
 ///
 /// Its ``ServiceHosting`` delivers `restarted`, then the members, and only then messages and commands. The machine
 /// sends no message to its own node.
+@usableFromInline
 package protocol ServiceMachine: StateMachine where Message: WireCodable {
     /// Returns the cryptographic request in an output, or `nil` if the output is for the application.
     static func cryptographyRequest(in output: Output) -> Cryptography.Request?
