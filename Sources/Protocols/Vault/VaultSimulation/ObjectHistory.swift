@@ -32,15 +32,14 @@ struct ObjectHistory {
     /// Returns whether any grant may give a node a role for a request that begins at an event, or for a later one.
     func mayHave(_ role: Vault.Role, _ node: NodeID, from event: UInt64) -> Bool {
         if node == owner || role == .reader && space != .private { return true }
-        var mayHave = false
-        for change in changes where change.call.grantee == node && !change.isRefused {
+        for change in changes.reversed() where change.call.grantee == node && !change.isRefused {
             if change.call.kind == .grant, change.call.role == .writer || role == .reader {
-                mayHave = mayHave || deletion(ending: change, before: event) == nil
+                if deletion(ending: change, before: event) == nil { return true }
             } else if change.isAcknowledged(before: event) {
-                mayHave = false
+                return false
             }
         }
-        return mayHave
+        return false
     }
 
     /// Returns a deletion that was acknowledged before an event, and has certainly ended a grant.

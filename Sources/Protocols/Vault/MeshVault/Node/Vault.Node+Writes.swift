@@ -5,7 +5,9 @@ import MeshCryptography
 extension Vault.Node {
     /// Returns the keys of the requests that change an object, the oldest first.
     func writes(to id: Hash256) -> [UInt64] {
-        jobs.filter { $0.value.object == id && $0.value.request.kind.isWrite }.map { $0.key }
+        // Iterating over the jobs would copy each of them.
+        let (keys, all): ([UInt64], [Job]) = (jobs.keys, jobs.values)
+        return all.indices.filter { all[$0].object == id && all[$0].request.kind.isWrite }.map { keys[$0] }
     }
 
     /// Encrypts the chunks, and waits until this node's earlier changes of the object have ended.
