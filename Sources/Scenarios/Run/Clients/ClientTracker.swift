@@ -43,7 +43,9 @@ struct ClientTracker: Sendable {
     var history: ClientHistory?
 
     private struct Client: Sendable {
-        var pending: PendingRequest?
+        var pending: PendingRequest? { didSet { waitingSince = pending?.startTime } }
+        /// Each arrival reads this of all busy clients, and reading ``pending`` copies the whole client.
+        private(set) var waitingSince: Instant?
         /// The last value that the client read for each key.
         var lastRead = SortedMap<Bytes, Bytes?>()
         /// The client's session, followed by the sequence number of its next command.
@@ -142,7 +144,7 @@ struct ClientTracker: Sendable {
 
     /// Returns whether a client has no pending request, abandoning one that has timed out.
     mutating func isIdle(_ client: Int, at now: Instant) -> Bool {
-        guard let startTime = clients[client].pending?.startTime else { return true }
+        guard let startTime = clients[client].waitingSince else { return true }
         guard now - startTime >= Self.requestTimeout, let operation = clients[client].pending.take() else {
             return false
         }
