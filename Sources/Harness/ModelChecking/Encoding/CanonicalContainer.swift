@@ -22,13 +22,6 @@ struct Unordered<Element: Sendable>: CanonicalContainer, Sendable {
     }
 }
 
-extension Array: CanonicalContainer {
-    /// A list of nodes counts as a set when they are renamed; otherwise no list of peers would be symmetric.
-    func encodeContents(into encoder: inout StateEncoder) throws(StateEncoder.OpaqueField) {
-        try encoder.encode(elements: self, isOrdered: encoder.renaming == nil || Element.self != NodeID.self)
-    }
-}
-
 extension ArraySlice: CanonicalContainer {
     func encodeContents(into encoder: inout StateEncoder) throws(StateEncoder.OpaqueField) {
         encoder.append(number: UInt64(startIndex))

@@ -61,20 +61,30 @@ struct StateEncoder {
     mutating func encode<Element>(
         elements: [Element], isOrdered: Bool = true, isHashed: Bool = false
     ) throws(OpaqueField) {
-        append(number: UInt64(elements.count))
-        guard !elements.isEmpty else { return }
-        let layout = layout(of: Element.self)
-        var parts: [[UInt8]] = []
-        try unsafe elements.withUnsafeBufferPointer { buffer throws(OpaqueField) in
-            guard let base = buffer.baseAddress else { return }
-            for index in 0..<buffer.count {
-                let start = bytes.count
-                try unsafe encode(at: UnsafeRawPointer(base + index), layout)
-                guard !isOrdered else { continue }
-                parts.append(Array(bytes[start...]))
-                bytes.removeSubrange(start...)
-            }
+        // Every array is one reference, so this needs no metadata of the element's containers.
+        let storage: AnyObject = unsafe unsafeBitCast(elements, to: AnyObject.self)
+        try unsafe withUnsafePointer(to: storage) { array throws(OpaqueField) in
+            try unsafe encode(arrayAt: array, of: Element.self, isOrdered: isOrdered, isHashed: isHashed)
         }
+    }
+
+    private mutating func encode(
+        arrayAt array: UnsafeRawPointer, of element: Any.Type, isOrdered: Bool, isHashed: Bool = false
+    ) throws(OpaqueField) {
+        let metadata: TypeMetadata = TypeMetadata(element)
+        let (first, count) = unsafe metadata.elements(ofArrayAt: array)
+        append(number: UInt64(count))
+        guard count > 0 else { return }
+        let layout: TypeLayout = layout(of: element)
+        var parts: [[UInt8]] = []
+        for index in 0..<count {
+            let start: Int = bytes.count
+            try unsafe encode(at: first + index * metadata.stride, layout)
+            guard !isOrdered else { continue }
+            parts.append(Array(bytes[start...]))
+            bytes.removeSubrange(start...)
+        }
+        guard !isOrdered else { return }
         if isHashed, parts.count > 1 { orders.append(parts.map { $0.hashValue }) }
         for part in parts.sorted(by: { $0.lexicographicallyPrecedes($1) }) { bytes += part }
     }
@@ -111,6 +121,9 @@ struct StateEncoder {
             // The only payload of an enumeration is stored unchanged at its start.
             if isPresent { try unsafe encode(at: field, layout(of: wrapped)) }
         case .enumeration(let type): try unsafe encodeCase(at: field, of: type)
+        case .array(let element):
+            // A list of nodes counts as a set when they are renamed; otherwise no list of peers would be symmetric.
+            try unsafe encode(arrayAt: field, of: element, isOrdered: renaming == nil || element != NodeID.self)
         case .container(let type): try unsafe type.encode(at: field, into: &self)
         case .opaque(let type): throw OpaqueField(type: "\(type)", path: "")
         }

@@ -19,6 +19,7 @@ struct TypeLayout: Sendable {
         case node
         case optional(Any.Type, wrapped: Any.Type)
         case enumeration(Any.Type)
+        case array(element: Any.Type)
         case container(any CanonicalContainer.Type)
         /// A reference, a function or a pointer, whose value does not describe its state.
         case opaque(Any.Type)
@@ -40,6 +41,7 @@ struct TypeLayout: Sendable {
         let metadata = TypeMetadata(type)
         func append(_ kind: Kind) { fields.append(Field(offset: offset, kind: kind, path: path)) }
         if type == NodeID.self { return append(.node) }
+        if let array = type as? any ArrayType.Type { return append(.array(element: array.element)) }
         if let container = type as? any CanonicalContainer.Type { return append(.container(container)) }
         if let optional = type as? any OptionalType.Type { return append(.optional(type, wrapped: optional.wrapped)) }
         switch metadata.kind {
@@ -96,6 +98,20 @@ struct TypeMetadata {
     /// The size in bytes, which follows the eight witnesses that every type has.
     var size: Int { unsafe valueWitnesses.load(fromByteOffset: 8 * Self.word, as: Int.self) }
 
+    /// The distance between the elements of an array, which follows the size.
+    var stride: Int { unsafe valueWitnesses.load(fromByteOffset: 9 * Self.word, as: Int.self) }
+
+    /// Returns the elements of an array of this type, which must outlive their use.
+    ///
+    /// An array refers to an object with a header of two words, its count and capacity, and then its elements.
+    /// Asking the array itself would look up generic metadata several times.
+    func elements(ofArrayAt array: UnsafeRawPointer) -> (start: UnsafeRawPointer, count: Int) {
+        let storage: UnsafeRawPointer = unsafe array.load(as: UnsafeRawPointer.self)
+        let alignmentMask: Int = Int(unsafe valueWitnesses.load(fromByteOffset: 10 * Self.word, as: UInt32.self) & 0xff)
+        let start: Int = (4 * Self.word + alignmentMask) & ~alignmentMask
+        return unsafe (storage + start, storage.load(fromByteOffset: 2 * Self.word, as: Int.self))
+    }
+
     /// The number of the case of an enumeration or an optional, for which 0 means that it has a value.
     func tag(at value: UnsafeRawPointer) -> UInt32 {
         typealias GetEnumTag = @convention(c) (UnsafeRawPointer, UnsafeRawPointer) -> UInt32
@@ -109,4 +125,12 @@ private protocol OptionalType {
 
 extension Optional: OptionalType {
     fileprivate static var wrapped: Any.Type { Wrapped.self }
+}
+
+private protocol ArrayType {
+    static var element: Any.Type { get }
+}
+
+extension Array: ArrayType {
+    fileprivate static var element: Any.Type { Element.self }
 }
