@@ -219,6 +219,7 @@ extension SharedDatabase {
             try recordLostRow(try values(of: before, row.table), row)
         }
         try listMergedInsertions(of: row, before: before)
+        try listRivalCounts(of: row, before: before, joined: joined)
         let losers = state.losers
         guard !losers.isEmpty else { return }
         let known = before.isAlive ? before.losers : []

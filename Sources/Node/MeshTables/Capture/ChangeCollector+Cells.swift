@@ -19,21 +19,29 @@ extension ChangeCollector {
     }
 
     /// Adds the entries for a change of a counter, of which the original of a copied file may have sent a part.
+    ///
+    /// The file's own part closes the former author's slot; see ``Transaction/Inheritance``.
     private func addIncrement(
         of column: Int, from old: Int64, to new: Int64, _ state: RowState, tag: UInt64, to entries: inout [Entry]
     ) {
-        func add(_ amount: Int64, _ version: WriteVersion) {
-            let inheritance = database.transaction.inheritance
+        let inheritance: Transaction.Inheritance? = database.transaction.inheritance
+        func count(_ amount: Int64, _ version: WriteVersion) -> Entry {
             let version = version == inheritance?.version ? inheritance?.countVersion ?? version : version
             let own = state[column].first { $0.kind == .count && $0.version.author == version.author && $0.tag == tag }
             let total = SQLValue.integer((own?.value.integer ?? 0) &+ amount)
-            entries.append(Entry(column: column, kind: .count, version: version, tag: tag, value: total))
+            return Entry(column: column, kind: .count, version: version, tag: tag, value: total)
         }
-        guard let counters = inheritedCounters, let inherited = (counters[column] ?? .integer(new)).integer else {
-            return add(new &- old, version)
+        guard let inheritance, version.author == database.author else {
+            return entries.append(count(new &- old, version))
         }
-        if inherited != old { add(inherited &- old, database.version(isInherited: true)) }
-        add(new &- inherited, version)
+        let inherited: Int64 = inheritedCounters.flatMap { ($0[column] ?? .integer(new)).integer } ?? old
+        var former: Entry = count(inherited &- old, inheritance.version)
+        if inherited != new {
+            // Of two files that close the slot, one with inherited increments may have them from the other.
+            (former.isLive, former.rank) = (false, inherited == old ? .write : .backfill)
+        }
+        if inherited != old || inherited != new { entries.append(former) }
+        entries.append(count(new &- inherited, version))
     }
 
     /// Adds the entries for a counter that restoring a conflict has set, or returns false for any other cell.

@@ -166,6 +166,9 @@ final class ChangeCollector {
     private func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey?) throws(TablesError) {
         if version.author != database.author {
             try database.recordInherited(entries, of: row, version: version, isNoted: isNoted)
+        } else if let inheritance = database.transaction.inheritance {
+            let counts: [Entry] = entries.filter { $0.kind == .count }
+            try database.recordInherited(counts, of: row, version: inheritance.version, isNoted: isNoted)
         }
         if !isFullyNoted, entries.contains(where: { $0.rank == .write }) {
             database.transaction.hasUnnotedChanges = true
@@ -345,6 +348,11 @@ final class ChangeCollector {
             tag: isPreexisting ? 0 : touch.insertion ?? version.stamp.rawValue)
         var entries = [Entry](reserving: layout.fields.count + 1)
         entries.append(insertion)
+        if let inheritance = database.transaction.inheritance, insertion.version.author == database.author,
+            touch.insertion != nil, !isPreexisting, !row.state.isAlive
+        {
+            entries.append(Entry(kind: .insertion, isLive: false, version: inheritance.version, tag: insertion.tag))
+        }
         if layout.hasAutomaticIDs, let origin = try row.id.parts(count: 1).origins.first,
             try database.number(of: origin) != nil
         {

@@ -49,7 +49,9 @@ extension SharedDatabase {
     /// Records entries that are about to be written in the name of the original.
     @_optimize(none)
     func recordInherited(_ entries: [Entry], of row: Row, version: WriteVersion, isNoted: Bool) throws(TablesError) {
-        let own = entries.filter { $0.version == version && $0.isLive && $0.rank == .write }
+        let own = entries.filter {
+            $0.version == version && ($0.isLive && $0.rank == .write || $0.kind == .count && $0.rank == .backfill)
+        }
         guard !own.isEmpty else { return }
         var inherited = InheritedRow(
             table: row.table.id, id: row.id, version: version, entries: own, values: Self.encodeLostRow(row.shown))
@@ -211,6 +213,24 @@ extension SharedDatabase {
     }
 
     // MARK: - Listing
+
+    /// Lists a counter for which two files have sent different sums in the name of one original.
+    ///
+    /// Only one of them counts, and nothing tells whether the other had increments that no third entry includes.
+    func listRivalCounts(of row: Row, before: RowState, joined: [Entry]) throws(TablesError) {
+        for entry in joined where entry.kind == .count && entry.version.author != .implicitWriter {
+            let rival: Entry? = before[entry.column].first {
+                $0.kind == .count && $0.version == entry.version && $0.tag == entry.tag
+            }
+            guard let rival, rival.value != entry.value else { continue }
+            let (kept, lost): (Entry, Entry) = entry.replaces(rival) ? (entry, rival) : (rival, entry)
+            let difference: Int64 = (lost.value.integer ?? 0) &- (kept.value.integer ?? 0)
+            let name: String = row.table.columns[entry.column].names.current
+            try recordConflict(
+                row,
+                explanation: "two restored or copied files disagree on \(name), to which one would add \(difference)")
+        }
+    }
 
     /// Lists the inherited changes that their original should have confirmed by now.
     @_optimize(none)

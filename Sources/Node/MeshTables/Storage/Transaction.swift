@@ -3,6 +3,9 @@ import MeshCore
 /// What a ``SharedDatabase`` knows and has yet to do within one transaction.
 final class Transaction {
     /// What a copy or a backup knows about the changes that it has in common with its original.
+    ///
+    /// The file's own changes may be in a backup too, which would send them in the former author's name. So an own
+    /// increment or insertion *closes* that slot, by an entry that is not live and thus wins against the backup's.
     struct Inheritance {
         /// The Unix time in milliseconds up to which the notes are the original's.
         let until: Int64
