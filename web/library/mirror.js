@@ -79,6 +79,18 @@ export class Mirror {
     }
 
     /**
+     * Whether a stored value equals this one.
+     * @param {string[]} path
+     * @param {Value} value
+     */
+    has(path, value) {
+        const own = path.reduce(field, this.root);
+        if (own === undefined || value === undefined) return own === value;
+        const text = canonical(own);
+        return text !== undefined && text === canonical(value);
+    }
+
+    /**
      * Whether an update has taken an object out of the tree.
      * @param {object} target
      */

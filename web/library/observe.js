@@ -73,7 +73,8 @@ export async function observe(map) {
         changeTogether(() => {
             const before = changeCount;
             map.assignInOrder(() => values).catch((error) => (mirror.noteFailure(replaced), Promise.reject(error)));
-            if (changeCount === before) return;
+            // The write has failed, unless it assigns what was there.
+            if (changeCount === before && !prefixes.every((prefix) => mirror.has(prefix, read(map, prefix)))) return;
             for (const prefix of prefixes) mirror.updateAt(prefix, read(map, prefix));
             mirroredCount = changeCount;
         });

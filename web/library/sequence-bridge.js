@@ -5,6 +5,9 @@ import { areEqual, concatenate, fromValidUTF8, toUTF8 } from "./values.js";
 /** @typedef {import("./operations.js").Operation} Operation */
 /** @typedef {import("./operations.js").OperationMessage} OperationMessage */
 
+/** How many UTF-16 units of a text are between two landmarks when they are made. */
+const LANDMARK_DISTANCE = 256;
+
 /**
  * The worker's side of a text or list that the page mirrors. It turns the core's deltas into operations, and the page's
  * operations into the core's edits. The core counts the bytes of a text, and the page its UTF-16 units.
@@ -23,6 +26,8 @@ export class SequenceBridge {
      */
     #mirrored;
     #mirroredBytes = this.#storedBytes;
+    /** Ascending places in that text, so that a burst of edits does not count its bytes from the start for each. */
+    #landmarks = [{ index: 0, offset: 0 }];
     /**
      * What the core has reported since the last message to the page.
      * @type {Operation}
@@ -53,6 +58,7 @@ export class SequenceBridge {
         if (this.#reversals.length > 0 && areSame(this.#mirrored, this.#stored)) operation = [];
         else for (const reversal of this.#reversals) operation = compose(fromSplices([reversal]), operation);
         [this.#mirrored, this.#mirroredBytes, this.#delta, this.#reversals] = [this.#stored, this.#storedBytes, [], []];
+        this.#landmarks.length = 1;
         return this.#queue.send(operation.length > 0 ? operation : undefined);
     }
 
@@ -71,6 +77,7 @@ export class SequenceBridge {
                 if (removed > 0) edits.push([stream, path, "erase", start + bytes.length, end - start]);
                 const text = this.#mirroredBytes;
                 this.#mirroredBytes = concatenate([text.subarray(0, start), bytes, text.subarray(end)]);
+                this.#moveLandmarks(splice, bytes.length - (end - start));
             } else {
                 if (inserted.length > 0) edits.push([stream, path, "place", index, inserted]);
                 if (removed > 0) edits.push([stream, path, "drop", index + inserted.length, removed]);
@@ -106,7 +113,33 @@ export class SequenceBridge {
     /** @param {number} index */
     #offset(index) {
         const hasOnlySingleBytes = this.#mirrored.length === this.#mirroredBytes.length;
-        return typeof this.#mirrored !== "string" || hasOnlySingleBytes ? index : advance(this.#mirroredBytes, index);
+        if (typeof this.#mirrored !== "string" || hasOnlySingleBytes) return index;
+        const landmarks = this.#landmarks;
+        let number = landmarks.length - 1;
+        while (landmarks[number].index > index) number--;
+        let { index: reached, offset } = landmarks[number];
+        while (reached < index) {
+            const length = characterLength(this.#mirroredBytes, offset);
+            offset += length;
+            reached += length === 4 ? 2 : 1;
+            if (reached - landmarks[number].index >= LANDMARK_DISTANCE)
+                landmarks.splice(++number, 0, { index: reached, offset });
+        }
+        return offset;
+    }
+
+    /**
+     * @param {import("./operations.js").Splice} splice
+     * @param {number} growth In bytes.
+     */
+    #moveLandmarks({ index, removed, inserted }, growth) {
+        const landmarks = this.#landmarks;
+        for (let number = landmarks.length - 1; landmarks[number].index > index; number--) {
+            const landmark = landmarks[number];
+            if (landmark.index <= index + removed) landmarks.splice(number, 1);
+            landmark.index += inserted.length - removed;
+            landmark.offset += growth;
+        }
     }
 
     /**
@@ -165,21 +198,6 @@ function decodeText(bytes) {
         text += fromValidUTF8(bytes.subarray(offset, (offset += characterLength(bytes, offset)))) ?? "\ufffd";
     }
     return text;
-}
-
-/**
- * Returns the byte offset after `count` UTF-16 units.
- * @param {Uint8Array} bytes
- * @param {number} count
- */
-function advance(bytes, count) {
-    let offset = 0;
-    while (count > 0) {
-        const length = characterLength(bytes, offset);
-        offset += length;
-        count -= length === 4 ? 2 : 1;
-    }
-    return offset;
 }
 
 /**
