@@ -122,6 +122,9 @@ struct HubOptions {
             endpoint.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:[]".contains($0)) }),
             let authority = try? Authority(Array(endpoint.utf8)[...])
         else { return false }
+        var address = [UInt8](repeating: 0, count: 16)
+        let isIPv6 = unsafe inet_pton(AF_INET6, authority.host, &address) == 1
+        guard isIPv6 || endpoint.first != "[" else { return false }
         return !authority.host.isEmpty && authority.port != 0 && endpoint.last != ":"
     }
 

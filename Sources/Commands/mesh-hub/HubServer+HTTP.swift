@@ -103,10 +103,13 @@ extension HubServer {
         guard head.method == "GET" || head.method == "HEAD" else {
             throw RequestError(status: 405, "the hub answers only \(Self.methods)", field: "Allow: \(Self.methods)")
         }
-        switch String(decoding: path, as: UTF8.self) {
-        case "/health": return Response(health)
-        case "/hubs": return Response(hubs)
-        case "/stats": return Response(statistics)
+        // An empty path is the same as a slash (RFC 9110, 4.2.3).
+        let decoded = path.isEmpty ? [UInt8(ascii: "/")] : PercentEncoding.decoded(path)
+        var response: Response
+        switch String(decoding: decoded, as: UTF8.self) {
+        case "/health": response = Response(health)
+        case "/hubs": response = Response(hubs)
+        case "/stats": response = Response(statistics)
         case "/peers":
             guard let token = options.token else {
                 throw RequestError(status: 403, "/peers names networks, so it needs a hub with --token-file")
@@ -115,8 +118,10 @@ extension HubServer {
             guard SHA256.hash(Array(head.authorization ?? [])) == SHA256.hash("Bearer ".utf8 + token.storage) else {
                 throw RequestError(status: 401, "/peers needs the hub's token", field: "WWW-Authenticate: Bearer")
             }
-            return Response(peers)
-        default: return try files.response(to: head, path: PercentEncoding.decoded(path))
+            response = Response(peers)
+        default: return try files.response(to: head, path: decoded)
         }
+        if try head.hasCached(tag: nil) { (response.status, response.body) = (304, []) }
+        return response
     }
 }

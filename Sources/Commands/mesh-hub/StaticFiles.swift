@@ -55,13 +55,7 @@ struct StaticFiles {
         let tag = "\"\(time.tv_sec).\(time.tv_nsec)-\(size)\""
         fields.append("ETag: \(tag)")
         let type = path.split(separator: ".").last.flatMap { Self.types[$0] } ?? "application/octet-stream"
-        let required = head.elements(of: "if-match")
-        guard required.isEmpty || required.contains(tag) || required.contains("*") else {
-            throw RequestError(status: 412, "the file has another entity tag")
-        }
-        guard !head.hasCached(tag: tag) else {
-            return Response(status: 304, type: type, fields: fields, body: [])
-        }
+        if try head.hasCached(tag: tag) { return Response(status: 304, type: type, fields: fields, body: []) }
         guard let body = try? System.contents(of: file.path) else {
             throw RequestError(status: 403, "the file is unreadable, or larger than 32 MiB")
         }

@@ -12,8 +12,18 @@ extension RequestHead {
         return isWildcardAccepted
     }
 
-    /// Whether `If-None-Match` names an entity tag without a comma, by the weak comparison (RFC 9110, 13.1.2).
-    package func hasCached(tag: String) -> Bool {
-        elements(of: "if-none-match").contains { $0 == "*" || $0 == tag || $0 == "W/" + tag }
+    /// Evaluates `If-Match`, and returns whether `If-None-Match` says that the client has the representation.
+    ///
+    /// Source: RFC 9110, 13.1.1, 13.1.2 and 13.2.2.
+    ///
+    /// - Parameter tag: The entity tag, which must not contain a comma; `nil` if the representation has none.
+    package func hasCached(tag: String?) throws(RequestError) -> Bool {
+        // Another tag may contain commas, so a star counts only if it stands alone.
+        let (required, cached) = (elements(of: "if-match"), elements(of: "if-none-match"))
+        guard field("if-match") == nil || required == ["*"] || required.contains(where: { $0 == tag }) else {
+            throw RequestError(status: 412, "If-Match does not name the current entity tag")
+        }
+        let forms = tag.map { [$0, "W/" + $0] } ?? []
+        return cached == ["*"] || cached.contains { forms.contains($0) }
     }
 }

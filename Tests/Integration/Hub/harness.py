@@ -106,6 +106,12 @@ async def until(condition):
     raise AssertionError("the condition never became true")
 
 
+def seeds(variable, default):
+    """The seeds that an environment variable names, as FIRST..LAST or as one number."""
+    ends = os.environ.get(variable, default).split("..")
+    return range(int(ends[0]), int(ends[-1]) + 1)
+
+
 def address(number):
     return f"{number:040x}"
 
