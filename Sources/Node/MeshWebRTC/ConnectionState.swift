@@ -7,6 +7,8 @@ import CWebRTC
     /// The most remote candidates, which bounds the checks that a peer can have this node send.
     private static let candidateLimit: Int = 32
     private static let queueLimit: Int = 32 << 20
+    /// The longest wait of a description for its candidates; libnice may never finish if a server refuses TCP.
+    private static let gatheringLimit: Duration = .seconds(5)
 
     private var settings: PeerConnection.Settings
     private let onEvent: @Sendable (PeerConnection.Event) -> Void
@@ -14,6 +16,7 @@ import CWebRTC
     private var local: SessionDescription = SessionDescription()
     private var remoteMessageLimit: Int = 0
     private var isDescribed: Bool = false
+    private var gatheringDeadline: ContinuousClock.Instant?
     private var progress: ConnectionProgress = ConnectionProgress()
     private var reportedProgress: ConnectionProgress = ConnectionProgress()
     /// What the libraries have reported; it is handled after they return, because they are not reentrant.
@@ -78,7 +81,7 @@ import CWebRTC
         guard let handle = unsafe handle else { throw WebRTCError("OpenSSL offers no DTLS 1.2 with ECDSA") }
         local.fingerprints = [fingerprint(isRemote: false)]
         try unsafe gather(handle)
-        if settings.trickles { describe() }
+        if settings.trickles { describe() } else { gatheringDeadline = ContinuousClock.now + Self.gatheringLimit }
     }
 
     private func gather(_ handle: OpaquePointer) throws(WebRTCError) {
@@ -160,6 +163,7 @@ import CWebRTC
         flush()
         let events = exchange(&events, with: [])
         for (kind, bytes) in events where !hasEnded { handle(kind, bytes) }
+        if !hasEnded, !isDescribed, let gatheringDeadline, gatheringDeadline <= ContinuousClock.now { describe() }
         if !hasEnded, progress != reportedProgress {
             reportedProgress = progress
             onEvent(.progressed(progress))

@@ -1,13 +1,40 @@
 import Glibc
+import Synchronization
 
 /// Resolving the names of servers, because libnice never ends its gathering if one does not resolve.
 extension ICEServer {
-    /// Whether the host is a name, and not an IP address.
-    var hasName: Bool { !host.contains(":") && host.contains { $0.isLetter } }
+    /// What the threads that resolve names have found, for each server.
+    private final class Lookups: Sendable {
+        let results: Mutex<[[ICEServer]?]>
+
+        init(_ results: [[ICEServer]?]) { self.results = Mutex(results) }
+    }
+
+    /// The system asks its second name server after 5 s, and both peers may wait within the 15 s of one attempt.
+    private static let lookupLimit: Duration = .milliseconds(5_500)
+
+    /// Whether the host is anything but an IP address; a mistyped address is a name that does not resolve.
+    var hasName: Bool {
+        var address = [UInt8](repeating: 0, count: 16)
+        return unsafe inet_pton(host.contains(":") ? AF_INET6 : AF_INET, host, &address) != 1
+    }
+
+    /// Resolves all names at once, and leaves out those that take too long; this may block for seconds.
+    static func resolve(_ servers: [ICEServer]) -> [ICEServer] {
+        let lookups = Lookups(servers.map { $0.hasName ? nil : [$0] })
+        for (index, server) in servers.enumerated() where server.hasName {
+            try? DetachedThread.start {
+                let found = server.resolved()
+                lookups.results.withLock { $0[index] = found }
+            }
+        }
+        let deadline = ContinuousClock.now + lookupLimit
+        while ContinuousClock.now < deadline, lookups.results.withLock({ $0.contains(nil) }) { usleep(10_000) }
+        return lookups.results.withLock { results in results.flatMap { $0 ?? [] } }
+    }
 
     /// Returns the server under its first IPv4 and its first IPv6 address, if it has any; this may block for seconds.
-    func resolved() -> [ICEServer] {
-        guard hasName else { return [self] }
+    private func resolved() -> [ICEServer] {
         var hints = unsafe addrinfo()
         unsafe hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
         var first: UnsafeMutablePointer<addrinfo>?

@@ -40,7 +40,7 @@ package final class PeerConnection: Sendable {
         thread.perform { [thread, state] in thread.add(state) }
         guard settings.servers.contains(where: { $0.hasName }) else { return }
         try DetachedThread.start { [thread, state] in
-            let servers = settings.servers.flatMap { $0.resolved() }
+            let servers = ICEServer.resolve(settings.servers)
             thread.perform { state.resume(with: servers) }
         }
     }
