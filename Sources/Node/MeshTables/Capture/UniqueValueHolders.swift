@@ -6,7 +6,7 @@ import MeshCore
 /// that the table need not be compared. It is a mere hint, and may be out of date.
 final class UniqueValueHolders {
     private var keys: [UInt64: EncodedKey] = [:]
-    /// The keys of the rows whose unique values another row has taken.
+    /// The keys of the rows that have had the same unique values as another.
     private(set) var rivals: Set<EncodedKey> = []
     private let indexCount: Int
 
@@ -21,7 +21,7 @@ final class UniqueValueHolders {
             }
             guard !values.isEmpty, !values.contains(.null) else { continue }
             if let rival = keys.updateValue(key, forKey: (values + [SQLValue(number)]).digest), rival != key {
-                rivals.insert(rival)
+                rivals.formUnion([rival, key])
             }
         }
     }
@@ -37,17 +37,25 @@ extension SharedDatabase {
     /// Returns the keys of the rows that have changed without a note, given how many are missing.
     func replacedKeys(of table: Table, count: Int64) throws(TablesError) -> [[SQLValue]] {
         guard let layout = table.layout else { return [] }
-        var keys: [[SQLValue]] = []
-        for rival in (layout.holders?.rivals ?? []).sorted(by: { $0.value.precedes($1.value) }) {
-            let key = try rival.parts(count: layout.key.count).key
-            if try connection.row(key, layout) == nil, try shownRow(key, of: table) != nil { keys.append(key) }
-        }
-        guard keys.count != count else { return keys }
-        if count > 0 {
+        var keys: [[SQLValue]] = try missingRivals(of: table, layout)
+        if count > 0, keys.count != count {
             let holders = UniqueValueHolders(layout)
             try forEachRow(of: table) { holders.add($0, layout) }
             layout.holders = holders
+            keys = try missingRivals(of: table, layout)
         }
-        return try differingKeys(of: table)
+        return keys.count == count ? keys : try differingKeys(of: table)
+    }
+
+    /// Returns the keys of the rivals that have left the table, and makes the others the holders of their values.
+    private func missingRivals(of table: Table, _ layout: TableLayout) throws(TablesError) -> [[SQLValue]] {
+        guard let holders = layout.holders else { return [] }
+        var keys: [[SQLValue]] = []
+        for rival in holders.rivals.sorted(by: { $0.value.precedes($1.value) }) {
+            let key = try rival.parts(count: layout.key.count).key
+            guard let row = try shownRow(key, of: table) else { continue }
+            if try connection.row(key, layout) == nil { keys.append(key) } else { holders.add(row, layout) }
+        }
+        return keys
     }
 }
