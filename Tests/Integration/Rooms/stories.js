@@ -55,7 +55,8 @@ for (let seed = Number(first); seed <= Number(last); seed++) {
     );
     if (!error) continue;
     idle.length = 0;
-    for (const worker of Object.values(cluster.workers)) worker.process.kill("SIGKILL");
+    // The failed story may still have calls under way, which must not end the next ones.
+    for (const worker of Object.values(cluster.workers)) worker.removeAllListeners("exit").process.kill("SIGKILL");
 }
 for (const child of [hub, ...Object.values(cluster.workers).map((worker) => worker.process)]) child.kill("SIGKILL");
 process.exit(0);
