@@ -126,7 +126,8 @@ real_machine_tests+='|FileDirectoryTests|ControlGuardTests/tokens'
 run_on_virtual_time() {
     [ "$configuration" = release ] || { run_node_tests "$1"; return; }
     run_node_tests "($1).*($real_machine_tests)" || return
-    local host=(.build/release/mesh run --seed "${MESH_TEST_SEEDS:-1}" --)
+    # Seeded tests compute without a system call, the longest for about 10 s on a slow processor.
+    local host=(.build/release/mesh run --seed "${MESH_TEST_SEEDS:-1}" --spin-limit 300s --)
     run_node_tests "$1" --skip "$real_machine_tests"
 }
 
