@@ -81,7 +81,7 @@ extension Channel.Node {
 
     /// Deletes the pieces of long values that an append has replaced.
     private mutating func delete(_ orphaned: [Channel.EditRequest], at now: Instant, into outbox: inout Effects) {
-        guard !orphaned.isEmpty, let batch = nextBatch(orphaned, at: now),
+        guard !orphaned.isEmpty, let batch = nextBatch(isWithinCall ? orphaned.continued : orphaned, at: now),
             fitsInMessage(batch)
         else { return }
         append(batch, into: &outbox)
@@ -119,8 +119,11 @@ extension Channel.Node {
             guard fitsInMessage(batch) else { return .tooLarge }
         }
         for (index, part) in parts.enumerated() {
-            guard let batch = nextBatch(part, at: now) else { return .noSuchPlace }
-            if index == parts.count - 1 {
+            let isLast = index == parts.count - 1
+            guard let batch = nextBatch(isWithinCall && !isLast ? part.continued : part, at: now) else {
+                return .noSuchPlace
+            }
+            if isLast {
                 acknowledgementTracker.pendingAppend.append(
                     PendingAppend(id: appendID, hash: batch.hash, first: batch.first, others: others, since: now))
             }
@@ -147,6 +150,7 @@ extension Channel.Node {
 
     private mutating func append(_ batch: Channel.Batch, into outbox: inout Effects) {
         replica.addLocal(batch)
+        isWithinCall = batch.isContinued
         checkpoints.lastOwnBatch = batch.hash
         unsigned.append(Channel.SyncItem(batch))
         outbox.output(.applied(batch))

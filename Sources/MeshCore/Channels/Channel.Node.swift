@@ -29,6 +29,8 @@ extension Channel {
         var replica = Replica()
         /// Local items that are waiting for their signatures, oldest first.
         var unsigned = Ring<SyncItem>()
+        /// Whether the last local batch was marked as continued.
+        var isWithinCall: Bool = false
         /// The signature requests for those items and for changes of roles, oldest first, with any early answers.
         var signatureRequests: Ring<(hash: BatchHash, answer: Bytes?)> = Ring()
         /// Received items whose signatures are being verified.

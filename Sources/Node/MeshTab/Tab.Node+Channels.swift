@@ -12,8 +12,6 @@ extension Tab.Node {
         }
         let name = try Self.qualifiedName(of: arguments["channel"])
         if !channels.contains(name) { stepChannels(.command(.open(name))) }
-        // The caller's indices and results refer to the whole state.
-        largeEdits.arriving.removeAll { $0.channel == name }
         switch call.method {
         case "channel.open": break
         case "channel.position", "channel.locate":
@@ -84,15 +82,14 @@ extension Tab.Node {
         switch output {
         case .applied(let batch):
             invalidateWatches(of: name, streams: batch.operations.map { $0.stream })
-            noteArrival(of: batch, in: name)
             if traced.contains(name) { reportOperation(batch, in: name) }
         case .recalled: invalidateWatches(of: name, streams: nil)
         case .held(0, _, _), .refused(0, _): break
         case .held(let id, _, _):
-            largeEdits.unsigned.removeAll { $0 == Int64(bitPattern: id) }
+            unsignedCalls.removeAll { $0 == Int64(bitPattern: id) }
             effects.append(.output(.done(Int64(bitPattern: id))))
         case .refused(let id, let reason):
-            largeEdits.unsigned.removeAll { $0 == Int64(bitPattern: id) }
+            unsignedCalls.removeAll { $0 == Int64(bitPattern: id) }
             items.append(.error(Int64(bitPattern: id), Tab.Failure(reason)))
         case .appeared(let presence):
             if peers.contains(presence.node) { reportPresence(presence.status, of: presence.node, in: name) }

@@ -2,25 +2,10 @@ import MeshCore
 import MeshPortable
 import MeshRoom
 
-extension Tab {
-    /// The calls whose edits take several batches, and that are not complete yet.
-    ///
-    /// Such a call is accepted or refused as a whole, and is stored in one commit. Each of its batches but the last
-    /// ends with a marker, by which peers know to show it only when the rest has arrived.
-    struct LargeEdits: Sendable {
-        /// The set element whose removal is the marker; that changes nothing, also on nodes that do not know it.
-        static var marker: Bytes { Bytes([0xff] + ("continued" as Bytes).storage) }
-        /// The ticks for which a peer's next batch is awaited: 6 s, as for any message on a link.
-        static var timeoutTicks: Int64 { 24 }
-
-        /// This tab's calls that have unsigned batches.
-        var unsigned: [Int64] = []
-        /// The peers' calls, each with the tick from which its part is shown.
-        var arriving: [(channel: Bytes, author: NodeID, deadline: Int64)] = []
-    }
-}
-
 /// Appending edits of any size.
+///
+/// A call that takes several batches is accepted or refused as a whole, and is stored in one commit. All of its batches
+/// but the last are marked as continued, so that peers apply them together.
 extension Tab.Node {
     private typealias ChannelEffects = [Effect<ChannelHostMachine>]
 
@@ -35,7 +20,7 @@ extension Tab.Node {
             refusal = appendInHalves(whole, in: name, &effects)
             if refusal != nil { (channels, effects) = before }
             // With other members to wait for, the call ends only after its commit.
-            if refusal == nil, others == 0 { largeEdits.unsigned.append(id) }
+            if refusal == nil, others == 0 { unsignedCalls.append(id) }
         }
         perform(effects)
         if let refusal { throw Tab.Failure(refusal) }
@@ -49,7 +34,7 @@ extension Tab.Node {
         // More edits rarely fit, at about 16 bytes each, and building a batch to find that out takes long.
         guard requests.count <= Channel.Settings().maxMessageBytes / 16 else { return .tooLarge }
         if append.id == 0 {
-            requests.append(Channel.EditRequest(requests[0].stream, .remove(Tab.LargeEdits.marker)))
+            requests = requests.continued
         } else if requests.count == 1, case .type(let text, _) = requests[0].edit,
             text.count > Channel.Settings().maxMessageBytes / 2
         {
@@ -85,17 +70,6 @@ extension Tab.Node {
         }
         return nil
     }
-
-    /// Notes whether a peer's call continues after a batch.
-    mutating func noteArrival(of batch: Channel.Batch, in name: Bytes) {
-        largeEdits.arriving.removeAll { $0.channel == name && $0.author == batch.author }
-        guard batch.author != network.id, batch.operations.last?.isMarker == true else { return }
-        largeEdits.arriving.append((name, batch.author, tick + Tab.LargeEdits.timeoutTicks))
-    }
-}
-
-extension Channel.Operation {
-    var isMarker: Bool { if case .remove(Tab.LargeEdits.marker, _) = change { true } else { false } }
 }
 
 extension Channel.EditRequest {

@@ -87,7 +87,8 @@ extension Tab {
         /// The channels whose operations are reported.
         var traced: [Bytes] = []
         var syncs: [Sync] = []
-        var largeEdits: LargeEdits = LargeEdits()
+        /// The calls of several batches that are not all signed yet, and which no commit may divide.
+        var unsignedCalls: [Int64] = []
         var delivery: Delivery = Delivery()
         /// The peers whose clocks were last seen to differ from this tab's.
         var skewed: [NodeID] = []
@@ -126,7 +127,6 @@ extension Tab {
                 stepNetwork(.tick)
                 stepServices(.tick)
                 tick += 1
-                largeEdits.arriving.removeAll { [tick] in $0.deadline <= tick }
                 if tick % Tab.Delivery.probeTicks == 0 { askForConfirmations() }
                 reportClocks()
                 sendBeaconIfDue()

@@ -36,7 +36,7 @@ extension Tab {
         }
 
         /// Whether the host has been sent a value.
-        var hasBegun: Bool { last != nil }
+        private var hasBegun: Bool { last != nil }
 
         /// Returns the value, the changed end of a log, or the delta of a text or list; `nil` if the host has it.
         mutating func update(from node: Channel.Node) -> CBOR? {
@@ -126,9 +126,7 @@ extension Tab.Node {
 
     mutating func reportWatches() {
         for index in 0..<watches.count where watches.values[index].isStale {
-            let name = watches.values[index].channel
-            let isArriving = largeEdits.arriving.contains { $0.channel == name }
-            guard !isArriving || !watches.values[index].hasBegun, let node = channels[name],
+            guard let node = channels[watches.values[index].channel],
                 let value = watches.updateValue(at: index, { $0.update(from: node) })
             else { continue }
             items.append(.item("value", [.integer(watches.keys[index]), value]))

@@ -38,6 +38,22 @@ struct PromiseTests {
         #expect(reader.items.count { $0[at: 0].isWord("value") } == reportCount + 1)
     }
 
+    @Test("A peer that types while a large call arrives slowly shows none of it before the end")
+    func typingDuringLargeEdit() {
+        let pair = linkedPair(bytesPerTick: 1 << 10)
+        let (writer, reader) = (pair.tabs[0], pair.tabs[1])
+        _ = reader.watch("text")
+        pair.advance(ticks: 20)
+        writer.edit("type", .integer(0), .bytes(Self.long))
+        var arrived: Set<Int> = []
+        for typed in 1...20 {
+            pair.advance(ticks: 8)
+            reader.edit("type", .integer(0), .word("!"))
+            arrived.insert((reader.lastValue?.content?.count ?? 0) - typed)
+        }
+        #expect(arrived == [0, Self.long.count])
+    }
+
     @Test("A large call with one impossible edit changes nothing")
     func refusal() {
         let tab = TestPair.host(0)

@@ -140,7 +140,7 @@ extension Channel.Node {
         compaction.snapshot = Channel.Snapshot(old.excerpt(after: []).chunks, old.tips, isLegacy: false, into: &next)
         (compaction.liveValues, compaction.incoming) = (nil, SortedMap())
         compaction.examinedCount = min(compaction.examinedCount, next.graph.vertices.count)
-        for batch in batches { _ = next.add(batch) }
+        for batch in batches { _ = next.receive(batch, on: id) }
         next.keepArrivalOrder(of: replica)
         for (stream, content) in replica.contents where !next.contents.contains(stream) {
             access.arrivalOffsets[stream, default: 0] += content.log.arrivalCount

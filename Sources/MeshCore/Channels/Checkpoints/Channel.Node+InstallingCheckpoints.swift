@@ -39,7 +39,7 @@ extension Channel.Node {
             return postpone(checkpoint, base, history: history + stored, into: &outbox)
         }
         snapshot.add(compacted.filter { next.graph.contains($0) }, of: next)
-        for batch in replica.pending.all { _ = next.add(batch) }
+        for batch in replica.pending.all { _ = next.receive(batch, on: id) }
         next.keepArrivalOrder(of: replica)
         acknowledgementTracker.translate(from: replica.graph, to: next.graph)
         next.keys.pin(replica.keys.identities)

@@ -11,11 +11,13 @@ extension Channel {
             static func < (left: Entry, right: Entry) -> Bool { (left.first, left.hash) < (right.first, right.hash) }
         }
 
-        /// The pending batches, keyed by the hash of their first missing dependency.
+        /// The pending batches, keyed by the hash of their first missing dependency, or by their own if held.
         private var batches = SortedMap<BatchHash, [Batch]>()
         /// The pending batches of each author, in ascending order.
         private var queues = SortedMap<NodeID, [Entry]>()
         private(set) var count = 0
+        /// How many of them are held until their call is complete.
+        private(set) var heldCount: Int = 0
 
         var all: [Batch] { batches.values.flatMap { $0 } }
 
@@ -38,6 +40,19 @@ extension Channel {
             count += 1
         }
 
+        /// Adds a continued batch, or returns false if another batch is already waiting for it.
+        mutating func hold(_ batch: Batch) -> Bool {
+            guard !batches.contains(batch.hash) else { return false }
+            add(batch, waitingFor: batch.hash)
+            heldCount += 1
+            return true
+        }
+
+        /// Removes and returns the batch with a hash if it is held.
+        mutating func takeHeld(_ hash: BatchHash) -> Batch? {
+            heldCount > 0 && batches[hash]?.first?.hash == hash ? release(after: hash).first : nil
+        }
+
         /// Removes and returns the batches that are waiting for the given batch.
         mutating func release(after hash: BatchHash) -> [Batch] {
             guard count > 0, let released = batches.removeValue(forKey: hash) else { return [] }
@@ -45,6 +60,7 @@ extension Channel {
                 queues[batch.author, default: []].removeInOrder(Entry(first: batch.first, hash: batch.hash))
             }
             count -= released.count
+            if released.first?.hash == hash { heldCount -= 1 }
             return released
         }
 
@@ -57,6 +73,7 @@ extension Channel {
             let batch = others.remove(at: index)
             if !others.isEmpty { batches[last.missing] = others }
             count -= 1
+            if last.missing == last.hash { heldCount -= 1 }
             return batch
         }
     }

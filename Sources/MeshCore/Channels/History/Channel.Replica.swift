@@ -8,11 +8,11 @@ extension Channel {
         var invalid: [Batch] = []
         var keys: AuthorKeys = AuthorKeys()
 
-        package var waitingCount: Int { pending.count }
+        package var waitingCount: Int { pending.count - pending.heldCount }
 
         /// The result of adding a batch.
         package enum AddResult: Sendable {
-            /// The batch was applied, followed by any pending batches that it unblocked.
+            /// These batches were applied: the new one, and any pending ones that it has unblocked.
             case applied([AppliedBatch])
             /// The batch is waiting for a missing dependency.
             case pending
@@ -103,19 +103,23 @@ extension Channel {
                 return .invalid
             }
             #endif
-            if let missing = graph.missing(for: batch) {
-                if pending.contains(batch) { return .duplicate }
-                pending.add(batch, waitingFor: missing)
-                return .pending
+            if graph.missing(for: batch) != nil {
+                return pending.contains(batch) ? .duplicate : applyOrBuffer([batch], after: [])
             }
             guard graph.isValid(batch) else {
                 invalid.append(batch)
                 return .invalid
             }
-            var applied = [applyReady(batch)]
-            var ready = pending.release(after: batch.hash)
+            let applied = applyReady(batch)
+            return applyOrBuffer(pending.release(after: batch.hash), after: [applied])
+        }
+
+        /// Applies or buffers batches, and then those that they unblock and the held ones that they wait for.
+        private mutating func applyOrBuffer(_ batches: [Batch], after earlier: [AppliedBatch]) -> AddResult {
+            var (ready, applied) = (batches, earlier)
             while let next = ready.popLast() {
                 if let missing = graph.missing(for: next) {
+                    if let held = pending.takeHeld(missing) { ready.append(held) }
                     pending.add(next, waitingFor: missing)
                     continue
                 }
@@ -127,7 +131,7 @@ extension Channel {
                 applied.append(applyReady(next))
                 ready += pending.release(after: next.hash)
             }
-            return .applied(applied)
+            return applied.isEmpty ? .pending : .applied(applied)
         }
 
         /// Applies a batch without checking its dependencies.

@@ -142,7 +142,7 @@ extension Channel.Node {
             case .batch(let batch):
                 compaction.uncompactedBytes += batch.byteCount
                 authors.insertInOrder(batch.author)
-                _ = replica.add(batch)
+                _ = replica.receive(batch, on: id)
             case .receipt(let acknowledgement): acknowledgements.append(acknowledgement)
             case .forgotten: break
             }

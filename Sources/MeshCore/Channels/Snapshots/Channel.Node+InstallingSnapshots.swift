@@ -149,7 +149,7 @@ extension Channel.Node {
         for (batches, encoded) in newBatches { compaction.snapshot.add(batches, of: replica, as: encoded) }
         dropCompacted(into: &outbox)
         addPlaceholders(from: known)
-        for batch in waiting { _ = replica.add(batch) }
+        for batch in waiting { _ = replica.receive(batch, on: id) }
         if isOpen { for end in replica.graph.versionVector { admit(end.author) } }
         acknowledgementTracker.resolve(replica.graph)
         outbox.output(.recalled)

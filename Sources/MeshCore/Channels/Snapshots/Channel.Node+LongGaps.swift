@@ -39,6 +39,8 @@ extension Channel.Node {
             batches.append(batch)
             byteCount += batch.byteCount
         }
+        // The receiver applies all batches of a snapshot, so it must not end within a call.
+        while batches.last?.isContinued == true { batches.removeLast() }
         if always || batches.count >= Self.longGap && byteCount > settings.compactionThreshold {
             snapshot.add(batches, of: replica)
         }

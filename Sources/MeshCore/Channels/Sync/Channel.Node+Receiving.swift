@@ -166,7 +166,7 @@ extension Channel.Node {
                 outbox.output(.ignored(.crowded, from: peer))
                 return false
             }
-            switch replica.add(batch) {
+            switch replica.receive(batch, on: id) {
             case .duplicate: return false
             case .invalid:
                 outbox.output(.ignored(.malformed, from: peer))

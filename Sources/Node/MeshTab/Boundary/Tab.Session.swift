@@ -139,7 +139,7 @@ extension Tab {
         private mutating func isCommitDue(at now: ClockReading) -> Bool {
             var (isAwaited, isWhole) = (false, true)
             driver?.configure { node in
-                isWhole = node.largeEdits.unsigned.isEmpty
+                isWhole = node.unsignedCalls.isEmpty
                 if isWhole { swap(&isAwaited, &node.awaitsDisk) }
             }
             return isWhole && (isAwaited || now.elapsed >= nextCommit)
