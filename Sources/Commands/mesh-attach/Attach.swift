@@ -44,17 +44,17 @@ enum Attach {
         case "--verify": return try verify(options)
         case "--conflicts": try showConflicts(SharedDatabase.deferring(options.path))
         case "--restore", "--dismiss":
-            let database = try SharedDatabase(options.path)
+            let database = try SharedDatabase(recovered: options.path)
             let number = options["--restore"] ?? options["--dismiss"] ?? ""
             guard let conflict = try database.conflicts.first(where: { "\($0.id)" == number }) else {
                 throw UsageError("there is no conflict \(number)")
             }
             if options.action == "--restore" { try database.restore(conflict) } else { try database.dismiss(conflict) }
         case "--unshare":
-            let database = try SharedDatabase(options.path)
+            let database = try SharedDatabase(recovered: options.path)
             for name in options.list("--unshare") { try database.unshare(name) }
         case "--merge-duplicates":
-            let database = try SharedDatabase(options.path)
+            let database = try SharedDatabase(recovered: options.path)
             let count = try database.mergeDuplicates(in: options.list("--merge-duplicates"))
             Console.print("merged \(Console.count(count, "row")); now \(try RowCounts(database).summary)")
         case "--revert-to": try revert(options)
@@ -135,7 +135,7 @@ enum Attach {
         guard FileManager.default.fileExists(atPath: backup) else {
             throw UsageError("\(backup): there is no such file")
         }
-        let database = try SharedDatabase(options.path)
+        let database = try SharedDatabase(recovered: options.path)
         guard try !database.sharedTables.isEmpty else { throw UsageError("no table is shared yet") }
         let result = try database.revert(to: backup, of: options["--name"])
         for table in result.skipped { Console.print("\(table) stays as it is, because its rows can only be added") }

@@ -55,7 +55,15 @@ public final class SharedDatabase {
     public convenience init(
         _ path: String, clock: @escaping () -> Instant = SharedDatabase.systemTime
     ) throws(TablesError) {
-        try self.init(path, clock: clock, randomNumber: { UInt64.random(in: .min ... .max) })
+        let connection: Connection = try Connection(path)
+        try self.init(
+            connection, lost: try LostSidecar(connection), clock: clock,
+            randomNumber: { UInt64.random(in: .min ... .max) })
+    }
+
+    /// Opens a database for which the caller has already looked for the copy of a ``LostSidecar``.
+    package convenience init(recovered path: String) throws(TablesError) {
+        try self.init(path, clock: Self.systemTime, randomNumber: { UInt64.random(in: .min ... .max) })
     }
 
     /// Opens a database whose author IDs come from the given source.
@@ -72,9 +80,10 @@ public final class SharedDatabase {
         try self.init(copy, clock: Self.systemTime, randomNumber: { UInt64.random(in: .min ... .max) })
     }
 
-    private init(_ connection: Connection, clock: @escaping () -> Instant, randomNumber: @escaping () -> UInt64)
-        throws(TablesError)
-    {
+    private init(
+        _ connection: Connection, lost: LostSidecar? = nil, clock: @escaping () -> Instant,
+        randomNumber: @escaping () -> UInt64
+    ) throws(TablesError) {
         self.connection = connection
         self.hooks = try ConnectionHooks(connection)
         self.wallClock = clock
@@ -83,7 +92,9 @@ public final class SharedDatabase {
         // Large batches with random keys touch most pages of two indices; the memory is released afterwards.
         try connection.run("PRAGMA temp_store = MEMORY; PRAGMA cache_size = -65536")
 
-        if try withReadTransaction(collects: false, { () }) == nil { try withTransaction {} }
+        guard try withReadTransaction(collects: false, { () }) == nil else { return }
+        let notes: [(table: Int64, values: [SQLValue])] = try lost?.counterNotes() ?? []
+        try withTransaction { () throws(TablesError) in try listRepeatableIncrements(notes) }
     }
 
     /// Makes SQLite's allocations cheaper in a program that has not used it yet, and that reads no memory statistics.

@@ -9,8 +9,9 @@ package struct LostSidecar {
     private let connection: Connection
 
     /// Returns `nil` unless the database is in that state; it must not be opened as a ``SharedDatabase`` first.
-    package init?(of path: String) throws(TablesError) {
-        let connection = try Connection(path)
+    package init?(of path: String) throws(TablesError) { try self.init(Connection(path)) }
+
+    init?(_ connection: Connection) throws(TablesError) {
         var sidecar = Sidecar(database: connection.path)
         sidecar.reload()
         // The notes from before a copy was made count once in any case.
@@ -21,6 +22,13 @@ package struct LostSidecar {
             try connection.hasRows(newNotes, [.integer(sidecar.inheritedUntil)])
         else { return nil }
         (self.group, author, self.connection) = (group, NodeID(try connection.setting("author").unsigned), connection)
+    }
+
+    /// Returns the table ID and the values of each note of a counter's update, which begin with the row's key.
+    func counterNotes() throws(TablesError) -> [(table: Int64, values: [SQLValue])] {
+        let event: SQLValue = .integer(CaptureTriggers.Event.counter.rawValue)
+        return try connection.all("SELECT * FROM mesh_notes WHERE event = ?", [event])
+            .map { ($0[1].integer ?? 0, Array($0.dropFirst(4))) }
     }
 
     /// Writes the sidecar again, if it belongs here and knows of batches that the database lacks.
@@ -66,4 +74,16 @@ package struct SidecarCopy: WireCodable {
 extension SharedDatabase {
     /// Covers all batches that this database has returned.
     package var sidecarCopy: SidecarCopy? { sidecar.content.map(SidecarCopy.init) }
+
+    /// Lists the rows whose increments are sent without knowing whether they have been sent before.
+    func listRepeatableIncrements(_ notes: [(table: Int64, values: [SQLValue])]) throws(TablesError) {
+        let explanation: String = "the files beside the database were missing, so its last increments may count twice"
+        var listed: Set<Row.Reference> = []
+        for (id, values) in notes {
+            guard let table = table(id), let row = try shownRow(Array(values.prefix(table.key.count)), of: table),
+                listed.insert(row.reference).inserted
+            else { continue }
+            try recordConflict(row, explanation: explanation, lost: Self.encodeLostRow(row.shown))
+        }
+    }
 }

@@ -55,6 +55,21 @@ struct FileStateTests {
         #expect(try computers["a"].conflicts.isEmpty)
     }
 
+    @Test func `Without both files and their copy, the rows whose increments may count twice are listed`() throws {
+        let computers = try counting()
+        let path = computers.path("a")
+        try computers["a"].join(DatabaseGroup(name: "g", fileName: "a"))
+        usleep(20_000)
+        for _ in 0..<2 { try computers.commit("a", "UPDATE t SET n = n + 1 WHERE id = 'x'") }
+        try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
+        computers.close("a")
+        for suffix in ["-mesh", "-mesh-pending"] { try FileManager.default.removeItem(atPath: path + suffix) }
+        let reopened = try SharedDatabase(path)
+        try reopened.apply(computers["b"].batches(after: reopened.progress))
+        let conflicts = try reopened.conflicts
+        #expect(conflicts.map { $0.key } == [["x"]] && conflicts.allSatisfy { $0.lost.last == 2 })
+    }
+
     @Test func `A backup without a sidecar does not override what its original has sent since`() throws {
         let computers = try counting()
         let path = computers.path("a")
