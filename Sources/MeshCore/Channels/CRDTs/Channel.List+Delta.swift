@@ -14,7 +14,7 @@ extension Channel.List {
     /// - Complexity: O(elements and runs + changed places × chunks).
     package func delta(from base: Self) -> [DeltaStep] {
         var former: [Run] = []
-        base.forEachRun { if !$0.isErased { former.append($0) } }
+        base.forEachVisibleRun { former.append($0) }
         var steps: [DeltaStep] = []
         // The first former element that has no step yet: its run, its offset in that run, and its index.
         var (slot, offset, passed) = (0, 0, 0)
@@ -24,8 +24,8 @@ extension Channel.List {
             if offset == Int(former[slot].count) { (slot, offset) = (slot + 1, 0) }
         }
         var end = 0
-        forEachRun { run in
-            var rest = run.isErased ? [] : units(of: run)
+        forEachVisibleRun { run in
+            var rest = units(of: run)
             end += rest.count
             while !rest.isEmpty {
                 var newCount = rest.count

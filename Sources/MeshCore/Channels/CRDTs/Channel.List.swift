@@ -110,9 +110,7 @@ extension Channel.List {
     public var elements: [Unit] {
         var result: [Unit] = []
         result.reserveCapacity(count)
-        forEachRun { run in
-            if !run.isErased { result.append(contentsOf: units(of: run)) }
-        }
+        forEachVisibleRun { result.append(contentsOf: units(of: $0)) }
         return result
     }
 
@@ -120,6 +118,13 @@ extension Channel.List {
 
     func forEachRun(_ body: (Run) -> Void) {
         for chunk in order { for run in chunks[Int(chunk)] { body(run) } }
+    }
+
+    /// Does not look into the chunks that hold only tombstones.
+    func forEachVisibleRun(_ body: (Run) -> Void) {
+        for slot in order.indices where widths[slot] > 0 {
+            for run in chunks[Int(order[slot])] where !run.isErased { body(run) }
+        }
     }
 
     /// Returns the parent and side for an element inserted at an index, or `nil` if the index is out of range.

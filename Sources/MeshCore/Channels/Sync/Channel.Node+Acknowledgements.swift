@@ -4,21 +4,23 @@ extension Channel.Node {
     ///
     /// Call it after the step's `persist` effects, so that a report leaves the node only once those are durable.
     mutating func reportAcknowledged(into outbox: inout Effects) {
-        var keptCount = 0
+        var (keptCount, signedCount): (Int, Int) = (0, 0)
         for index in acknowledgementTracker.pendingAppend.indices {
             let append = acknowledgementTracker.pendingAppend[index]
+            // A batch is not stored until it is signed, and batches are signed in order.
+            if isUnsigned(append.hash) { break }
+            signedCount += 1
             // If a checkpoint has dropped the batch's hash, this node's latest batch stands for it.
             var vertex = replica.graph.index(of: append.hash)
             if vertex == nil { vertex = replica.graph.latest(of: id) }
-            // A batch is not stored until it is signed.
-            if let vertex, !isUnsigned(append.hash), case let count = holderCount(of: vertex), count >= append.others {
+            if let vertex, case let count = holderCount(of: vertex), count >= append.others {
                 outbox.output(.held(id: append.id, append.hash, by: count))
             } else {
                 acknowledgementTracker.pendingAppend[keptCount] = append
                 keptCount += 1
             }
         }
-        acknowledgementTracker.pendingAppend.removeLast(acknowledgementTracker.pendingAppend.count - keptCount)
+        acknowledgementTracker.pendingAppend.removeSubrange(keptCount..<signedCount)
     }
 
     /// Returns how many other members have stored the batch at an index of the graph.
