@@ -9,6 +9,8 @@ extension Storage {
         /// The size of its sectors from its header, or else from the settings.
         public let sectorBytes: Int64
         private let directory: Directory
+        /// The offset from which the file is known to have only zeros.
+        private let dataEnd: Int64
         /// A part of the file that begins at `windowStart`.
         private var window: [UInt8] = []
         private var windowStart: Int64 = 0
@@ -34,7 +36,8 @@ extension Storage {
             self.file = file
             self.directory = directory
             self.byteCount = try directory.byteCount(of: file)
-            let wanted = Int64(Self.windowBytes)
+            self.dataEnd = directory.trailingHoleOffset(of: file) ?? byteCount
+            let wanted = max(Int64(FileHeader.byteCount), min(Int64(Self.windowBytes), dataEnd))
             self.window = try directory.read(file, at: 0, count: Int(byteCount < wanted ? byteCount : wanted))
             let sector = (try? FileHeader(window, of: file))?.sectorBytes ?? settings.sectorBytes
             self.sectorBytes = Int64(sector)
@@ -98,7 +101,7 @@ extension Storage {
         /// - Complexity: O(rest of the file).
         public mutating func resynchronize() throws(Failure) -> (header: FrameHeader, offset: Int64)? {
             var place = isBroken ? (offset + 8) & ~7 : (offset + 7) & ~7
-            while place + Int64(FrameHeader.byteCount) <= byteCount {
+            while place < dataEnd, place + Int64(FrameHeader.byteCount) <= byteCount {
                 offset = place
                 try fill(FrameHeader.byteCount)
                 let position = Int(place - windowStart)
@@ -155,7 +158,7 @@ extension Storage {
         /// Ensures that the window contains `count` bytes from `offset` on.
         private mutating func fill(_ count: Int) throws(Failure) {
             if offset >= windowStart, offset + Int64(count) <= windowStart + Int64(window.count) { return }
-            let wanted = count > Self.windowBytes ? count : Self.windowBytes
+            let wanted = max(count, min(Self.windowBytes, Int(clamping: dataEnd - offset)))
             let rest = byteCount - offset
             window = try directory.read(file, at: offset, count: rest < Int64(wanted) ? Int(rest) : wanted)
             windowStart = offset

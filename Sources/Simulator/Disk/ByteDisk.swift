@@ -278,6 +278,11 @@ extension ByteDisk: StorageDirectory {
         inodes[try inode(of: file)].size
     }
 
+    /// The end of the durable bytes.
+    public func trailingHoleOffset(of file: Storage.File) -> Int64? {
+        names[file].map { Int64(inodes[$0].content.count) }
+    }
+
     /// Reads durable bytes; a disk is read before its process has written anything.
     public func read(_ file: Storage.File, at offset: Int64, count: Int) throws(Storage.Failure) -> [UInt8] {
         let inode = try inode(of: file)

@@ -52,6 +52,17 @@ private struct LogHarness {
     }
 }
 
+/// A disk that does not tell where its zeros begin, like a real one.
+private struct DiskWithoutHoles: StorageDirectory {
+    let disk: ByteDisk
+
+    func files() throws(Storage.Failure) -> [Storage.File] { try disk.files() }
+    func byteCount(of file: Storage.File) throws(Storage.Failure) -> Int64 { try disk.byteCount(of: file) }
+    func read(_ file: Storage.File, at offset: Int64, count: Int) throws(Storage.Failure) -> [UInt8] {
+        try disk.read(file, at: offset, count: count)
+    }
+}
+
 @Suite("A write-ahead log")
 struct WriteAheadLogTests {
     private func settings(segment: Int = 1_024, snapshot: Int64 = 1 << 40) -> Storage.Settings {
@@ -60,6 +71,32 @@ struct WriteAheadLogTests {
         settings.segmentBytes = segment
         settings.snapshotAfterBytes = snapshot
         return settings
+    }
+
+    @Test("Skipping the reserved space changes no recovery, whichever byte is damaged", arguments: [256, 300 << 10])
+    func holes(segment: Int) throws {
+        var harness = LogHarness(settings(segment: segment))
+        harness.keep(1...8)
+        func outcome(_ directory: some StorageDirectory) -> String {
+            do {
+                let found = try WriteAheadLog<PingMachine.Stable>.recover(
+                    from: directory, settings: harness.log.settings)
+                return "\(found.log.stable.numbers) \(found.report)"
+            } catch {
+                return "\(error)"
+            }
+        }
+        var outcomes: Set<String> = []
+        for file in try harness.disk.files() {
+            let end = try #require(harness.disk.trailingHoleOffset(of: file))
+            for offset in 0...end {
+                var disk = harness.disk
+                disk.flipBit(Int(offset), ofByteAt: offset, in: file)
+                #expect(outcome(disk) == outcome(DiskWithoutHoles(disk: disk)), "\(file) at \(offset)")
+                outcomes.insert(outcome(disk))
+            }
+        }
+        #expect(outcomes.count > 8)
     }
 
     @Test("Records are recovered in order, across any number of segments and restarts")
