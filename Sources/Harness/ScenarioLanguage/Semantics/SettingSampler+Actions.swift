@@ -23,9 +23,10 @@ extension SettingSampler: StatementCoder {
 
     /// Starts a disk setting; a fault probability is keyed by its keyword alone.
     mutating func hasSetting(_ word: Bytes, _ isPresent: Bool) -> Bool {
+        guard isPresent else { return false }
         let isShare = Scenario.DiskFault.allCases.contains { $0.settingWord == word }
-        if isPresent { begin(isShare ? word : Bytes("disk \(word)")) }
-        return isPresent
+        begin(isShare ? word : Bytes("disk \(word)"))
+        return true
     }
 
     mutating func target(_ target: Scenario.Target, as use: Parser.TargetUse) -> Scenario.Target { sample(target) }

@@ -105,9 +105,12 @@ extension MeshCheckers {
     private mutating func check(
         _ message: MeshNode.Message, to peer: NodeID, _ disk: RaftChecker.DiskView, _ context: EventContext
     ) {
-        guard case .raft(let message) = message else { return }
-        raft.released(message, to: peer, disk, context)
-        etcdTrace?.willRelease(message, from: context.node, to: peer, at: context.time)
+        switch message {
+        case .raft(let message):
+            raft.released(message, to: peer, disk, context)
+            etcdTrace?.willRelease(message, from: context.node, to: peer, at: context.time)
+        case .swim, .heartbeat, .gossip, .broadcast, .hyparview, .plumtree: break
+        }
     }
 
     @inline(never)

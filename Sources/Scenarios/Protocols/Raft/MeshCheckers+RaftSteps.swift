@@ -61,7 +61,11 @@ extension MeshCheckers {
     private mutating func observe(
         _ message: MeshNode.Message, to peer: NodeID, _ node: Raft.CheckerView, _ context: EventContext
     ) {
-        if case .raft(let message) = message { raft.sent(message, to: peer, node, context) }
+        // Unlike `if case`, a switch that names every case does not copy the message.
+        switch message {
+        case .raft(let message): raft.sent(message, to: peer, node, context)
+        case .swim, .heartbeat, .gossip, .broadcast, .hyparview, .plumtree: break
+        }
     }
 
     @inline(never)

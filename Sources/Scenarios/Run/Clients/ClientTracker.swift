@@ -245,7 +245,8 @@ struct ClientTracker: Sendable {
 
     /// Makes the clients that wait for a crashed node retry elsewhere or give up.
     mutating func nodeDidCrash(_ node: NodeID) {
-        for client in clients.indices where clients[client].pending?.node == node {
+        for client in clients.indices where clients[client].waitingSince != nil {
+            guard clients[client].pending?.node == node else { continue }
             hasMetFault = true
             if clients[client].pending?.retries == true {
                 clients[client].pending?.node = nil
