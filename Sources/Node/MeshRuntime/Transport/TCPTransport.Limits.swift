@@ -32,7 +32,7 @@ extension TCPTransport {
         public var handshakesPerAddress = 64
         /// The maximum rate of new connections from one address, 100 a second, with a burst of 200.
         ///
-        /// A handshake costs half a millisecond of the node's only thread; refusing a connection before it costs a few
+        /// A handshake costs half a millisecond of the node's event loop; refusing a connection before it costs a few
         /// microseconds.
         public var connectionsPerSecond = 100
         /// See ``connectionsPerSecond``.
