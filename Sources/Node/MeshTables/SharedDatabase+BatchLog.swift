@@ -64,20 +64,38 @@ extension SharedDatabase {
             try compactedBatches().covers(shared) ? try hasFreeableRows : true
         }
         guard hasWork else { return try removeUnusedParts() }
-        try withTransaction { () throws(TablesError) in
-            for (author, stamp) in shared.stamps {
+        /// Returns whether batches remain to be deleted.
+        func slice() throws(TablesError) -> Bool {
+            let part = try firstPartOfLog(within: shared)
+            for (author, stamp) in (part ?? shared).stamps {
                 let values = WriteVersion(stamp: stamp, author: author).values
                 try connection.run("DELETE FROM mesh_log WHERE stamp <= ? AND author = ?", values)
                 try connection.run(
                     "UPDATE mesh_authors SET forgotten = ?1 WHERE author = ?2 AND forgotten < ?1", values)
             }
-            guard try hasFreeableRows else { return }
+            guard part == nil, try hasFreeableRows else { return part != nil }
             for id in try readConflicts().resolved {
                 try connection.run("DELETE FROM mesh_conflicts WHERE n = ?", [id])
             }
             try freeDeletedRows()
+            return false
         }
+        while try withTransaction(slice) { _ = try pace.pause(0, .zero) }
         try removeUnusedParts()
+    }
+
+    /// Returns the oldest of some batches that one slice can delete, or `nil` if it can delete all.
+    private func firstPartOfLog(within progress: SyncProgress) throws(TablesError) -> SyncProgress? {
+        var (part, size, hasMore): (SyncProgress, Int64, Bool) = (SyncProgress(), 0, false)
+        try connection.rows("SELECT stamp, author, length(batch) FROM mesh_log WHERE stamp NOT NULL ORDER BY n") {
+            row in
+            let version = WriteVersion(stamp: .init(row[0].unsigned), author: NodeID(row[1].unsigned))
+            guard progress.includes(version) else { return }
+            hasMore = hasMore || size > 0 && size + row.integer(2) > pace.partSize
+            size += row.integer(2)
+            if !hasMore { part[version.author] = max(part[version.author], version.stamp) }
+        }
+        return hasMore ? part : nil
     }
 
     /// The batches that are not in the log, because of ``compact(heldBy:)`` or ``resync(with:)``.

@@ -34,8 +34,13 @@ struct CaptureTriggers {
     /// The message with which the triggers of an append-only table refuse a statement, before the table's name.
     static let refusal: String = "rows of this table can only be added: "
 
+    /// The comment in the body of an interim trigger.
+    static let interimMark: String = "/* interim */ "
+
     let table: Table
     let layout: TableLayout
+    /// Whether the triggers only serve until a migration is followed; their notes have the negative ID of the table.
+    var isInterim: Bool = false
 
     /// What the name of a capture trigger says, as in `mesh_1_insert` or `mesh_1_insert_42`.
     ///
@@ -101,7 +106,8 @@ struct CaptureTriggers {
 
     private func note(_ event: Event, _ values: [String], _ clauses: String? = nil) -> String {
         let columns = values.indices.map { "k\($0)" }.joined(separator: ", ")
-        let list = "\(table.id), \(event.rawValue), julianday(), \(values.joined(separator: ", "))"
+        let list =
+            "\(isInterim ? -table.id : table.id), \(event.rawValue), julianday(), \(values.joined(separator: ", "))"
         let source = clauses.map { "SELECT \(list) \($0)" } ?? "VALUES (\(list))"
         return "INSERT INTO mesh_notes (t, event, time, \(columns)) \(source);"
     }
@@ -133,9 +139,12 @@ struct CaptureTriggers {
                 Self.latest(part, of: table.id, among: installed)?.captureName
                 ?? Name(table: table.id, part: part, generation: generation)
             let head = "CREATE TRIGGER \(name.text) \(event) ON \(quoted(table.name))"
+            let body = (isInterim ? Self.interimMark : "") + body
             statements.append("\(head)\(condition.map { " WHEN \($0)" } ?? "") BEGIN \(body) END")
         }
-        add("columns", "AFTER UPDATE OF \(layout.fields.map { $0.name }.quotedList)", when: "0", "SELECT 0;")
+        if !isInterim {
+            add("columns", "AFTER UPDATE OF \(layout.fields.map { $0.name }.quotedList)", when: "0", "SELECT 0;")
+        }
         add("insert", "AFTER INSERT", note(.insertion, new))
         if layout.choosesIDs { add("id", "BEFORE INSERT", note(.automaticID, ["random()", new[0]])) }
         if table.isAppendOnly {
@@ -152,7 +161,7 @@ struct CaptureTriggers {
             add(
                 "move", "BEFORE UPDATE OF \(keyNames.joined(separator: ", "))", when: isMoved.joined(separator: " OR "),
                 note(.newKey, new))
-            if case let counters = layout.counters, !counters.isEmpty {
+            if case let counters = layout.counters, !counters.isEmpty, !isInterim {
                 let body = counters.map(counterNote).joined(separator: " ")
                 add("counters", "BEFORE UPDATE OF \(counters.map { $0.name }.quotedList)", body)
             }

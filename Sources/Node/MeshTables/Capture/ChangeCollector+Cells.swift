@@ -94,48 +94,41 @@ extension ChangeCollector {
             // Dropping a column and adding it again resets it, whether or not the drop was seen separately.
             row[shown: field.id] = try database.value(of: field.id, rule: field.rule, in: row.state)
             if row[shown: field.id] != .some(value) { try addWrite(of: value, field, row, to: &entries) }
-        } else if value.isEquivalent(to: fill.declared) {
-            var first = try entry(value, field, rank: .declaredDefault)
-            first.provenance = try provenance(of: field, row)
-            // The edit is concurrent with any write of another computer, but its old column may be gone.
-            if isEdited, first.provenance.source > .zero {
-                first.provenance.seen = max(first.provenance.seen, version.stamp)
-            }
-            // A backfill can compute the default, too.
-            let isComputed = first.provenance.source > .zero && !row.state.hasSlot(of: first)
-            let isCorrection = winner.map { first.isAddedDefault && !$0.isAddedDefault && first.beats($0) } ?? true
-            if isComputed || isCorrection && winner?.value != .some(first.value) { entries.append(first) }
-        } else if winner?.version.author != version.author {
+        } else {
             // A higher rank would replace the zero to which the increments of an inserted row are added.
             let isPlain = value == fill.frequent || row.state.has(.count, field.id)
-            var first = try entry(value, field, rank: isPlain ? .preexisting : .backfill)
-            first.provenance = try provenance(of: field, row)
-            entries.append(first)
-            backfills.insert("\(row.table.name).\(field.name)")
+            let first = try columnFill(value, declared: fill.declared, isPlain: isPlain, field, of: row.table)
+            guard let entry = try first.entry(for: row, isNoted: isNoted, isEdited: isEdited, in: database) else {
+                return
+            }
+            entries.append(entry)
+            if entry.rank > .declaredDefault { backfills.insert("\(row.table.name).\(field.name)") }
         }
     }
 
-    /// Returns what the first value of a new column may have been computed from.
-    private func provenance(of field: TableLayout.Field, _ row: Row) throws(TablesError) -> Provenance {
-        guard let migration = migrations[row.table.id], !row.state.has(.count, field.id) else { return Provenance() }
-        let isComputed = isNoted || !migration.droppedColumns.isEmpty
-        var provenance = Provenance(seen: Provenance.unknown, source: isComputed ? Provenance.unknown : .zero)
-        // The author of a value of the new column knew its own writes to the dropped ones.
-        let writers = row.state[field.id].filter { $0.kind == .value && $0.isLive }.map { $0.version.author }
-        for entry in row.state.entries where entry.column != Entry.wholeRow {
-            let (id, column) = (entry.column, row.table.columns[entry.column])
-            let isDropped = migration.droppedColumns.contains(id)
-            guard isDropped || column.presence == .present && migration.newColumns[id] == nil else { continue }
-            let stamp = entry.rank == .write ? entry.version.stamp : entry.provenance.source
-            provenance.seen = max(provenance.seen, stamp)
-            // A table that could not be written has not shown the write.
-            guard isDropped, stamp > provenance.source, !writers.contains(entry.version.author),
-                let shown = row[shown: id],
-                try database.value(of: id, rule: column.rule, in: row.state)?.isEquivalent(to: shown) == true
-            else { continue }
-            provenance.source = stamp
+    /// Gives the most frequent values of the new columns to the rows that a scan has left out.
+    func fillRemainingRows(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        for field in layout.fields {
+            guard let values = migrations[table.id]?.scan?.migration?.newColumns[field.id] else { continue }
+            begin(TouchedRows.Touch(key: [], isInherited: false), of: table)
+            version = database.version()
+            let fill = try columnFill(values.frequent, declared: values.declared, isPlain: true, field, of: table)
+            database.add(fill, to: table)
+            if fill.entry.rank > .declaredDefault { backfills.insert("\(table.name).\(field.name)") }
         }
-        return provenance
+    }
+
+    private func columnFill(
+        _ value: SQLValue, declared: SQLValue, isPlain: Bool, _ field: TableLayout.Field, of table: Table
+    ) throws(TablesError) -> ColumnFill {
+        let migration = migrations[table.id] ?? Migration()
+        let rank: Entry.Rank = value.isEquivalent(to: declared) ? .declaredDefault : isPlain ? .preexisting : .backfill
+        let kept = table.columns.indices.filter {
+            table.columns[$0].presence == .present && migration.newColumns[$0] == nil
+        }
+        return ColumnFill(
+            entry: try entry(value, field, rank: rank), shown: value, keptColumns: kept,
+            droppedColumns: migration.droppedColumns)
     }
 
     /// Lists a deleted row if a peer has written a column of it that this database does not have yet.

@@ -13,7 +13,7 @@ extension ChangeCollector {
                 || unnotedOrigins[source] != nil
         }
         guard !indices.isEmpty, migrations[table.id]?.isFirstShare != true else { return }
-        for row in try database.allRows(of: table) where row.state.isAlive {
+        for row in try database.rowsWithBareReferences(of: table) where row.state.isAlive {
             var entries: [Entry] = []
             for field in indices.filter({ !layout.key.contains($0) }).map({ layout.fields[$0] }) {
                 for var entry in row.state[field.id] where entry.version.author == database.author && entry.tag == 0 {
@@ -81,7 +81,8 @@ extension ChangeCollector {
             layout.cells.contains(where: { layout.fields[$0].idSource != nil }),
             try database.hasNumbers
         else { return }
-        for row in try database.allRows(of: table) where try database.identifyRenumberedParents(of: row) {
+        for row in try database.rowsWithBareReferences(of: table) where try database.identifyRenumberedParents(of: row)
+        {
             try database.save(row)
             table.isBehind = true
         }

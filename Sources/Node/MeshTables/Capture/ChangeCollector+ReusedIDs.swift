@@ -12,9 +12,11 @@ extension ChangeCollector {
             let migration = migrations[table.id], migration.hasLostTriggers, !migration.isFirstShare,
             let rows = touched[table.id]
         else { return }
-        var ids: [Int64] = []
-        try database.forEachRow(of: table) { if let id = $0.shownKey?[0].integer { ids.append(id) } }
-        ids.sort(by: >)
+        var ids: [Int64] = migration.scan?.shownIDs ?? []
+        if migration.scan == nil {
+            try database.forEachRow(of: table) { if let id = $0.shownKey?[0].integer { ids.append(id) } }
+            ids.sort(by: >)
+        }
         let wasEmptied = try wereCopiedBack(ids, rows, layout)
         var (replaced, doubtful): ([(row: Row, values: [SQLValue], isUnrelated: Bool)], [Row]) = ([], [])
         var hasEarlierRow = false

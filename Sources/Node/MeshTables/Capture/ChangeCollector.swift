@@ -24,6 +24,10 @@ final class ChangeCollector {
         var former: Table?
         /// The version of the changes without a note, if the original of this file may have sent them too.
         var unnotedVersion: WriteVersion?
+        /// The scan that has chosen the rows to compare, if the table is long.
+        var scan: TableScan?
+
+        var hasOtherColumns: Bool { !newColumns.isEmpty || !convertedColumns.isEmpty }
     }
 
     let database: SharedDatabase
@@ -82,7 +86,9 @@ final class ChangeCollector {
         for table in database.tablesFromParents {
             guard let layout = table.layout, let touches = touched[table.id]?.touches else { continue }
             if touched[table.id]?.includesAll == true { try collectAllRows(of: table, layout) }
-            if migrations[table.id]?.isExtension == true {
+            if let migration = migrations[table.id], touched[table.id]?.areAllNoted == true,
+                migration.isExtension || migration.scan != nil && migration.hasOtherColumns
+            {
                 touched[table.id]?.areAllNoted = try hasTouchedAllRows(of: table)
             }
             var predecessors: [Int: EncodedKey] = [:]
@@ -96,6 +102,7 @@ final class ChangeCollector {
                 let values = try database.connection.row(touches[index].key, layout)
                 try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
+            try fillRemainingRows(of: table, layout)
             if migrations[table.id]?.isFirstShare == true, let mark = try database.sequenceMark(of: table) {
                 try database.write(mark.state.entries, to: mark)
             }
@@ -148,7 +155,7 @@ final class ChangeCollector {
     func begin(_ touch: TouchedRows.Touch, of table: Table) {
         let migration = migrations[table.id]
         let unnotedVersion = touch.isNoted ? nil : migration?.unnotedVersion
-        if let time = touch.time, !touch.isInherited || database.transaction.inheritance == nil {
+        if let time = touch.time, unnotedVersion == nil, !touch.isInherited || database.transaction.inheritance == nil {
             version = database.version(ofWriteAt: time)
         } else {
             version = unnotedVersion ?? database.version(isInherited: touch.isInherited)

@@ -36,8 +36,16 @@ extension SharedDatabase {
             }
             try collector.followConvertedKeys(of: table)
             let migration = migrations[table.id] ?? ChangeCollector.Migration()
-            let hasOtherColumns = !migration.newColumns.isEmpty || !migration.convertedColumns.isEmpty
-            for key in try differingKeys(of: table, includesAll: hasOtherColumns) { touched.add(key) }
+            let hasNewKeys = migration.isFirstShare || migration.convertedColumns.contains(where: table.key.contains)
+            let scan = hasNewKeys ? nil : try scan(of: table, after: migration)
+            collector.migrations[table.id]?.scan = scan
+            for key in try differingKeys(of: table, includesAll: migration.hasOtherColumns, scan) { touched.add(key) }
+            if !hasNewKeys { touched.addInterimRows() }
+            if let scan, table.layout?.needsCount == true {
+                // `OR REPLACE` may have deleted rows that the scan had passed.
+                table.layout?.holders = scan.holders
+                try set("rows \(table.id)", to: .integer(scan.rowCount))
+            }
             // A note from after the restore shows that the table lost its triggers only then.
             let version = try takeUnnotedVersion(of: table)
             if !migration.isFirstShare, !touched.touches.contains(where: { $0.isNoted && !$0.isInherited }) {
@@ -51,7 +59,8 @@ extension SharedDatabase {
             if !touched.touches.isEmpty { transaction.touchedTables.insert(table.id) }
             guard table.layout?.needsCount == true, isMigrated || touched.mayHaveReplaced else { continue }
             let count = try rowCount(of: table)
-            if !isMigrated, case let expected = try expectedRowCount(of: table), count != expected {
+            let wasCompared = isMigrated && collector.migrations[table.id]?.scan == nil
+            if !wasCompared, case let expected = try expectedRowCount(of: table), count != expected {
                 for key in try replacedKeys(of: table, count: expected - count) { replaced.rows(of: table).add(key) }
                 // Unless the file records a change that has no note, restoring it would look like a deletion.
                 if count > expected { transaction.needsLock = transaction.isDeferred }
@@ -75,7 +84,11 @@ extension SharedDatabase {
         try connection.rows("SELECT * FROM mesh_notes WHERE n > ?", [.integer(journal?.lastNote ?? 0)]) { note in
             let (number, id, time) = (note.integer(0), note.integer(1), note[3])
             last = (number, time)
-            if current?.id != id { current = table(id).map { (id, collector.rows(of: $0), $0.key.count) } }
+            if current?.id != id {
+                current = table(id < 0 ? 0 &- id : id).map {
+                    (id, id < 0 ? collector.rows(of: $0).interim : collector.rows(of: $0), $0.key.count)
+                }
+            }
             guard let current, let event = CaptureTriggers.Event(rawValue: note.integer(2)),
                 note.columnCount >= 4 + current.keyCount
             else { return }
@@ -132,12 +145,14 @@ extension SharedDatabase {
 
     /// Compares a whole table with what was last shared, and returns the keys of the rows that differ.
     ///
-    /// - Complexity: O(rows).
-    func differingKeys(of table: Table, includesAll: Bool = false) throws(TablesError) -> [[SQLValue]] {
+    /// - Complexity: O(rows), or those that a scan has chosen.
+    func differingKeys(of table: Table, includesAll: Bool = false, _ scan: TableScan? = nil) throws(TablesError)
+        -> [[SQLValue]]
+    {
         guard let layout = table.layout else { return [] }
         var keys: [[SQLValue]] = []
         var found: Int64 = 0
-        try forEachRow(of: table) { row throws(TablesError) in
+        func compare(_ row: Row) throws(TablesError) {
             guard let key = row.shownKey else { return }
             guard let values = try connection.row(key, layout) else { return keys.append(key) }
             found += 1
@@ -146,6 +161,14 @@ extension SharedDatabase {
                 keys.append(key)
             }
         }
+        if let scan {
+            for row in try rows(scan.unsettled, of: table) { try compare(row) }
+            for id in scan.unstoredKeys.sorted(by: { $0.value.precedes($1.value) }) {
+                keys.append(try id.parts(count: table.key.count).key)
+            }
+            return keys
+        }
+        try forEachRow(of: table, compare)
         guard try found != rowCount(of: table) else { return keys }
         try connection.rows(layout.select(layout.definition.keyNames)) { row throws(TablesError) in
             let key = row.row

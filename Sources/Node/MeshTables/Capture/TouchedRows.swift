@@ -55,6 +55,9 @@ final class TouchedRows {
     /// After a migration: whether triggers have noted all rows of the table.
     var areAllNoted: Bool = true
 
+    /// What interim triggers have noted.
+    private(set) lazy var interim: TouchedRows = TouchedRows()
+
     subscript(key: [SQLValue]) -> Touch? { indices[EncodedKey(key)].map { touches[$0] } }
 
     /// Returns the index of a row, which is added if needed.
@@ -73,6 +76,21 @@ final class TouchedRows {
     func add(_ key: [SQLValue]) {
         let count = touches.count
         if index(of: key) == count { (touches[count].isInherited, areAllNoted) = (false, false) }
+    }
+
+    /// Adds the rows that interim triggers have noted, with their times and origins.
+    ///
+    /// They do not count as noted, because nobody saw what happened to them before those triggers were created.
+    func addInterimRows() {
+        for late in interim.touches {
+            add(late.key)
+            guard let index = index(of: late.key), !touches[index].isInherited else { continue }
+            touches[index].time = late.time
+            guard let origin = late.origin else { continue }
+            (touches[index].origin, touches[index].insertion) = (origin, late.insertion)
+            (touches[index].wasDeleted, touches[index].formerKey) = (true, nil)
+            touches[index].isInsertionInherited = late.isInsertionInherited
+        }
     }
 
     /// Lets the notes of a row follow its key, which a rebuild has converted to another type.

@@ -26,7 +26,7 @@ extension SharedDatabase {
         var hasCaughtUp = false
         for table in tables where table.isBehind {
             guard let layout = table.writableLayout else { continue }
-            let ids = table.rowsBehind?.sorted { $0.value.precedes($1.value) }
+            let ids = if let known = table.rowsBehind { Optional(known) } else { try scan(of: table)?.unsettled }
             table.isBehind = false
             let blindLinks = try linksToDeletedParents(from: table)
             let writer = TableWriter(self, table, layout)
@@ -36,7 +36,7 @@ extension SharedDatabase {
                 if try showsReference(row, through: blindLinks, writer) { transaction.returnedRows.append(row) }
                 transaction.markChanged(row)
             }
-            if let ids { for id in ids { try add(try row(id, of: table)) } } else { try forEachRow(of: table, add) }
+            if let ids { for row in try rows(ids, of: table) { try add(row) } } else { try forEachRow(of: table, add) }
             try forgetContextsOfDeletions(in: table)
             hasCaughtUp = true
         }

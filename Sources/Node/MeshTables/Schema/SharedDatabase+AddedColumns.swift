@@ -58,16 +58,11 @@ extension SharedDatabase {
         let columns = table.presentColumns.filter { !table.key.contains($0) }
         // The noted writes of these cells come later, but have the times of their notes.
         let earliest = WriteVersion(stamp: min(version().stamp, transaction.earliestStamp), author: author)
-        for row in try allRows(of: table) where row.shownKey != nil {
-            let unstored = columns.filter { row[shown: $0] == .none }
-            guard !unstored.isEmpty else { continue }
-            for id in unstored { row[shown: id] = .some(.null) }
-            let entries = unstored.filter { row.state[$0].isEmpty && row.state.isAlive }.map {
-                Entry(column: $0, kind: .value, rank: .declaredDefault, version: earliest)
-            }
-            if !entries.isEmpty { try write(entries, to: row) }
-            try save(row)
+        for id in columns {
+            let entry = Entry(column: id, kind: .value, rank: .declaredDefault, version: earliest)
+            add(ColumnFill(entry: entry, shown: .null), to: table)
         }
+        if try !isLong(table) { try sendFillsAtOnce(of: table) }
     }
 
     // MARK: - Values that wait for a column
@@ -81,17 +76,24 @@ extension SharedDatabase {
 
     func listIfWaiting(_ row: Row) throws(TablesError) {
         let table = row.table
-        let isWaiting = row.state.entries.contains {
-            $0.column != Entry.wholeRow && table.columns[$0.column].presence == .awaited
-                && ($0.value != .null || $0.rank > .declaredDefault)
+        guard table.wasCaptured else { return }
+        for entry in row.state.entries
+        where entry.column != Entry.wholeRow && table.columns[entry.column].presence == .awaited {
+            guard entry.value != .null || entry.rank > .declaredDefault else { continue }
+            let list = waitingPrefix(of: table) + "column \(entry.column)"
+            guard try setting(list) == 1 else { continue }
+            if entry.rank < .backfill, entry.value != .null, entry.provenance.seen > .zero, try isLong(table) {
+                // A migration has given this value to most rows, so a list would save nothing.
+                try set(list, to: 0)
+            } else {
+                try set(waitingPrefix(of: table) + "row \([row.id.value].digest)", to: row.id.value)
+            }
         }
-        guard isWaiting, table.wasCaptured else { return }
-        try set(waitingPrefix(of: table) + "row \([row.id.value].digest)", to: row.id.value)
     }
 
     /// Returns the rows that may have a value for a column, or `nil` if any may.
     func waitingRows(for column: Int, of table: Table) throws(TablesError) -> [EncodedKey]? {
-        guard try connection.setting(waitingPrefix(of: table) + "column \(column)") != .null else { return nil }
+        guard try connection.setting(waitingPrefix(of: table) + "column \(column)") == 1 else { return nil }
         return try connection.settings(startingWith: waitingPrefix(of: table) + "row ").map { EncodedKey($0[1]) }
     }
 

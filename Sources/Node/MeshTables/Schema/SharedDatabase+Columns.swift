@@ -124,7 +124,7 @@ extension SharedDatabase {
         var rows: [Row] = []
         let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ? AND deleted IS NULL LIMIT 200"
         try connection.rows(query, [table.sqlID]) { found throws(TablesError) in
-            rows.append(try Row(table, stored: found))
+            rows.append(try load(found, of: table))
         }
         return rows.filter { $0.shownKey != nil }
     }

@@ -13,7 +13,7 @@ extension SharedDatabase {
         loadedSchema = nil
         let installed = try connection.triggers().filter { $0.owner != nil }
         let descriptions = Dictionary(uniqueKeysWithValues: tables.map { ($0.id, $0.description) })
-        let triggers = try withoutThoseOfKeptOriginals(installed)
+        let triggers = try withoutThoseOfKeptOriginals(installed.filter { !$0.isInterim })
         var migrations: [Int64: ChangeCollector.Migration] = [:]
         let definitions = try findTables(triggers)
         try recordPossibleSuccessors(excluding: definitions.compactMap { $0.1?.name.folded })
@@ -233,46 +233,5 @@ extension SharedDatabase {
         var found = 0
         for key in keys where try connection.hasRows(query, key) { found += 1 }
         return found > 0 && found * 2 >= keys.count
-    }
-
-    // MARK: - Triggers
-
-    private func widenNotes(to width: Int) throws(TablesError) {
-        let count = Int(try connection.integer("SELECT count(*) FROM pragma_table_info('mesh_notes')")) - 4
-        for index in count..<max(count, width) { try connection.run("ALTER TABLE mesh_notes ADD COLUMN k\(index)") }
-    }
-
-    /// Creates the triggers of each table whose definition has changed, and returns those tables.
-    ///
-    /// Being the youngest, they run before a trigger of the application can end the statement with `RAISE`.
-    @_optimize(none)
-    private func replaceTriggers(_ triggers: [Connection.Trigger]) throws(TablesError) -> [Table] {
-        var changed: [Table] = []
-        for table in tables {
-            if table.layout == nil {
-                table.signature = 0
-            } else if try table.signature != signature(of: table) {
-                changed.append(table)
-            }
-        }
-        let schemaVersion = try connection.integer("PRAGMA schema_version")
-        for trigger in triggers {
-            let owner = trigger.owner.flatMap { table($0) }
-            guard owner?.layout == nil || changed.contains(where: { $0 === owner }) else { continue }
-            try connection.run("DROP TRIGGER IF EXISTS main.\(quoted(trigger.name))")
-        }
-        for table in changed {
-            guard let layout = table.layout else { continue }
-            let new = CaptureTriggers(table: table, layout: layout)
-            try widenNotes(to: new.noteWidth)
-            let statements = new.statements(replacing: triggers, generation: table.wasCaptured ? schemaVersion : 0)
-            for statement in statements { try connection.run(statement) }
-            table.signature = try signature(of: table)
-        }
-        return changed
-    }
-
-    private func signature(of table: Table) throws(TablesError) -> UInt64 {
-        try connection.schemaDigest(of: table.name) | 1
     }
 }

@@ -130,7 +130,7 @@ extension SharedDatabase {
     /// Returns the keys of the rows that may have changed since they were last collected.
     func notedKeys(of table: Table) throws(TablesError) -> Set<EncodedKey> {
         var keys: Set<EncodedKey> = []
-        try connection.rows("SELECT * FROM mesh_notes WHERE t = ?", [table.sqlID]) { note in
+        try connection.rows("SELECT * FROM mesh_notes WHERE abs(t) = ?", [table.sqlID]) { note in
             keys.insert(EncodedKey(Array(note.row.dropFirst(4).prefix(table.key.count))))
         }
         return keys

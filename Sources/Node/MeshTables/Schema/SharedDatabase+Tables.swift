@@ -147,6 +147,8 @@ extension Connection {
 
         /// The ID of the shared table whose changes the trigger captures.
         var owner: Int64? { captureName?.table }
+
+        var isInterim: Bool { owner != nil && sql.includes(CaptureTriggers.interimMark) }
     }
 
     func triggers() throws(TablesError) -> [Trigger] {

@@ -35,6 +35,9 @@ final class Table {
     var isRebuilding: Bool = false
     /// A digest of the table's definition when its triggers were installed, or zero.
     var signature: UInt64 = 0
+    /// The first values of columns that have yet to be sent, and the identity of the last row for which they were.
+    var fills: [ColumnFill] = []
+    var lastFilledRow: EncodedKey?
 
     /// How to access the application's table; `nil` unless it is shared, exists and can be read.
     var layout: TableLayout?
@@ -120,6 +123,8 @@ final class Table {
             writer.number(record.addTime.rawValue)
             writer.flag(record.hasOtherRule)
         }
+        if !fills.isEmpty { (lastFilledRow?.value ?? .null).encode(into: &writer) }
+        for fill in fills { fill.encode(into: &writer) }
         return Bytes(writer.take())
     }
 
@@ -137,5 +142,9 @@ final class Table {
                 dropTime: try HybridLogicalClock.Stamp(from: &reader),
                 addTime: try HybridLogicalClock.Stamp(from: &reader), hasOtherRule: try reader.flag())
         }
+        if reader.remaining > 0, case let id = try SQLValue(from: &reader), id != .null {
+            lastFilledRow = EncodedKey(id)
+        }
+        while reader.remaining > 0 { fills.append(try ColumnFill(from: &reader, columnCount: columns.count)) }
     }
 }

@@ -5,7 +5,7 @@ import MeshCore
 /// Arrays of values are in the order of `fields`.
 final class TableLayout {
     /// A column of the application's table that is not generated.
-    struct Field {
+    struct Field: Equatable {
         let id: Int
         let name: String
         let affinity: Affinity

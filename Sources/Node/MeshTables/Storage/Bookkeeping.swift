@@ -4,7 +4,7 @@ import MeshCore
 enum Bookkeeping {
     /// The value of `format` in `mesh_state`; format 1 has none.
     static let format: Int64 = 2
-    /// The value while the log has a ``LongValue`` or an unfinished merge, which builds of format 2 would misread.
+    /// The value while there is a ``LongValue``, a ``ColumnFill`` or an unfinished merge, which format 2 does not have.
     static let slicedFormat: Int64 = 3
 
     /// The tables that a ``Journal`` also has.
@@ -113,7 +113,7 @@ extension SharedDatabase {
             // What was last shared is unknown, so the rows count as rows from before the sharing.
             (tables, storedTables) = (tables.filter { $0.isShared }, [:])
             for table in tables {
-                (table.wasCaptured, table.signature) = (false, 0)
+                (table.wasCaptured, table.signature, table.fills) = (false, 0, [])
                 // The file may be older than its columns' names, and has to match them with those of peers again.
                 for id in table.columns.indices { table.columns[id].names.takeTokens() }
             }
@@ -130,7 +130,7 @@ extension SharedDatabase {
 
     /// Records the lowest format that describes the file.
     func saveFormat() throws(TablesError) {
-        let isSliced = try hasUnfinishedMerge ? true : hasLongValues
+        let isSliced = try hasUnfinishedMerge || hasUnsentFills ? true : hasLongValues
         let format = SQLValue.integer(isSliced ? Bookkeeping.slicedFormat : Bookkeeping.format)
         if try connection.setting("format") != format { try connection.set("format", to: format) }
     }

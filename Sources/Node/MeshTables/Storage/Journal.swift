@@ -41,6 +41,11 @@ final class Journal {
     func lock() throws(TablesError) {
         guard connection.isIdle else { return }
         try connection.run("BEGIN IMMEDIATE")
+        try reload()
+    }
+
+    /// Reads the journal's state, which undoes ``clear()``.
+    func reload() throws(TablesError) {
         (lastNote, wasCleared) = (try connection.setting("note").integer ?? 0, false)
     }
 

@@ -13,9 +13,35 @@ extension SharedDatabase {
     ) throws(TablesError) -> [Row] {
         var rows: [Row] = []
         try connection.rows(query, [table.sqlID, key.value]) { found throws(TablesError) in
-            rows.append(try Row(table, stored: found))
+            rows.append(try load(found, of: table))
         }
         return rows
+    }
+
+    /// Decodes the columns `k`, `alias` and `state` of `mesh_rows`.
+    func load(_ stored: Statement, of table: Table) throws(TablesError) -> Row {
+        let row = try Row(table, stored: stored)
+        try applyFills(to: row)
+        return row
+    }
+
+    /// Returns the rows for one slice, in the order of their identities; none after the last.
+    func rows(of table: Table, after last: EncodedKey?, limit: Int, in source: Connection) throws(TablesError) -> [Row]
+    {
+        let query = "SELECT k, alias, state, length(state) FROM mesh_rows WHERE t = ? AND k > ? ORDER BY k LIMIT ?"
+        var (rows, weight): ([Row], Int) = ([], 0)
+        try source.rows(query, [table.sqlID, last?.value ?? .real(-.infinity), SQLValue(limit)]) {
+            found throws(TablesError) in
+            guard weight < limit else { return }
+            rows.append(try load(found, of: table))
+            weight += Pace.weight(ofRowWith: Int(found.integer(3)))
+        }
+        return rows
+    }
+
+    /// Returns the rows with some identities, in the order of those.
+    func rows(_ ids: Set<EncodedKey>, of table: Table) throws(TablesError) -> [Row] {
+        try ids.sorted { $0.value.precedes($1.value) }.map { id throws(TablesError) in try row(id, of: table) }
     }
 
     /// Returns the version of a row that takes precedence over the file's, if any.
@@ -91,7 +117,7 @@ extension SharedDatabase {
                 let id = EncodedKey(found[0])
                 if source !== connection { overlaid.insert(id) } else if overlaid.contains(id) { return }
                 if let row = transaction.changedRow(id, of: table) { return try body(row) }
-                try body(try Row(table, stored: found))
+                try body(try load(found, of: table))
             }
         }
     }
@@ -101,6 +127,7 @@ extension SharedDatabase {
         if isShown != row.wasShown { transaction.countChanges[row.table.id, default: 0] += isShown ? 1 : -1 }
         row.wasShown = isShown
         if let layout = row.table.layout { layout.holders?.add(row, layout) }
+        if transaction.usesScans { transaction.scans[row.table.id]?.unsettled.insert(row.id) }
         try listIfWaiting(row)
         let deleted = isShown || row.state.isAlive ? .null : SQLValue(unsigned: transaction.latest.rawValue)
         try store.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, row.alias, deleted, row.encoded])

@@ -28,7 +28,7 @@ extension SharedDatabase {
         try loadProgress()
         guard try isOriginal(peer: peer), !isAheadOfClock else { return nil }
         guard collects else { return try body() }
-        guard !hasRowsToShow, try !hasUnfinishedMerge else { return nil }
+        guard !hasRowsToShow, !hasUnsentFills, try !hasUnfinishedMerge else { return nil }
         if try hasNotes() {
             guard defersBookkeeping, let journal else { return nil }
             try journal.start(author: author, after: transaction.progress[author])
@@ -51,10 +51,10 @@ extension SharedDatabase {
         try moveFirstShare()
         while true {
             let result = try withSlice(peer: peer) { () throws(TablesError) -> Result? in
-                try hasUnfinishedMerge ? .none : .some(body())
+                try hasUnfinishedMerge || hasUnsentFills ? .none : .some(body())
             }
             if let result { return result }
-            try finishMerge()
+            if hasUnsentFills { try sendFills() } else { try finishMerge() }
         }
     }
 
@@ -103,14 +103,18 @@ extension SharedDatabase {
                 return result
             } catch {
                 loadedSchema = nil
-                guard transaction.rollbacks.count > attempts else { throw error }
+                guard transaction.rollbacks.count > attempts || transaction.requestedScan != nil else { throw error }
                 next = Transaction()
-                next.rollbacks = transaction.rollbacks
+                (next.rollbacks, next.scans) = (transaction.rollbacks, transaction.scans)
+                guard let scan = transaction.requestedScan else { continue }
+                try prepare(scan)
+                end()
+                next.scans[scan.table.id] = try run(scan) ? scan : nil
             }
         }
     }
 
-    private func begin(_ statement: String, _ next: Transaction) throws(TablesError) {
+    func begin(_ statement: String, _ next: Transaction) throws(TablesError) {
         guard connection.isIdle else { throw .ownTransaction }
         try sidecar.checkDatabase()
         transaction = next
@@ -127,6 +131,7 @@ extension SharedDatabase {
         // The journal is only created under the write lock, so no other writer overlooks it.
         try lockJournal(creates: defersBookkeeping)
         let isLoaded = try loadTables()
+        if !isLoaded { try allowScans() }
         let hasLostNotes = isLoaded ? false : try prepareBookkeeping()
         try takeJournal(hasLostNotes: hasLostNotes)
         try loadProgress()
@@ -136,7 +141,9 @@ extension SharedDatabase {
         try deferInheritance()
         transaction.earlierProgress = transaction.progress
         try applyBuffered()
+        if transaction.progress != transaction.earlierProgress { transaction.usesScans = false }
         try project()
+        transaction.usesScans = false
     }
 
     /// Makes durable what is kept outside the file, which must happen before a new batch leaves this process.
@@ -152,7 +159,7 @@ extension SharedDatabase {
         transaction.notices = []
     }
 
-    private func end() {
+    func end() {
         connection.rollBack()
         journal?.connection.rollBack()
         (hooks.isApplying, hooks.filter) = (false, .all)

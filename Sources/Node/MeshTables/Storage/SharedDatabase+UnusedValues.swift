@@ -24,17 +24,21 @@ extension SharedDatabase {
     /// - Parameter peers: The ``unusedNames`` of each peer.
     package func freeValues(unusedBy peers: [Set<UInt64>]) throws(TablesError) {
         guard !peers.isEmpty else { return }
-        let hasWork = try withCurrentState { () throws(TablesError) in try reviewValues(peers, writes: false) }
-        guard hasWork else { return }
-        _ = try withTransaction { () throws(TablesError) in try reviewValues(peers, writes: true) }
+        var hasWork = try withCurrentState { () throws(TablesError) in try reviewValues(peers, limit: 0) }
+        var pace = pace
+        while hasWork {
+            let limit = pace.rowCount
+            hasWork = try pace.run { () throws(TablesError) in
+                try withTransaction { () throws(TablesError) in try reviewValues(peers, limit: limit) }
+            }
+        }
     }
 
-    /// Returns whether anything has to be written.
+    /// Frees the values of at most `limit` rows, and returns whether work remains; a limit of zero writes nothing.
     @_optimize(none)
-    private func reviewValues(_ peers: [Set<UInt64>], writes: Bool) throws(TablesError) -> Bool {
-        var hasWork = false
-        for table in tables where table.description.presence != .retired {
-            for id in Entry.wholeRow..<table.columns.count {
+    private func reviewValues(_ peers: [Set<UInt64>], limit: Int) throws(TablesError) -> Bool {
+        for table in tables {
+            for id in Entry.wholeRow..<table.columns.count where table.description.presence != .retired {
                 let isUnused = table.isGone(id) && peers.allSatisfy { !$0.isDisjoint(with: table.nameHashes(id)) }
                 // The setting is the day after which the values are freed, or the last possible day once they are.
                 let name = "unused \(table.id) \(id)"
@@ -42,30 +46,47 @@ extension SharedDatabase {
                 let isDue = isUnused && due ?? .max < today
                 let next = isDue ? .max : isUnused ? due ?? today + Self.graceDays : nil
                 guard next != due else { continue }
-                hasWork = true
-                guard writes else { return true }
+                guard limit > 0 else { return true }
+                let cursor = name + " freed up to"
+                if isDue, id == Entry.wholeRow {
+                    try retire(table, keepsRows: true)
+                } else if isDue, let last = try free(id, of: table, after: try connection.setting(cursor), limit: limit)
+                {
+                    try connection.set(cursor, to: last.value)
+                    return true
+                }
+                try connection.remove(cursor)
                 try connection.set(name, to: next.map { .integer($0) } ?? .null)
-                if isDue { try free(id, of: table) }
             }
+            guard table.description.presence == .retired, try hasStoredRows(table) else { continue }
+            let deletion = "DELETE FROM mesh_rows WHERE rowid IN (SELECT rowid FROM mesh_rows WHERE t = ? LIMIT ?)"
+            if limit > 0 { try connection.run(deletion, [table.sqlID, SQLValue(limit)]) }
+            return true
         }
-        return hasWork
+        return false
     }
 
-    private func free(_ column: Int, of table: Table) throws(TablesError) {
-        guard column != Entry.wholeRow else { return try retire(table) }
-        for row in try allRows(of: table) where !row.state[column].isEmpty || row[shown: column] != .none {
+    /// Frees the values of a column in the next rows, and returns the last of these, if there were any.
+    private func free(_ column: Int, of table: Table, after last: SQLValue, limit: Int) throws(TablesError)
+        -> EncodedKey?
+    {
+        let rows = try rows(of: table, after: last == .null ? nil : EncodedKey(last), limit: limit, in: connection)
+        for row in rows where !row.state[column].isEmpty || row[shown: column] != .none {
             row.state = RowState(stored: row.state.entries.filter { $0.column != column })
             row[shown: column] = .none
             try save(row)
         }
         try connection.run("DELETE FROM mesh_conflicts WHERE t = ? AND c = ?", [table.sqlID, SQLValue(column)])
+        return rows.last?.id
     }
 
     /// Deletes all that is stored for a table but its record.
-    func retire(_ table: Table) throws(TablesError) {
+    ///
+    /// - Parameter keepsRows: Whether its rows, which nothing reads any more, are left to be deleted in slices.
+    func retire(_ table: Table, keepsRows: Bool = false) throws(TablesError) {
         (table.description.presence, table.isShared) = (.retired, false)
         try forgetContextsOfDeletions(in: table)
-        for name in ["rows", "parked", "conflicts"] {
+        for name in ["parked", "conflicts"] + (keepsRows ? [] : ["rows"]) {
             try connection.run("DELETE FROM mesh_\(name) WHERE t = ?", [table.sqlID])
         }
     }

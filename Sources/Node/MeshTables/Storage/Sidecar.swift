@@ -138,6 +138,7 @@ extension SharedDatabase {
         let token = Int64.random(in: 1..<(1 << 62))
         try connection.set("author", to: SQLValue(unsigned: author.rawValue))
         try connection.set("opening", to: .integer(token))
+        transaction.formerSidecar = transaction.formerSidecar ?? sidecar.content
         sidecar.save(Sidecar.Content(token: token, inode: sidecar.inode, noteTime: sidecar.content?.noteTime ?? 0))
     }
 

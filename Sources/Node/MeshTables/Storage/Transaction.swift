@@ -90,6 +90,13 @@ final class Transaction {
 
     /// The writes for which an application's trigger rolled back an earlier attempt at this transaction.
     var rollbacks: [(table: String, values: [SQLValue])] = []
+    /// Whether the transaction is following a migration, and may be rolled back for a scan.
+    var usesScans: Bool = false
+    /// The scans for which earlier attempts were rolled back, by table ID, and the one that ends this attempt.
+    var scans: [Int64: TableScan] = [:]
+    var requestedScan: TableScan?
+    /// What the sidecar held before the file took a new author ID, which the next attempt needs again.
+    var formerSidecar: Sidecar.Content?
     var notices: [String] = []
 
     func changedRow(_ id: EncodedKey, of table: Table) -> Row? {
