@@ -1,6 +1,7 @@
 import { checkArgument } from "./errors.js";
 import { isContainer, Mirror, visit } from "./mirror.js";
 import { assignments, define, read } from "./tree.js";
+import { UnobservedValues } from "./unobserved.js";
 import { encodeValue } from "./values.js";
 import { changeTogether } from "./watchable.js";
 
@@ -26,6 +27,18 @@ export async function observe(map) {
     /** How often a key of the map has changed, and how many of those changes the mirror has. */
     let [changeCount, mirroredCount] = [0, -1];
     map.followKeys(() => changeCount++);
+    const unobserved = new UnobservedValues((value) => targets.has(value));
+    /**
+     * The last field that was read and found empty, as `??=` does before it assigns.
+     * @type {{ target: object, name: string | symbol } | undefined}
+     */
+    let missed;
+
+    /** @type {(value: object, target: any, name: string | symbol) => void} */
+    function watchUnobserved(value, target, name) {
+        const stored = target[name];
+        unobserved.watch(value, String(name), () => current(target)[name] === stored);
+    }
 
     /** @type {(target: any) => any} */
     function current(target) {
@@ -92,6 +105,10 @@ export async function observe(map) {
             else if (Object.hasOwn(target, name)) target[name] = adopted;
             else define(target, name, adopted);
         });
+        // After any other assignment, the caller may well reuse its own object.
+        if (missed?.target === target && missed?.name === name && typeof value === "object" && value !== null)
+            watchUnobserved(value, target, name);
+        missed = undefined;
         return true;
     }
 
@@ -105,7 +122,10 @@ export async function observe(map) {
     /** @type {ProxyHandler<any>} */
     const handler = {
         get(target, name) {
-            if (Object.hasOwn(current(target), name)) return view(target[name]);
+            const value = current(target)[name];
+            if (!value) missed = { target, name };
+            if (value instanceof Uint8Array) watchUnobserved(value, target, name);
+            if (Object.hasOwn(target, name)) return view(value);
             if (!Array.isArray(target) || !ARRAY_MUTATORS.includes(String(name))) return Reflect.get(target, name);
             return (/** @type {unknown[]} */ ...args) => mutate(target, String(name), args);
         },

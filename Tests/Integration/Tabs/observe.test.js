@@ -1,14 +1,22 @@
 // An observed object must behave like a plain one. These tests need no browser and no core.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { KeyValue } from "../../../web/library/key-value.js";
 import { observe } from "../../../web/library/observe.js";
 import { read } from "../../../web/library/tree.js";
 import { seededRandom } from "./support/random.js";
 
 class LocalMap extends KeyValue {
-    constructor() {
-        super(async (assignments) => (this.failure ? Promise.reject(this.failure) : this.confirm(assignments, false)));
+    constructor(written = []) {
+        super(async (assignments) => {
+            if (this.failure) throw this.failure;
+            this.written.push(...assignments);
+            this.confirm(assignments, false);
+        });
+        this.written = [...written];
+        this.confirm(written, false);
         this.markLoaded();
     }
 }
@@ -35,6 +43,22 @@ const ARRAY_STEPS = [
     (array) => void (array.length > 1 && ([array[0], array[1]] = [array[1], array[0]])),
 ];
 
+const EXPRESSIONS = [
+    (state, name, value) => (state[name] ??= value),
+    (state, name, value) => (state[name] ||= value),
+    (state, name, value) => (state[name] = state[name] || value),
+    (state, name, value) => ((state[name] = null), (state[name] ??= value)),
+    (state, name, value) => ((state[name] = value), state[name]),
+    (state, name, value) => ((state[name] = value), { ...state }[name]),
+];
+const USES = [
+    () => {},
+    (held) => void (held[0] = 1),
+    async (held) => void (await sleep(0), (held[0] = 1)),
+    (held, state, name) => void ((held[0] = 1), (state[name] = held)),
+    (held, state, name) => void ((held[0] = 1), delete state[name]),
+];
+
 export const tests = {
     async "random programs that hold references store what they make of a plain object"() {
         for (let seed = 1; seed <= 60; seed++) {
@@ -55,6 +79,28 @@ export const tests = {
                 );
                 if (typeof expected === "object") (plain.push(expected), observed.push(actual));
             }
+        }
+    },
+
+    async "a change through the result of any expression is stored, or else causes a warning"() {
+        const [warn, warnings, cases] = [console.warn, [], []];
+        console.warn = (text) => warnings.push(text);
+        try {
+            for (const make of [() => ({}), () => ({ 0: 5 }), () => [], () => [5], () => Uint8Array.of(5)])
+                for (const obtain of EXPRESSIONS)
+                    for (const use of USES) {
+                        const [map, plain, name] = [new LocalMap(), {}, `k${cases.length}`];
+                        for (const state of [plain, await observe(map)])
+                            await use(obtain(state, name, make()), state, name);
+                        cases.push({ map, plain, name, title: `${make}; ${obtain}; ${use}` });
+                    }
+            await sleep(1100);
+        } finally {
+            console.warn = warn;
+        }
+        for (const { map, plain, name, title } of cases) {
+            const isStored = isDeepStrictEqual(read(new LocalMap(map.written), []), plain);
+            assert.equal(warnings.filter((text) => text.includes(`"${name}"`)).length, isStored ? 0 : 1, title);
         }
     },
 
