@@ -2,10 +2,12 @@
 
 import asyncio
 import gzip
+import itertools
 import json
 import os
 import random
 import signal
+import socket
 import ssl
 import subprocess
 
@@ -241,6 +243,18 @@ class TLSTests(HubCase):
         hub.process.send_signal(signal.SIGHUP)
         self.assertEqual(await client.drain(), [])
         self.assertEqual(hub.get("/health")["peers"], 1)
+
+    async def test_every_last_response_ends_with_close_notify(self):
+        options, context = self.certificate("a")
+        context.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
+        hub = await self.hub(*options, tls=context)
+        for method, path, version in itertools.product(["GET", "HEAD", "?"], ["/health", "/absent"], ["1.0", "1.1"]):
+            plain = socket.create_connection(("127.0.0.1", hub.port), timeout=10)
+            with context.wrap_socket(plain, server_hostname="localhost", suppress_ragged_eofs=False) as stream:
+                request = f"{method} {path} HTTP/{version}\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+                stream.sendall(request.encode())
+                with stream.makefile("rb") as response:
+                    self.assertTrue(response.read().startswith(b"HTTP/1."))
 
     async def test_the_native_client_checks_the_issuer_and_the_name(self):
         secret = ["--federation-secret-file", self.file("secret", "f" * 32)]
