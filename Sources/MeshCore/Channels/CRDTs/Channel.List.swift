@@ -167,6 +167,7 @@ extension Channel.List {
                 break
             }
             position = next
+            while widths[position.chunk] == 0 { position = RunIndexPath(chunk: position.chunk + 1, run: 0) }
         }
         return spans
     }
