@@ -3,7 +3,7 @@ import MeshCore
 /// Which rows of a long table need attention after a migration, found out without the write lock.
 ///
 /// A transaction that would have to visit every row asks for a scan, and is rolled back. Its next attempt visits only
-/// the rows that the scan or a note names. A scan decides nothing and is never stored, so it can be abandoned at any time.
+/// the rows that the scan or a note names. A scan decides nothing and is never stored, so it can be abandoned.
 final class TableScan {
     /// What must be unchanged for the result to hold.
     struct Basis: Equatable {
