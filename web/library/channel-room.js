@@ -96,7 +96,7 @@ export class ChannelRoom extends Emitter {
     /** This node's public key, as `mesh keys` prints it. */
     key = "";
     /**
-     * The keys under which closed tabs of this profile have saved closed channels or vault data; see the option `key`.
+     * The keys of closed tabs of this profile that have closed channels, vault data or a replica; see the option `key`.
      * @type {readonly string[]}
      */
     otherKeys = [];

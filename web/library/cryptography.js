@@ -7,16 +7,19 @@ const CACHED_KEY_LIMIT = 1024;
 export class Cryptography {
     #identity;
     #secret;
+    #others;
     /** @type {Map<string, Promise<CryptoKey>>} */
     #publicKeys = new Map();
 
     /**
      * @param {import("./keys.js").Identity} identity
      * @param {CryptoKey} secret The key in the link, which signs this node's pass.
+     * @param {Map<string, import("./keys.js").KeyPair>} others The X25519 keys of the profile's other tabs.
      */
-    constructor(identity, secret) {
+    constructor(identity, secret, others = new Map()) {
         this.#identity = identity;
         this.#secret = secret;
+        this.#others = others;
     }
 
     /**
@@ -47,9 +50,11 @@ export class Cryptography {
      * Returns the own X25519 public key, followed by the shared secret.
      * @param {Uint8Array} peer An X25519 public key.
      * @param {boolean} isEphemeral Whether to use a new key instead of this node's.
+     * @param {string} [other] The key of another tab, which is used instead of this node's.
      */
-    async agree(peer, isEphemeral) {
-        const own = isEphemeral ? await importKeyPair("X25519", randomBytes(32)) : this.#identity.agreement;
+    async agree(peer, isEphemeral, other = "") {
+        const stored = this.#others.get(other) ?? this.#identity.agreement;
+        const own = isEphemeral ? await importKeyPair("X25519", randomBytes(32)) : stored;
         try {
             const algorithm = {
                 name: "X25519",

@@ -38,10 +38,6 @@ export async function openFileStore(parent, room) {
             slot: undefined,
             identity: await deriveIdentity(await read(join(folder, "key"))),
             records,
-            others: [],
-            noteMerged() {},
-            otherKeys: [],
-            noteKeyedData() {},
             async commit(record, replaces) {
                 const name = `${String(number++).padStart(12, "0")}.${replaces ? "snapshot" : "record"}`;
                 await write(folder, workplace, name, record);

@@ -4,7 +4,7 @@ import { DataChannels } from "./data-channels.js";
 import { EditQueue } from "./edit-queue.js";
 import { MeshError, messageOf, toFailure } from "./errors.js";
 import { HubSockets } from "./hub-sockets.js";
-import { describeOtherKeys, savesKeyedData, usesKeyedData } from "./keyed-data.js";
+import { describeOtherKeys, savesKeyedData, usesClosedChannel } from "./keyed-data.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { openMemoryStore, toStoreError } from "./store.js";
 import { concatenate, toHex, toUTF8 } from "./values.js";
@@ -56,7 +56,7 @@ export class Host {
     #mergeFailure;
     /** The node's public key, as text. */
     #key = "";
-    #hasUsedKeyedData = false;
+    #hasReportedOtherKeys = false;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
     /** @type {number | undefined} */
@@ -91,6 +91,7 @@ export class Host {
                         () => this.#stop(),
                         (error) => this.#stop(error),
                     );
+                else if (name === "vault.note") this.#noteVaultWrite(args[0], args[1]);
                 else if (name === "channels.adopt") this.#adoptChannels(args[0], args[1]);
                 else if (name !== "echo") this.#inputs.push(item);
                 if (name === "rtc.closed") this.#channels.delete(args[0]);
@@ -110,16 +111,19 @@ export class Host {
         const opening = persist ? this.#platform.openStore(room, options) : openMemoryStore();
         const store = await opening.catch((error) => Promise.reject(toStoreError(error)));
         if (this.#isStopped) return store.close();
-        this.#node = { core, store, cryptography: new Cryptography(store.identity, secret.privateKey) };
+        const { profile } = store;
+        const cryptography = new Cryptography(store.identity, secret.privateKey, profile?.agreementKeys);
+        this.#node = { core, store, cryptography };
         const [key, stored] = [store.identity.signing.publicKey, store.records.splice(0)];
-        this.#toPage.push(["slot", store.slot, store.otherKeys]);
+        this.#toPage.push(["slot", store.slot, profile?.otherKeys ?? []]);
+        if (profile) this.#toPage.push(["vault.writes", profile.vaultWrites.splice(0)]);
         if (signalling === "local") {
             this.#localChannel = new BroadcastChannel(`mesh/${room}`);
             this.#localChannel.onmessage = ({ data }) => {
                 if (data instanceof Uint8Array) this.#enqueue(["local.received", data]);
             };
         }
-        const data = { stored, others: store.others.splice(0), import: imported };
+        const data = { stored, others: profile?.others.splice(0) ?? [], import: imported };
         this.#enqueue([
             "start",
             { link, secretKey: secret.publicKey, key, seed: randomBytes(8), about, media, record, signalling, ...data },
@@ -203,7 +207,8 @@ export class Host {
     #stepCore(inputs) {
         const all = this.#inputs.splice(0).concat(inputs);
         if (!this.#node) return [];
-        for (const input of all) if (usesKeyedData(input)) this.#noteKeyedUse(input, this.#node.store);
+        const { profile } = this.#node.store;
+        if (profile) for (const input of all) this.#noteKeyedUse(input, profile);
         const { outputs, deadline } = this.#node.core.step(all);
         this.#wakeAt(deadline);
         this.#outputs = this.#outputs.concat(outputs);
@@ -212,13 +217,24 @@ export class Host {
 
     /**
      * @param {Item} input
-     * @param {import("./store.js").Store} store
+     * @param {import("./store.js").Profile} profile
      */
-    #noteKeyedUse(input, store) {
-        if (savesKeyedData(input)) store.noteKeyedData(this.#key);
-        if (!this.#hasUsedKeyedData && store.otherKeys.length > 0)
-            this.#toPage.push(["event", "problem", describeOtherKeys(store.otherKeys)]);
-        this.#hasUsedKeyedData = true;
+    #noteKeyedUse(input, profile) {
+        if (savesKeyedData(input)) profile.noteKeyedData(this.#key);
+        if (this.#hasReportedOtherKeys || profile.otherKeys.length === 0 || !usesClosedChannel(input)) return;
+        this.#toPage.push(["event", "problem", describeOtherKeys(profile.otherKeys)]);
+        this.#hasReportedOtherKeys = true;
+    }
+
+    /**
+     * @param {number} call
+     * @param {import("./store.js").VaultWrite} write
+     */
+    #noteVaultWrite(call, write) {
+        Promise.resolve(this.#node?.store.profile?.noteVaultWrite(write)).then(
+            () => this.#run(() => this.#toPage.push(["done", call])),
+            (error) => this.#stop(toStoreError(error)),
+        );
     }
 
     #dispatch() {
@@ -242,13 +258,15 @@ export class Host {
                     (error) => void this.#stop(toStoreError(error)),
                 );
                 return;
+            case "replica":
+                return store.profile?.noteKeyedData(first, true);
             case "unmerged":
                 this.#mergeFailure = { code: first, message: `another tab's data is missing here: ${second}` };
                 return;
             case "ready":
                 this.#key = first.key;
                 this.#toPage.push(output);
-                if (!this.#mergeFailure) return store.noteMerged();
+                if (!this.#mergeFailure) return store.profile?.noteMerged();
                 setTimeout(() =>
                     this.#run(() => this.#toPage.push(["event", "problem", { peer: null, ...this.#mergeFailure }])),
                 );

@@ -1,10 +1,13 @@
 // Each open tab holds one slot: a Web Lock and the database of the same name. Two tabs with one key would equivocate.
 // A tab that opens also reads the other slots, so that no saved work depends on which slot a later tab gets.
-// What belongs to a key cannot be merged, so a slot with such data is taken first, and the others are named.
+// A key's rights and its role as a replica cannot be merged, so such a slot is taken first, and the others are named.
 import { MeshError } from "./errors.js";
 import { deriveIdentity, randomBytes } from "./keys.js";
 import { RELEASED } from "./store.js";
 import { toHex } from "./values.js";
+
+/** @typedef {import("./keys.js").Identity} Identity */
+/** @typedef {import("./store.js").VaultWrite} VaultWrite */
 
 /** How many milliseconds a reloaded tab waits for its former page to release the slot. */
 const HANDOVER_TIMEOUT = 10_000;
@@ -27,9 +30,9 @@ export async function openIndexedDBStore(room, { formerSlots, media: isWhole, ke
         const slots = await listSlots(room);
         const opening = openDatabase(slot);
         opening.catch(() => {});
-        const [stored, records, merged = /** @type {string[]} */ ([])] = slots.includes(slot)
+        const [stored, records, vaultWrites, merged = /** @type {string[]} */ ([])] = slots.includes(slot)
             ? await inTime(load(await opening))
-            : [undefined, []];
+            : [undefined, [], []];
         if (!stored && records.length > 0)
             throw new Error(`the database ${slot} has records, but its key is unreadable`);
         const identity = stored ?? (await deriveIdentity(randomBytes(32)));
@@ -44,10 +47,17 @@ export async function openIndexedDBStore(room, { formerSlots, media: isWhole, ke
         const versions = others.map(({ version }) => version);
         const held = (keyed.size > 0 && (await navigator.locks.query()).held) || [];
         const left = [...keyed].filter(([other]) => other !== slot && !held.some(({ name }) => name === other));
-        return {
-            slot,
-            identity,
-            records,
+        /** @type {(name: IDBValidKey, value: unknown) => Promise<unknown>} Later commits wait for a note. */
+        const note = (name, value) => {
+            saving = saving.then(async (database) => {
+                await write(database, "identity", (store) => store.put(value, name));
+                return database;
+            });
+            saving.catch(() => {});
+            return saving;
+        };
+        /** @type {import("./store.js").Profile} */
+        const profile = {
             others: others.flatMap(({ records }) => (records ? [records] : [])),
             noteMerged() {
                 if (versions.every((version) => merged.includes(version))) return;
@@ -57,15 +67,24 @@ export async function openIndexedDBStore(room, { formerSlots, media: isWhole, ke
                     .catch(() => {});
             },
             otherKeys: left.map(([, key]) => key),
-            noteKeyedData(key) {
-                if (keyed.has(slot)) return;
+            noteKeyedData(key, isReplica) {
+                if (!keyed.has(slot)) note("keyed", key);
                 keyed.set(slot, key);
-                saving = saving.then(async (database) => {
-                    await write(database, "identity", (store) => store.put(key, "keyed"));
-                    return database;
-                });
-                saving.catch(() => {});
+                if (isReplica) note("replica", Date.now());
             },
+            vaultWrites: others.flatMap(({ writes }) => writes).concat(vaultWrites),
+            agreementKeys: new Map(
+                others.flatMap(({ writes: [first], identity }) =>
+                    first && identity ? [[first.writer, identity.agreement]] : [],
+                ),
+            ),
+            noteVaultWrite: (write) => note(["vault", write.owner, write.name], write),
+        };
+        return {
+            slot,
+            identity,
+            records,
+            profile,
             commit: async (record, replaces) => {
                 await write(await saving, "records", (store) => {
                     if (replaces) store.clear();
@@ -110,29 +129,32 @@ async function listSlots(room) {
 }
 
 /**
- * Returns the key of each slot that has data which belongs to it, starting with the first slot.
+ * Returns the key of each slot that has data which belongs to it, starting with the latest replica.
  * @param {string} room
  * @returns {Promise<Map<string, string>>}
  */
 async function listKeyedSlots(room) {
     const slots = (await listSlots(room)).sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
-    const keys = await Promise.all(
+    const notes = await Promise.all(
         slots.map(async (slot) => {
-            // The merge reports a slot that cannot be read.
-            const database = await openDatabase(slot).catch(() => {});
+            /** @type {IDBDatabase | undefined} */
+            let database;
             try {
-                return (
-                    database &&
-                    (await inTime(resultOf(database.transaction("identity").objectStore("identity").get("keyed"))))
-                );
+                database = await openDatabase(slot);
+                const store = database.transaction("identity").objectStore("identity");
+                const reading = ["keyed", "replica"].map((name) => resultOf(store.get(name)));
+                const [key, replicaTime = 0] = await inTime(Promise.all(reading));
+                return key ? [{ slot, key, replicaTime }] : [];
             } catch {
-                return undefined;
+                // The merge reports a slot that cannot be read.
+                return [];
             } finally {
                 database?.close();
             }
         }),
     );
-    return new Map(slots.flatMap((slot, index) => (keys[index] ? [[slot, keys[index]]] : [])));
+    const ranked = notes.flat().sort((a, b) => b.replicaTime - a.replicaTime);
+    return new Map(ranked.map(({ slot, key }) => [slot, key]));
 }
 
 /**
@@ -141,7 +163,7 @@ async function listKeyedSlots(room) {
  * @param {string} slot
  * @param {boolean} isWhole
  * @param {string[]} merged
- * @returns {Promise<{ version: string, records?: Uint8Array[] }>}
+ * @returns {Promise<{ version: string, records?: Uint8Array[], identity?: Identity, writes: VaultWrite[] }>}
  */
 async function readOther(slot, isWhole, merged) {
     /** @type {IDBDatabase | undefined} */
@@ -150,21 +172,24 @@ async function readOther(slot, isWhole, merged) {
         database = await openDatabase(slot);
         const reading = database.transaction(["identity", "records"]);
         const records = reading.objectStore("records");
-        const [identity, last] = await inTime(
+        const [identity, last, writes] = await inTime(
             Promise.all([
                 resultOf(reading.objectStore("identity").get("own")),
                 resultOf(records.openKeyCursor(null, "prev")),
+                readVaultWrites(reading),
             ]),
         );
         const version = last ? `${toHex(identity?.signing.publicKey ?? [])} ${last.key} ${isWhole}` : "";
-        if (!last || merged.includes(version)) return { version };
+        if (!last || merged.includes(version)) return { version, identity, writes };
         return {
             version,
+            identity,
+            writes,
             records: await inTime(resultOf(database.transaction("records").objectStore("records").getAll())),
         };
     } catch {
         // The core reports an empty record as unreadable, and starts without it.
-        return { version: "", records: [new Uint8Array()] };
+        return { version: "", records: [new Uint8Array()], writes: [] };
     } finally {
         database?.close();
     }
@@ -187,8 +212,18 @@ function load(database) {
     return Promise.all([
         resultOf(reading.objectStore("identity").get("own")),
         resultOf(reading.objectStore("records").getAll()),
+        readVaultWrites(reading),
         resultOf(reading.objectStore("identity").get("merged")),
     ]);
+}
+
+/**
+ * @param {IDBTransaction} reading
+ * @returns {Promise<VaultWrite[]>}
+ */
+function readVaultWrites(reading) {
+    // An array sorts after every string.
+    return resultOf(reading.objectStore("identity").getAll(IDBKeyRange.bound(["vault"], ["vault", []])));
 }
 
 /** Connects to the browser's storage, which takes as long as loading the core. Opening a store reports any failure. */

@@ -1,28 +1,22 @@
-// Closed channels, the vault and the role of a replica belong to a key, so no other tab's database can merge them.
+// A role in a closed channel and the ownership of a vault object belong to a key, so other tabs can only read those.
 
 /** @typedef {import("./core.js").Item} Item */
 
-const SAVING = ["vault.put", "vault.grant", "storage.create", "raft.create", "channel.assign"];
+const SAVING = ["vault.put", "vault.grant", "raft.create", "channel.assign"];
 
-/**
- * Whether an input of the core concerns data that belongs to the node's key.
- * @param {Item} item
- */
-export function usesKeyedData([name, , method, args]) {
-    return name === "call" && (SAVING.includes(method) || method.startsWith("vault.") || Array.isArray(args?.channel));
+/** @param {Item} item An input of the core. */
+export function usesClosedChannel([name, , , args]) {
+    return name === "call" && Array.isArray(args?.channel);
 }
 
-/**
- * Whether such an input saves something.
- * @param {Item} item
- */
-export function savesKeyedData([, , method]) {
-    return SAVING.includes(method) || method === "channel.edit";
+/** @param {Item} item An input of the core. */
+export function savesKeyedData(item) {
+    const [name, , method] = item;
+    return name === "call" && (SAVING.includes(method) || (method === "channel.edit" && usesClosedChannel(item)));
 }
 
 /** @param {string[]} keys */
 export function describeOtherKeys(keys) {
-    const advice = "open it by joining with the option key, which takes one of room.otherKeys";
-    const message = `${keys.length} other tab(s) saved closed channels or vault data under their own key; ${advice}`;
-    return { peer: null, code: "other-keys", message };
+    const advice = "their closed channels have one of room.otherKeys as creator or member; to edit, join with that key";
+    return { peer: null, code: "other-keys", message: `${keys.length} other tab(s) had keys of their own; ${advice}` };
 }

@@ -2,7 +2,8 @@ import { ChannelRoom } from "./channel-room.js";
 import { IncomingStreams } from "./incoming-streams.js";
 import { Media } from "./media.js";
 import { Topic } from "./messages.js";
-import { DHT, Raft, SharedState, Storage, Vault } from "./services.js";
+import { DHT, Raft, SharedState, Storage } from "./services.js";
+import { Vault } from "./vault.js";
 
 /** @typedef {import("./values.js").Value} Value */
 

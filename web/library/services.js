@@ -1,6 +1,7 @@
-// Shared state, the DHT, the vault and Raft.
+// Shared state, the DHT and Raft.
 import { checkArgument, checkedOptions, MeshError } from "./errors.js";
 import { KeyValue } from "./key-value.js";
+import { OrderedCalls } from "./ordered-calls.js";
 import { checkName, decodeValue, encodeValue, fromUTF8, toUTF8 } from "./values.js";
 
 /** @typedef {import("./host-client.js").HostClient} HostClient */
@@ -65,42 +66,6 @@ export class Storage {
     }
 }
 
-/** The errors that a call gets after it has waited in vain for other nodes. */
-const OUTAGES = ["unavailable", "no-replicas", "no-raft-group"];
-
-/** Makes each call wait for the earlier ones with its key, because replicas order concurrent calls as they like. */
-class OrderedCalls {
-    #host;
-    /** @type {Map<string, Promise<unknown>>} */
-    #latest = new Map();
-
-    /** @param {HostClient} host */
-    constructor(host) {
-        this.#host = host;
-    }
-
-    /**
-     * @param {string} method
-     * @param {{ name?: string, key?: string } & Record<string, unknown>} args
-     * @returns {Promise<any>}
-     */
-    call(method, args) {
-        const key = args.name ?? args.key ?? "";
-        const send = () => this.#host.call(method, args);
-        const sendAfter = (/** @type {MeshError} */ error) => {
-            // Otherwise the timeouts of a queue would add up, and a write could overtake one of unknown outcome.
-            if (error.code !== "outcome-unknown") return OUTAGES.includes(error.code) ? Promise.reject(error) : send();
-            throw new MeshError("unavailable", "the outcome of an earlier call with this key is unknown");
-        };
-        const result = this.#latest.get(key)?.then(send, sendAfter) ?? send();
-        const finish = () => this.#latest.get(key) === result && this.#latest.delete(key);
-        this.#latest.set(key, result);
-        result.then(finish, finish);
-        if (!method.endsWith(".get")) this.#host.trackRemote(result);
-        return result;
-    }
-}
-
 /** Stores each value on several replicas. Every call needs a majority of them. */
 export class DHT {
     #calls;
@@ -137,64 +102,6 @@ export class DHT {
     /** @param {string} key */
     async delete(key) {
         await this.#calls.call("dht.put", { key: checked(key), value: null });
-    }
-}
-
-/** Stores values encrypted on other nodes. An `owner` is a peer's `key`; the default is this node. */
-export class Vault {
-    #calls;
-
-    /** @param {HostClient} host */
-    constructor(host) {
-        this.#calls = new OrderedCalls(host);
-    }
-
-    /**
-     * @param {string} name
-     * @param {Value} value
-     * @param {{ owner?: string, space?: "private" | "public" | "frozen" }} options
-     */
-    async put(name, value, options = {}) {
-        const { owner, space = "private" } = checkedOptions(options, "put", ["owner", "space"]);
-        checkArgument(["private", "public", "frozen"].includes(space), 'a space is "private", "public" or "frozen"');
-        await this.#calls.call("vault.put", { ...object(name, owner), value: encodeValue(value), space });
-    }
-
-    /**
-     * @param {string} name
-     * @param {{ owner?: string }} options
-     * @returns {Promise<Value>} `undefined` if there is none.
-     */
-    async get(name, options = {}) {
-        const { owner } = checkedOptions(options, "get", ["owner"]);
-        return decodeOptional(await this.#calls.call("vault.get", object(name, owner)));
-    }
-
-    /**
-     * @param {string} name
-     * @param {{ owner?: string }} options
-     */
-    async delete(name, options = {}) {
-        const { owner } = checkedOptions(options, "delete", ["owner"]);
-        await this.#calls.call("vault.delete", object(name, owner));
-    }
-
-    /**
-     * @param {string} name
-     * @param {string} key A peer's `key`.
-     * @param {"reader" | "writer"} [role]
-     */
-    async grant(name, key, role = "reader") {
-        checkArgument(role === "reader" || role === "writer", 'a role is "reader" or "writer"');
-        await this.#calls.call("vault.grant", { ...object(name), key: checked(key), role });
-    }
-
-    /**
-     * @param {string} name
-     * @param {string} key A peer's `key`.
-     */
-    async revoke(name, key) {
-        await this.#calls.call("vault.revoke", { ...object(name), key: checked(key) });
     }
 }
 
@@ -263,21 +170,12 @@ export class Raft {
 }
 
 /** @param {string} key */
-function checked(key) {
+export function checked(key) {
     checkName(key, "a key");
     return key;
 }
 
-/**
- * @param {string} name
- * @param {string} [owner]
- */
-function object(name, owner) {
-    checkName(name, "the name of an object");
-    return { name, owner: owner === undefined ? null : checked(owner) };
-}
-
 /** @param {Uint8Array | null} bytes */
-function decodeOptional(bytes) {
+export function decodeOptional(bytes) {
     return bytes ? decodeValue(bytes) : undefined;
 }

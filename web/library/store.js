@@ -10,12 +10,27 @@ export const RELEASED = ":released";
  * @property {string | undefined} slot The name of the lock that it holds.
  * @property {import("./keys.js").Identity} identity
  * @property {Uint8Array[]} records What was committed before, in order.
- * @property {Uint8Array[][]} others The records of the profile's other slots, unless they were merged before.
- * @property {() => void} noteMerged Is called once all of those are part of its own.
- * @property {string[]} otherKeys Those of the other slots that have keyed data, and that no tab had open.
- * @property {(key: string) => void} noteKeyedData Notes, before any later commit, that data belongs to its key.
+ * @property {Profile} [profile] Only in a browser.
  * @property {(record: Uint8Array, replaces: boolean) => Promise<void>} commit Resolves once the record is durable.
  * @property {() => Promise<void>} close
+ */
+
+/**
+ * The last time that a key has put or deleted an object of the vault.
+ * @typedef {{ name: string, owner: string, writer: string, time: number }} VaultWrite
+ */
+
+/**
+ * What a tab takes from the other slots of its browser profile, and what it notes for later tabs.
+ * @typedef {object} Profile
+ * @property {Uint8Array[][]} others The records of the other slots, unless they were merged before.
+ * @property {() => void} noteMerged Is called once all of those are part of its own.
+ * @property {string[]} otherKeys Those of the other slots that have keyed data, and that no tab had open.
+ * @property {(key: string, isReplica?: boolean) => void} noteKeyedData Notes, before any later commit, that data
+ *     belongs to its key.
+ * @property {VaultWrite[]} vaultWrites Those of all slots.
+ * @property {Map<string, import("./keys.js").KeyPair>} agreementKeys The X25519 key of each of their other writers.
+ * @property {(write: VaultWrite) => Promise<unknown>} noteVaultWrite
  */
 
 /**
@@ -28,10 +43,6 @@ export async function openMemoryStore() {
         slot: undefined,
         identity,
         records: [],
-        others: [],
-        noteMerged() {},
-        otherKeys: [],
-        noteKeyedData() {},
         commit: async () => {},
         close: async () => {},
     };

@@ -259,6 +259,8 @@ extension Tab {
                     items.append(network.droppedFrames == dropped ? .done(call) : .error(call, full))
                 case .ask(let part, let request):
                     if Services.hasCiphers { perform(Cipher.begin(request.operation), for: part, request.id) }
+                case .askAs(let key, let id, let operation):
+                    if Services.hasCiphers { perform(Cipher.begin(operation, openingAs: key), for: .profile, id) }
                 case .setTimer(let part, let code, let time): effects.append(.setTimer(.service(part, code), at: time))
                 case .cancelTimer(let part, let code): effects.append(.cancelTimer(.service(part, code)))
                 case .persist(let record, let next):

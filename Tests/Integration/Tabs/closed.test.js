@@ -13,7 +13,10 @@ function read() {
 export const longTests = {
     async "only members get a closed channel, and a removal withdraws the edits that the creator has not seen"(t) {
         const { link } = await t.hub();
-        const [creator, writer] = await t.linkedTabs(["chromium", "chromium"], link, { entry: "mesh-room/channels" });
+        // Tabs that share their storage would see each other's edits at their next start.
+        const creator = await t.tab("chromium", link, { entry: "mesh-room/channels", host: "127.0.0.1" });
+        const writer = await t.tab("chromium", link, { entry: "mesh-room/channels" });
+        await creator.until(() => window.room.status.links === 1);
         const reader = await t.tab("chromium", await creator.run(() => window.room.invite({ role: "reader" })));
         const tabs = [creator, writer, reader];
         const keys = await Promise.all(tabs.map((tab) => tab.run(() => window.room.key)));

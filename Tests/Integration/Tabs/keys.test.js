@@ -6,18 +6,19 @@ import { Draw } from "../Rooms/draw.js";
 import { eventually } from "./support/wait.js";
 
 const [STEPS, MOST_TABS] = [12, 4];
+const STORES = ["vault", "dht", "raft"];
 const OFFLINE = { signalling: "manual" };
 
-/** Runs in a page: saves a name under the tab's key in one of all ways, or returns whether it is there. */
-async function access(kind, name, isSaving, memberKey) {
+/** Runs in a page: saves a name under the tab's key in one of all ways, or returns whether that key has it. */
+async function access(kind, name, isSaving, otherKey) {
     const { room } = window;
-    const closed = () => room.closedChannel(name, room.key);
+    const closed = () => room.closedChannel(name, isSaving ? room.key : (otherKey ?? room.key));
     const loaded = async (crdt) => (await crdt.ready, crdt.value);
     const [save, has] = {
         text: [() => closed().text("a").set(name), async () => (await loaded(closed().text("a"))) === name],
         map: [() => closed().map("a").set("b", name), async () => (await loaded(closed().map("a"))).b === name],
         member: [
-            () => closed().add(memberKey, "reader"),
+            () => closed().add(otherKey, "reader"),
             async () => (await loaded(closed().members)).length === 2,
         ],
         vault: [
@@ -79,13 +80,18 @@ class Profile {
         const [key, otherKeys] = await tab.run(() => [window.room.key, window.room.otherKeys]);
         const free = this.#freeKeys(tab);
         if (expectedKey) assert.equal(key, expectedKey, "the tab has another key");
-        else assert.ok(free.length === 0 || free.includes(key), "a new tab has left all saved data aside");
+        const replicas = free.filter((other) => this.#saved.get(other).some(([kind]) => STORES.includes(kind)));
+        for (const keys of expectedKey ? [] : [free, replicas])
+            assert.ok(keys.length === 0 || keys.includes(key), "a new tab has left saved data aside");
         assert.ok(!this.#tabs.some((other) => other !== tab && other.key === key), "two tabs have one key");
         assert.deepEqual(otherKeys.sort(), free.filter((other) => other !== key).sort(), "otherKeys is wrong");
         tab.key = key;
-        for (const [kind, name] of this.#saved.get(key) ?? []) {
-            assert.ok(await eventually(tab, access, kind, name, false), `the ${kind} ${name} is lost`);
-            this.checkCount += 1;
+        for (const [saver, items] of this.#saved) {
+            // These tabs have no links, so each that saves in a store has created a separate one.
+            for (const [kind, name] of items.filter(([kind]) => saver === key || !STORES.includes(kind))) {
+                assert.ok(await eventually(tab, access, kind, name, false, saver), `the ${kind} ${name} is lost`);
+                this.checkCount += 1;
+            }
         }
     }
 
@@ -137,9 +143,64 @@ class Profile {
     }
 }
 
+/** Tabs write their own objects and one that a tab of another profile owns, which is also the room's replica. */
+async function visitVault(t, seed, link, keeper) {
+    const draw = new Draw(seed);
+    const objects = [[`a${seed}`, {}], [`b${seed}`, {}], [`shared${seed}`, { owner: keeper.key }]];
+    const [latest, tabs, writers] = [new Map([[objects[2], "the keeper's"]]), [], []];
+    const call = (tab, method, ...args) => eventually(tab, (m, args) => window.room.vault[m](...args), method, args);
+    await call(keeper, "put", `shared${seed}`, "the keeper's");
+    async function check(tab) {
+        for (const object of objects) {
+            const value = await call(tab, "get", ...object).catch(({ code }) => code);
+            const expected = latest.get(object) === "the keeper's" ? "forbidden" : latest.get(object);
+            assert.ok(value === expected, `seed ${seed}: ${object[0]} is ${String(value).slice(0, 30)}`);
+        }
+    }
+    for (let step = 0; step < STEPS / 2; step++) {
+        if (tabs.length === MOST_TABS || draw.below(3) === 0)
+            for (const tab of tabs.splice(draw.below(tabs.length + 1) - 1)) await t.closeTab(tab);
+        const tab = await t.tab("chromium", link);
+        tabs.push(tab);
+        const skew = draw.pick([0, 0, -3_600_000, 3_600_000]);
+        await tab.run((skew) => ((now) => (Date.now = () => now() + skew, true))(Date.now), skew);
+        await check(tab);
+        for (const object of draw.some(objects)) {
+            const [name, options] = object;
+            if (options.owner) {
+                writers.push(await tab.run(() => window.room.key));
+                await call(keeper, "grant", name, writers.at(-1), "writer");
+            }
+            if (!options.owner && draw.below(3) === 0) {
+                const code = await call(tab, "delete", name).then(() => void latest.delete(object), ({ code }) => code);
+                if (code) assert.equal(code, latest.has(object) ? "other-keys" : "not-found");
+            } else {
+                latest.set(object, draw.string(draw.pick([10, 200_000])));
+                await call(tab, "put", name, latest.get(object), options);
+            }
+        }
+        await check(tab);
+    }
+    // A revocation also ends what the profile's other tabs read with that key.
+    const reader = await t.tab("chromium", link);
+    for (const key of writers) await call(keeper, "revoke", `shared${seed}`, key);
+    await assert.rejects(call(reader, "get", ...objects[2]), { code: "forbidden" });
+    for (const tab of [...tabs, reader]) await t.closeTab(tab);
+}
+
+const seeds = (usual) => (process.env.MESH_KEY_SEEDS ?? usual).split("..").map(Number);
+
 export const tests = {
-    async "all that generated tabs have saved under their keys is in the next tab, or under one of otherKeys"(t) {
-        const [first, last] = (process.env.MESH_KEY_SEEDS ?? "1..4").split("..").map(Number);
+    async "all that generated tabs have saved last in the vault is what the next tab reads"(t) {
+        const [first, last] = seeds("1..2");
+        const { link } = await t.hub();
+        const keeper = await t.tab("chromium", link, { host: "127.0.0.1" });
+        [keeper.key] = await eventually(keeper, () => window.room.storage.create());
+        for (let seed = first; seed <= last; seed++) await visitVault(t, seed, link, keeper);
+    },
+
+    async "all that generated tabs have saved in closed channels is in the next tab, which continues a replica"(t) {
+        const [first, last] = seeds("1..4");
         const observer = await t.tab("chromium", `http://localhost/#room=other&secret=${"0".repeat(64)}`, OFFLINE);
         observer.key = await observer.run(async () => (await window.room.leave(), window.room.key));
         let checkCount = 0;

@@ -31,13 +31,13 @@ export const tests = {
         assert.deepEqual(await later.run(read), [["closed", "open"], { closed: 1, open: 1 }]);
     },
 
-    async "what belongs to a tab's key is in the next tab, or that names the key which opens it"(t) {
+    async "what belongs to a tab's key is in the next tab, which names the key that may edit it"(t) {
         const [{ link }, offline] = [await t.hub(), { signalling: "manual" }];
         const tabs = [];
         while (tabs.length < 3) tabs.push(await t.tab("chromium", link, offline));
         const keys = await Promise.all(tabs.map((tab) => tab.run(() => window.room.key)));
-        const readPlans = async () => {
-            const text = window.room.closedChannel("plans", window.room.key).text("text");
+        const readPlans = async (creator = window.room.key) => {
+            const text = window.room.closedChannel("plans", creator).text("text");
             await text.ready;
             return [text.value, window.room.otherKeys, window.events.error.map(({ code }) => code)];
         };
@@ -51,11 +51,14 @@ export const tests = {
 
         for (const tab of [tabs[2], next]) await tab.run(() => window.room.leave());
         const last = await t.tab("chromium", link, offline);
-        assert.deepEqual(await last.run(readPlans), ["closed", [keys[2]], ["other-keys"]]);
+        assert.equal(await eventually(last, () => window.room.vault.get("diary")), "secret");
+        assert.deepEqual(await last.run(readPlans, keys[1]), ["closed", [keys[1]], ["other-keys"]]);
+        const edit = (key) => window.codeOf(() => window.room.closedChannel("plans", key).text("text").set("edited"));
+        assert.equal(await last.run(edit, keys[1]), "forbidden");
         const enter = (key) =>
             last.run((link, options) => window.codeOf(() => window.enter(link, options)), link, { ...offline, key });
-        assert.deepEqual([await enter(keys[0]), await enter(keys[2])], ["not-found", "no error"]);
-        assert.equal(await eventually(last, () => window.room.vault.get("diary")), "secret");
+        assert.deepEqual([await enter(keys[0]), await enter(keys[1])], ["not-found", "no error"]);
+        assert.equal(await last.run(edit, keys[1]), "no error");
     },
 
     async "data is erased only while no tab has it open, and an export brings it back"(t) {

@@ -23,7 +23,7 @@ extension Tab {
         private static var nonceByteCount: Int { 12 }
         private static var tagByteCount: Int { 16 }
 
-        static func begin(_ operation: Cryptography.Operation) -> Step {
+        static func begin(_ operation: Cryptography.Operation, openingAs other: PeerKey? = nil) -> Step {
             switch operation {
             case .sign, .verify, .random:
                 guard let request = CBOR.request(operation) else { return .finish(.failure(.rejected)) }
@@ -45,7 +45,8 @@ extension Tab {
                 return .ask(request, then: .sealing(bytes, context: context, recipient: Bytes(key)))
             case .open(let bytes, let context):
                 guard bytes.count >= 32 + tagByteCount else { return .finish(.failure(.rejected)) }
-                let request = CBOR.item("agree", [.bytes(bytes.part(0..<32)), .flag(false)])
+                let key = other.map { [CBOR($0)] } ?? []
+                let request = CBOR.item("agree", [.bytes(bytes.part(0..<32)), .flag(false)] + key)
                 return .ask(request, then: .opening(bytes, context: context))
             }
         }

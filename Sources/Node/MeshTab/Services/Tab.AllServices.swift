@@ -16,6 +16,9 @@ extension Tab {
 
         mutating func emit(_ item: CBOR) { effects.append(.emit(item)) }
 
+        /// Tells the host that a store needs this database, so that the profile's next tab takes it.
+        mutating func reportReplica() { emit(.item("replica", [CBOR(network.pass.holder)])) }
+
         mutating func persist(_ record: Bytes, of part: ServicePart, ticket: Ticket? = nil) {
             effects.append(.persist(Bytes([part.rawValue] + record.slice), ticket))
         }
@@ -70,7 +73,7 @@ extension Tab {
                 case .replicas:
                     replicas = Room.decode(ReplicaSet.self, from: body)
                     isKnown = replicas != nil
-                case .broadcast, nil: isKnown = false
+                case .broadcast, .profile, nil: isKnown = false
                 }
                 if !isKnown { isReadable = false }
             }

@@ -158,6 +158,7 @@ extension Tab {
             guard leader != reportedLeader else { return }
             reportedLeader = leader
             context.emit(.event("leader", CBOR(leader)))
+            if leader == id { context.reportReplica() }
         }
 
         /// On the leader, keeps three voters while three tabs are present, and otherwise only itself.

@@ -23,6 +23,7 @@ extension Tab {
         private var members: [KeyedNode]?
         /// The calls that read from the vault.
         private var reads: [Int64] = []
+        private var profileReads: ProfileReads = ProfileReads()
         /// Whether the vault knows the members; it syncs with them, which a room that never uses it is spared.
         private var isVaultActive: Bool = false
 
@@ -48,6 +49,9 @@ extension Tab {
             case .timer(.vault, let code): stepVault(.timer(Self.vaultTimers[Int(code)]), &context)
             case .answer(.dht, let answer): stepDHT(.command(.answer(answer)), &context)
             case .answer(.vault, let answer): stepVault(.command(.answer(answer)), &context)
+            case .answer(.profile, let answer):
+                guard let (call, outcome) = profileReads.take(answer, &context) else { return }
+                context.effects.append(.emitWhenDurable(reply(to: call, outcome)))
             case .peers(let new): replicas.greet(new, &context)
             case .frame(let frame, let peer): if peer != context.network.id { receive(frame, from: peer, &context) }
             case .tick, .timer, .persisted, .call, .compare, .answer: break
@@ -64,6 +68,7 @@ extension Tab {
             let isClient = sorted.removeValue(forKey: context.network.id) == nil
             guard sorted.values != members, !isClient || !sorted.isEmpty else { return }
             (members, dht.node.isClient, vault.node.isClient) = (sorted.values, isClient, isClient)
+            if !isClient { context.reportReplica() }
             stepDHT(.command(.members(sorted.values)), &context)
             if isVaultActive { stepVault(.command(.members(sorted.values)), &context) }
         }
@@ -142,8 +147,12 @@ extension Tab {
                 }
                 stepDHT(.command(.application(.write(id: id, write, timeout: Self.timeout))), &context)
             case _:
-                let request = try Self.vaultRequest(call)
-                if request.kind == .get { reads.append(call.id) }
+                var request = try Self.vaultRequest(call)
+                if request.kind == .get, arguments["reader"] != .null {
+                    profileReads.begin(call.id, as: try arguments["reader"].parsedKey())
+                    request.kind = .export
+                }
+                if !request.kind.isWrite { reads.append(call.id) }
                 activateVault(&context)
                 stepVault(.command(.application(.request(id, request))), &context)
             }
@@ -219,6 +228,7 @@ extension Tab {
             for effect in Tab.effects(of: &vault, input, at: context.now) {
                 switch perform(effect, of: .vault, timerCode: { $0.code }, &context) {
                 case .completed(let id, let outcome)?:
+                    guard let outcome = profileReads.finish(Int64(bitPattern: id), outcome, &context) else { continue }
                     context.effects.append(.emitWhenDurable(reply(to: Int64(bitPattern: id), outcome)))
                 case .forgery(let peer)?:
                     context.emit(Failure("ignored", "the vault has ignored a forged object").problem(with: peer))

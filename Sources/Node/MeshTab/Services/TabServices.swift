@@ -31,6 +31,8 @@ extension Tab {
         case group
         /// The record of the replicas of the DHT and the vault.
         case replicas
+        /// The cryptography of reads with another key of the profile.
+        case profile
     }
 
     package enum ServiceInput: Sendable {
@@ -56,6 +58,8 @@ extension Tab {
         /// Completes a call, with an error if a frame of this step was dropped.
         case confirmSending(Int64)
         case ask(ServicePart, Cryptography.Request)
+        /// Asks for an operation with another key of the profile; the answer is for ``Tab/ServicePart/profile``.
+        case askAs(PeerKey, id: UInt64, Cryptography.Operation)
         case setTimer(ServicePart, UInt16, at: Instant)
         case cancelTimer(ServicePart, UInt16)
         /// Stores a record; a ticket comes back as ``Tab/ServiceInput/persisted(_:)``.
