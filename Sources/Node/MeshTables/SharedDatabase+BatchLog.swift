@@ -64,7 +64,7 @@ extension SharedDatabase {
             try compactedBatches().covers(shared) ? try hasFreeableRows : true
         }
         guard hasWork else { return try removeUnusedParts() }
-        /// Returns whether batches remain to be deleted.
+        /// Returns whether batches or rows remain to be deleted.
         func slice() throws(TablesError) -> Bool {
             let part = try firstPartOfLog(within: shared)
             for (author, stamp) in (part ?? shared).stamps {
@@ -78,7 +78,7 @@ extension SharedDatabase {
                 try connection.run("DELETE FROM mesh_conflicts WHERE n = ?", [id])
             }
             try freeDeletedRows()
-            return false
+            return try hasFreeableRows
         }
         while try withTransaction(slice) { _ = try pace.pause(0, .zero) }
         try removeUnusedParts()

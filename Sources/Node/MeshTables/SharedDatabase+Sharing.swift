@@ -15,7 +15,9 @@ extension SharedDatabase {
             return try !newTables(among: tables).isEmpty
         }
         guard hasWork else { return }
-        try withTransaction { () throws(TablesError) in
+        let waiting = try copyWaitingRows(of: tables)
+        try withTransaction(usesScans: true) { () throws(TablesError) in
+            if let waiting { try setAside(waiting) }
             for (table, id, rule) in try movedRules(in: tables) {
                 table.setRule(rule, of: id)
                 table.signature = 0

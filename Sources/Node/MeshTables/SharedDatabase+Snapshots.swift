@@ -10,21 +10,25 @@ extension SharedDatabase {
     /// - Complexity: O(shared rows) in time and memory.
     public func snapshot() throws(TablesError) -> Bytes {
         try withCurrentState { () throws(TablesError) in
-            var header = WireWriter()
-            header.byte(Snapshot.version)
-            transaction.progress.encode(into: &header)
-            try compactionState.encode(into: &header)
-            var changes = ChangeWriter()
-            for table in tablesFromParents where table.description.presence != .retired {
-                changes.describe(table)
-                try forEachRow(of: table) { changes.add($0.state.entries, to: $0) }
-                if let mark = try sequenceMark(of: table), try row(mark.id, of: table).state.entries.isEmpty {
-                    changes.add(mark.state.entries, to: mark)
-                }
-            }
-            for row in try freedRenumberedParents() { changes.add(row.state.entries, to: row) }
-            return changes.encoded(after: header)
+            try snapshot(of: tablesFromParents.filter { $0.description.presence != .retired }, freedRenumberedParents())
         }
+    }
+
+    func snapshot(of tables: [Table], _ furtherRows: [Row] = []) throws(TablesError) -> Bytes {
+        var header = WireWriter()
+        header.byte(Snapshot.version)
+        transaction.progress.encode(into: &header)
+        try compactionState.encode(into: &header)
+        var changes = ChangeWriter()
+        for table in tables {
+            changes.describe(table)
+            try forEachRow(of: table) { changes.add($0.state.entries, to: $0) }
+            if let mark = try sequenceMark(of: table), try row(mark.id, of: table).state.entries.isEmpty {
+                changes.add(mark.state.entries, to: mark)
+            }
+        }
+        for row in furtherRows { changes.add(row.state.entries, to: row) }
+        return changes.encoded(after: header)
     }
 
     /// Returns the renumbered rows that an earlier release has freed and to which orphans refer, with their new ids.
@@ -63,8 +67,10 @@ extension SharedDatabase {
     public func resync(with snapshot: Bytes) throws(TablesError) {
         let decoded = try Snapshot(snapshot)
         if try beginMerge(of: decoded, snapshot) { return try finishMerge() }
+        let missed = try missedChanges(in: decoded)
         try withTransaction(peer: decoded.progress) { () throws(TablesError) in
             if transaction.progress.covers(decoded.progress) { return }
+            if let missed, try isCurrent(missed) { return try merge(missed.snapshot, freed: missed.freed) }
             let localIDs = try mappings(for: decoded.changes).mapValues { $0.table.id }
             try merge(decoded, freed: try freedRows(of: decoded, localIDs: localIDs))
         }

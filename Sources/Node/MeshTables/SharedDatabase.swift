@@ -32,6 +32,8 @@ public final class SharedDatabase {
     /// Whether a first exchange, and many batches at once, are divided into several transactions.
     package var worksInSlices: Bool = false
     package var pace: Pace = Pace()
+    /// The most stored rows that one transaction has read and written while it held the write lock.
+    package var longestSlice: Int = 0
 
     /// The tables for which rows are stored, and their stored form.
     var tables: [Table] = []

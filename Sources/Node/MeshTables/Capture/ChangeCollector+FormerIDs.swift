@@ -33,6 +33,17 @@ extension ChangeCollector {
         return hasNotes
     }
 
+    /// Has a new row renumbered if `AUTOINCREMENT` chose its id in an unshared table, and a peer has used that id too.
+    ///
+    /// The peer's row may be deleted, and the peer takes this database to have seen that.
+    func moveIfIDWasUsed(_ row: Row, _ layout: TableLayout) throws(TablesError) {
+        guard layout.usesSequence, migrations[row.table.id]?.wasUnshared == true, row.state.entries.isEmpty,
+            let id = row.shownKey?[0].integer, id > 0, try id <= database.highestWaitingID(of: row.table)
+        else { return }
+        database.transaction.rowsWithUsedIDs.insert(row.reference)
+        database.transaction.markChanged(row)
+    }
+
     /// Shares the deletion of a row that was gone before its capture, so that its id stays unused like any other.
     func deleteUnsentRow(_ touch: TouchedRows.Touch, of table: Table) throws(TablesError) {
         guard let origin = touch.origin,

@@ -237,6 +237,7 @@ final class ChangeCollector {
         }
         if layout.hasAutomaticIDs, !touch.isNoted, migrations[table.id]?.isFirstShare == false {
             unnotedOrigins[table.id, default: []].formUnion(try id.parts(count: 1).origins)
+            try moveIfIDWasUsed(row, layout)
         }
         if try continueOrphan(as: row, values, layout) { return }
         try insert(row, values, touch, predecessor: predecessor, layout)

@@ -8,6 +8,8 @@ import MeshCore
 extension SharedDatabase {
     /// In the journal: the IDs of the tables that it has captured in this way, as a JSON array.
     private static let tablesSetting: String = "first share"
+    /// In the journal: the rows that their tables must show differently, followed by the ID of the table.
+    private static let behindPrefix: String = "behind "
     /// In the file: the mark of a journal, and the rowid up to which the file has its rows of those tables.
     private static let markSetting: String = "moved from"
     private static let rowidSetting: String = "moved up to"
@@ -28,6 +30,15 @@ extension SharedDatabase {
         return true
     }
 
+    /// Whether such a note has yet to be captured; it is the first, because its transaction has collected all others.
+    var hasPostponedFirstShare: Bool {
+        get throws(TablesError) {
+            let query = "SELECT event FROM mesh_notes WHERE n > ? LIMIT 1"
+            let event = try connection.value(query, [.integer(journal?.lastNote ?? 0)])
+            return event == .integer(CaptureTriggers.Event.firstShare.rawValue)
+        }
+    }
+
     /// Prepares the capture of the tables that have such a note.
     func beginFirstShare(of new: [Table], in collector: ChangeCollector) throws(TablesError) {
         for table in new {
@@ -44,6 +55,19 @@ extension SharedDatabase {
                 ? nil : .init(isFirstShare: true, wasUnshared: true, hadAutomaticIDs: hadAutomaticIDs)
         }
         if transaction.isDeferred, !new.isEmpty { try set(Self.tablesSetting, to: SQLValue("\(new.map { $0.id })")) }
+    }
+
+    /// Leaves to the last slice the rows that the capture has found outdated, such as copies of renumbered ones.
+    func listRowsToShow() throws(TablesError) {
+        var rows = transaction.takeChangedRows { _ in true }
+        for row in rows { try save(row) }
+        for table in tables where table.isBehind {
+            guard let layout = table.writableLayout else { continue }
+            let writer = TableWriter(self, table, layout)
+            try forEachRow(of: table) { row throws(TablesError) in if try !writer.isCurrent(row) { rows.append(row) } }
+            table.isBehind = false
+        }
+        for row in rows { try set("\(Self.behindPrefix)\(row.table.id) \([row.id.value].digest)", to: row.id.value) }
     }
 
     /// Copies the next rows of a first share from the journal to the file, and returns whether there were any.
@@ -94,7 +118,12 @@ extension SharedDatabase {
             transaction.touchedTables.insert(row.integer(0))
             try connection.run(Bookkeeping.saveRow, row.row)
         }
-        if ids != .null { try forgetMovedRows() }
+        guard ids != .null else { return }
+        try forgetMovedRows()
+        for table in tables {
+            let listed = try journal.connection.settings(startingWith: "\(Self.behindPrefix)\(table.id) ")
+            if !listed.isEmpty { table.markBehind(listed.map { EncodedKey($0[1]) }) }
+        }
     }
 
     /// A later capture may have changed any row of the journal, and has changed its mark.

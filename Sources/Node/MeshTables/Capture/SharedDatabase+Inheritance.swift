@@ -14,7 +14,7 @@ extension SharedDatabase {
     private static let unnotedPrefix: String = "inherited without notes "
 
     /// Whether any inherited change waits for its confirmation.
-    private var hasInheritedRows: Bool {
+    var hasInheritedRows: Bool {
         get throws(TablesError) {
             if transaction.hasInheritedRows == nil {
                 transaction.hasInheritedRows = try !connection.settings(startingWith: Self.originalPrefix).isEmpty

@@ -40,7 +40,9 @@ extension SharedDatabase {
             let scan = hasNewKeys ? nil : try scan(of: table, after: migration)
             collector.migrations[table.id]?.scan = scan
             for key in try differingKeys(of: table, includesAll: migration.hasOtherColumns, scan) { touched.add(key) }
-            if !hasNewKeys { touched.addInterimRows() }
+            if let rows = transaction.interimRows.removeValue(forKey: table.id), !hasNewKeys {
+                touched.add(interim: rows)
+            }
             if let scan, table.layout?.needsCount == true {
                 // `OR REPLACE` may have deleted rows that the scan had passed.
                 table.layout?.holders = scan.holders
@@ -86,7 +88,10 @@ extension SharedDatabase {
             last = (number, time)
             if current?.id != id {
                 current = table(id < 0 ? 0 &- id : id).map {
-                    (id, id < 0 ? collector.rows(of: $0).interim : collector.rows(of: $0), $0.key.count)
+                    guard id < 0 else { return (id, collector.rows(of: $0), $0.key.count) }
+                    let rows = transaction.interimRows[$0.id] ?? TouchedRows()
+                    transaction.interimRows[$0.id] = rows
+                    return (id, rows, $0.key.count)
                 }
             }
             guard let current, let event = CaptureTriggers.Event(rawValue: note.integer(2)),

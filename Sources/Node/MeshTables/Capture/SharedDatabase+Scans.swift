@@ -29,11 +29,25 @@ extension SharedDatabase {
             return nil
         }
         guard let scan = transaction.scans[table.id], scan.fits(layout, after: migration) else {
-            transaction.requestedScan = TableScan(table, layout, after: migration)
-            throw .sqlite(code: SQLITE_INTERRUPT, "the table has to be scanned first", statement: layout.selectAll)
+            let scan = TableScan(table, layout, after: migration)
+            throw interruption { [self] next throws(TablesError) in
+                try prepare(scan)
+                next.scans[table.id] = try run(scan) ? scan : nil
+            }
         }
         for row in transaction.changedRows where row.table === table { scan.unsettled.insert(row.id) }
         return scan
+    }
+
+    /// Returns the error that undoes this attempt at the transaction, so that a long read can run without the lock.
+    func interruption(for read: @escaping (_ next: Transaction) throws(TablesError) -> Void) -> TablesError {
+        transaction.longRead = { [unowned self] next throws(TablesError) in
+            try connection.run("ROLLBACK TO mesh_migration")
+            try journal?.reload()
+            if let content = transaction.formerSidecar { sidecar.save(content) }
+            try read(next)
+        }
+        return .sqlite(code: SQLITE_INTERRUPT, "a table has to be read first", statement: "")
     }
 
     /// Returns the rows of a table that may refer to an automatic id without its origin.
@@ -56,19 +70,17 @@ extension SharedDatabase {
             journalMark: try journal?.matches(connection) == true ? try journal?.mark ?? 0 : 0)
     }
 
-    /// Undoes the attempt that has asked for a scan, and commits only the triggers that note the writes during it.
+    /// Commits only the triggers that note the writes during a scan.
     @_optimize(none)
-    func prepare(_ scan: TableScan) throws(TablesError) {
-        try connection.run("ROLLBACK TO mesh_migration")
-        try journal?.reload()
-        if let content = transaction.formerSidecar { sidecar.save(content) }
+    private func prepare(_ scan: TableScan) throws(TablesError) {
         try installInterimTriggers()
         scan.basis = try basis(of: scan)
         try connection.run("COMMIT")
+        end()
     }
 
     /// Makes a scan, or returns false if it has become invalid.
-    func run(_ scan: TableScan) throws(TablesError) -> Bool {
+    private func run(_ scan: TableScan) throws(TablesError) -> Bool {
         func slice(_ body: () throws(TablesError) -> Void) throws(TablesError) -> Bool {
             try begin("BEGIN", Transaction())
             defer { end() }

@@ -55,9 +55,6 @@ final class TouchedRows {
     /// After a migration: whether triggers have noted all rows of the table.
     var areAllNoted: Bool = true
 
-    /// What interim triggers have noted.
-    private(set) lazy var interim: TouchedRows = TouchedRows()
-
     subscript(key: [SQLValue]) -> Touch? { indices[EncodedKey(key)].map { touches[$0] } }
 
     /// Returns the index of a row, which is added if needed.
@@ -81,7 +78,7 @@ final class TouchedRows {
     /// Adds the rows that interim triggers have noted, with their times and origins.
     ///
     /// They do not count as noted, because nobody saw what happened to them before those triggers were created.
-    func addInterimRows() {
+    func add(interim: TouchedRows) {
         for late in interim.touches {
             add(late.key)
             guard let index = index(of: late.key), !touches[index].isInherited else { continue }

@@ -16,7 +16,7 @@ extension SharedDatabase {
 
     /// Records that the application has deleted rows whose children it may not have seen.
     func noteWaitingChildren(of table: Table) throws(TablesError) {
-        if hasWaitingValues { try set("orphans of \(table.id)", to: 1) }
+        if try hasRowsSetAside || hasWaitingValues { try set("orphans of \(table.id)", to: 1) }
     }
 
     func linksToDeletedParents(from table: Table) throws(TablesError) -> [TableLink] {
@@ -40,7 +40,7 @@ extension SharedDatabase {
     }
 
     func forgetDeletionsOfParents() throws(TablesError) {
-        if !hasWaitingValues { try connection.removeSettings(startingWith: "orphans of ") }
+        if !hasWaitingValues, try !hasRowsSetAside { try connection.removeSettings(startingWith: "orphans of ") }
     }
 
     // MARK: - Deletions that wait

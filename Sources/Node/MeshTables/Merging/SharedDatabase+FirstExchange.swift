@@ -78,15 +78,19 @@ extension SharedDatabase {
     }
 
     /// Also validates all rows, so that nothing is stored whose merge cannot end.
-    private func isLong(_ changes: Changes, _ isEarly: (Changes.Change) -> Bool) throws(TablesError) -> Bool {
+    func isLong(_ changes: Changes, _ isEarly: (Changes.Change) -> Bool) throws(TablesError) -> Bool {
         var weight = 0
         try changes.forEachRow { if isEarly($0) { weight += $0.weight } }
         return weight > pace.rowCount
     }
 
-    private func store(_ content: SQLValue, _ version: [SQLValue], context: SyncProgress) throws(TablesError) {
+    func storeForMerge(_ content: SQLValue, _ version: [SQLValue]) throws(TablesError) {
         try connection.run("INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", version + [content])
         try connection.set(Self.mergeSetting, to: .integer(try connection.integer("SELECT max(n) FROM mesh_log")))
+    }
+
+    private func store(_ content: SQLValue, _ version: [SQLValue], context: SyncProgress) throws(TablesError) {
+        try storeForMerge(content, version)
         // The writes between the slices may concern these rows, but have not seen all of them. An empty batch makes
         // peers wait for the rows, and the writes themselves then count as concurrent with them.
         try publish()
@@ -134,6 +138,7 @@ extension SharedDatabase {
             guard let ids = withIDs[row.table].flatMap({ deletions.ids[$0] }) else { return row.isAlive }
             return row.isAlive && !ids.contains(row.automaticID)
         }
+        var orphans: [Changes.Change] = []
         let rest = try order.visit(where: isEarly) { row throws(TablesError) in
             guard isOpen else { return }
             rows.append(row)
@@ -141,16 +146,26 @@ extension SharedDatabase {
             guard weight >= pace.rowCount else { return }
             isOpen = try pace.run { () throws(TablesError) in
                 try slice { () throws(TablesError) in
-                    try merge(changes.with(rows), context: context, isSnapshot: isSnapshot)
+                    orphans += try mergeSlice(changes.with(rows), context: context, isSnapshot: isSnapshot)
                 }
             }
             (rows, weight) = ([], 0)
         }
         _ = try slice { () throws(TablesError) in
             try connection.remove(Self.mergeSetting)
-            try complete(source, with: changes.with(rows + rest), freed: deletions.freed, at: position)
+            try complete(source, with: changes.with(orphans + rows + rest), freed: deletions.freed, at: position)
         }
         if isSnapshot { try removeUnusedParts() }
+    }
+
+    /// Returns the rows that must wait for the last slice, in which a parent that is missing will not come any more.
+    private func mergeSlice(_ changes: Changes, context: SyncProgress, isSnapshot: Bool) throws(TablesError)
+        -> [Changes.Change]
+    {
+        let missed = try missedChildren(among: changes)
+        func waits(_ row: Changes.Change) -> Bool { missed[Row.Reference(table: row.table, id: row.id)] != nil }
+        try merge(changes.with(changes.rows.filter { !waits($0) }), context: context, isSnapshot: isSnapshot)
+        return changes.rows.filter(waits)
     }
 
     @_optimize(none)
@@ -193,7 +208,10 @@ extension SharedDatabase {
         case .snapshot(var snapshot):
             try connection.run("DELETE FROM mesh_log WHERE n = ?", [position])
             snapshot.changes = rest
+            let missed = Set(try missedChildren(among: rest).values.map { $0.reference })
             try merge(snapshot, freed: freed)
+            transaction.returnedRows += transaction.changedRows.filter { missed.contains($0.reference) }
+            if try connection.remove(Self.setAsideSetting) { try forgetDeletionsOfParents() }
         }
     }
 }

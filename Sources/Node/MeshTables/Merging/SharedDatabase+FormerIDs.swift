@@ -48,10 +48,11 @@ extension SharedDatabase {
         // Only with `AUTOINCREMENT` can an application expect that the id of a deleted row stays unused.
         guard layout.usesSequence, let context = row.remoteContext else { return false }
         let isRenumbered = row.state.has(.number, Entry.wholeRow)
-        // The context of a snapshot says nothing about what the writer of a row had seen.
+        // The context of a snapshot or first share says nothing about what the writer of a row had seen.
         var isUnexplained: Bool = false
         if row.shownKey == nil || isRenumbered, let claim = row.claim, try row.id.hasOrigin {
-            isUnexplained = transaction.hasSnapshot && !transaction.earlierProgress.includes(claim.version)
+            isUnexplained =
+                (transaction.hasSnapshot || claim.rank < .write) && !transaction.earlierProgress.includes(claim.version)
             if let number = id.integer, number > 0, try number <= highestFreedID(of: row.table) {
                 if try !context.covers(compactedBatches()) || isUnexplained { return true }
             }

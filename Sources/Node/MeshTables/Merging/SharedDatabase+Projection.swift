@@ -34,10 +34,15 @@ extension SharedDatabase {
                 guard try !writer.isCurrent(row) else { return }
                 if !row.state.isAlive, row.remoteContext == nil { row.remoteContext = try contextOfDeletion(of: row) }
                 if try showsReference(row, through: blindLinks, writer) { transaction.returnedRows.append(row) }
+                // It may have got children since its renumbering arrived.
+                if layout.hasAutomaticIDs, let shown = row.shownKey, try shown != key(of: row) {
+                    transaction.formerNumbers.append((table, shown[0]))
+                }
                 transaction.markChanged(row)
             }
             if let ids { for row in try rows(ids, of: table) { try add(row) } } else { try forEachRow(of: table, add) }
             try forgetContextsOfDeletions(in: table)
+            try advanceSequencePastWaitingIDs(of: table, layout)
             hasCaughtUp = true
         }
         if hasCaughtUp { try forgetDeletionsOfParents() }
@@ -55,6 +60,7 @@ extension SharedDatabase {
             } else {
                 table.isBehind = true
                 for row in rows { try save(row) }
+                try noteWaitingIDs(of: rows, in: table)
                 try saveContextsOfDeletions(among: rows, in: table)
             }
         }

@@ -68,7 +68,8 @@ extension SharedDatabase {
                     claims[id] = [holder]
                 }
                 claims[id, default: []].append(row)
-                if layout.hasAutomaticIDs, row.shownKey != key, try hasNamedAnotherRow(key[0], row, layout) {
+                let isUsed = transaction.rowsWithUsedIDs.remove(row.reference) != nil
+                if layout.hasAutomaticIDs, row.shownKey == key ? isUsed : try hasNamedAnotherRow(key[0], row, layout) {
                     latecomers.insert(row.id)
                     contested.insert(id)
                 }

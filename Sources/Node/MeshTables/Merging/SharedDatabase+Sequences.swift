@@ -4,14 +4,44 @@ import MeshCore
 extension SharedDatabase {
     /// Keeps `AUTOINCREMENT` from choosing the ids of these rows, which may be deleted, renumbered or parked.
     func advanceSequence(of table: Table, past rows: [Row]) throws(TablesError) {
+        try advanceSequence(of: table, to: try highestChosenID(among: rows))
+    }
+
+    private func highestChosenID(among rows: [Row]) throws(TablesError) -> Int64 {
         var highest: Int64 = 0
         for row in rows where try row.id.hasOrigin {
             highest = max(highest, try key(of: row)[0].referencedID?.integer ?? 0)
         }
+        return highest
+    }
+
+    private func advanceSequence(of table: Table, to highest: Int64) throws(TablesError) {
         let name = SQLValue(table.name)
         guard try highest > connection.integer("SELECT seq FROM sqlite_sequence WHERE name = ?", [name]) else { return }
         try connection.run("DELETE FROM sqlite_sequence WHERE name = ?", [name])
         try connection.run("INSERT INTO sqlite_sequence VALUES (?, ?)", [name, .integer(highest)])
+    }
+
+    /// The highest id that peers have chosen while a table could not be written, or zero.
+    func highestWaitingID(of table: Table) throws(TablesError) -> Int64 {
+        try connection.setting("highest id \(table.id)").integer ?? 0
+    }
+
+    /// Remembers how far these rows would have advanced the sequence, because those that are deleted will never show.
+    func noteWaitingIDs(of rows: [Row], in table: Table) throws(TablesError) {
+        guard table.key.count == 1 else { return }
+        try noteWaitingID(try highestChosenID(among: rows.filter { $0.shownKey == nil }), in: table)
+    }
+
+    func noteWaitingID(_ id: Int64, in table: Table) throws(TablesError) {
+        if try id > highestWaitingID(of: table) { try connection.set("highest id \(table.id)", to: .integer(id)) }
+    }
+
+    func advanceSequencePastWaitingIDs(of table: Table, _ layout: TableLayout) throws(TablesError) {
+        if layout.hasAutomaticIDs, layout.usesSequence {
+            try advanceSequence(of: table, to: try highestWaitingID(of: table))
+        }
+        try connection.remove("highest id \(table.id)")
     }
 
     /// Returns a deleted row that passes the sequence on to a peer, or `nil` if the rows of the table do that.

@@ -46,7 +46,8 @@ extension SharedDatabase {
             else { continue }
             // The origin may be that of a parent, whose foreign key is not declared here yet.
             var isReference = false
-            for other in tables where other !== row.table && other.key.count == 1 {
+            for other in tables
+            where other !== row.table && other.key.count == 1 && other.description.presence != .retired {
                 if try !self.row(row.id, of: other).state.entries.isEmpty { isReference = true }
             }
             if isReference { continue }

@@ -24,6 +24,15 @@ extension SharedDatabase {
         try connection.set("renamed \(table.id)", to: .blob(Bytes(writer.take())))
     }
 
+    /// Returns the former names under which a table may be found again, the latest first.
+    ///
+    /// A table that has existed beside it, as a kept original does, has outdated rows. Only a rival may yet replace it.
+    func namesToReturnTo(of table: Table) throws(TablesError) -> [String] {
+        let known = try connection.strings("SELECT value FROM json_each(?)", [try connection.setting("tables")])
+        let others = Set(known.map { $0.folded }).subtracting(try namesBeforeRenames(of: table))
+        return table.description.names.former.reversed().filter { !others.contains($0) }
+    }
+
     /// Updates these names after a migration.
     ///
     /// - Parameter descriptions: The tables before the migration, by ID.
@@ -98,11 +107,12 @@ extension SharedDatabase {
     /// Whether the rebuild of a paused table has ended, which changes no schema.
     func isCopiedToRival(_ table: Table) throws(TablesError) -> Bool {
         guard let rival = table.rival, try isRecentlyRenamed(table) else { return false }
+        if table.isRivalComplete || !transaction.overlaps.isEmpty { return true }
         let count = try connection.integer("SELECT count(*) FROM main.\(quoted(rival)) NOT INDEXED")
         guard count != table.rivalRowCount else { return false }
-        if try count >= rowCount(of: table), try isCopied(table, to: rival) { return true }
+        table.isRivalComplete = try count >= rowCount(of: table) ? isCopied(table, to: rival) : false
         table.rivalRowCount = count
-        return false
+        return table.isRivalComplete
     }
 
     /// A copy in several transactions must be complete, or the remaining rows would count as deleted.

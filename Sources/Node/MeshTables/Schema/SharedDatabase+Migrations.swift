@@ -80,9 +80,11 @@ extension SharedDatabase {
     private func findTables(_ triggers: [Connection.Trigger]) throws(TablesError) -> [(Table, TableDefinition?)] {
         let shared = tables.filter { $0.isShared }
         var found: [Int64: TableDefinition] = [:]
+        var formerNames: [Int64: [String]] = [:]
+        for table in shared { formerNames[table.id] = try namesToReturnTo(of: table) }
         let sources: [(Table) -> [String]] = [
             { table in triggers.filter { $0.owner == table.id }.prefix(1).map { $0.table } },
-            { [$0.name] }, { $0.description.names.former.reversed() },
+            { [$0.name] }, { formerNames[$0.id] ?? [] },
         ]
         for source in sources {
             for table in shared {

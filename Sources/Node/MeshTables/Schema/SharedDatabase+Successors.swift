@@ -96,6 +96,26 @@ extension SharedDatabase {
         guard let other = try TableDefinition(name, connection), other.key.count == table.key.count,
             try other.readError(connection) == nil
         else { return Overlap() }
+        guard transaction.usesScans, try isLong(table) else { return try overlap(of: table, with: other) }
+        // Later writes to the rows do not matter: the result is that of having looked a moment earlier.
+        let basis = try basisOfOverlap(of: table, with: other)
+        if let known = transaction.overlaps[basis] { return known }
+        throw interruption { [self] next throws(TablesError) in
+            end()
+            try begin("BEGIN", Transaction())
+            guard try basisOfOverlap(of: table, with: other) == basis else { return }
+            if try journal?.matches(connection) == false { journal?.clear() }
+            next.overlaps[basis] = try overlap(of: table, with: other)
+        }
+    }
+
+    private func basisOfOverlap(of table: Table, with other: TableDefinition) throws(TablesError) -> [SQLValue] {
+        let query = "SELECT rootpage, sql FROM sqlite_schema WHERE type = 'table' AND name = ?"
+        let found = try connection.all(query, [SQLValue(other.name)]).flatMap { $0 }
+        return [table.sqlID, try connection.setting("revision")] + found
+    }
+
+    private func overlap(of table: Table, with other: TableDefinition) throws(TablesError) -> Overlap {
         let columns = table.presentColumns
         let common = columns.count { other.index(of: table.columns[$0].names.current) != nil }
         let (layout, noted) = (TableLayout(other), try notedKeys(of: table))

@@ -76,6 +76,7 @@ extension SharedDatabase {
         let hasSequences = try connection.hasRows("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'")
         for table in tables {
             (table.layout, table.obstacle, table.rival, table.rivalRowCount) = (nil, nil, nil, 0)
+            table.isRivalComplete = false
             if table.isShared, table.description.presence == .dropped,
                 try TableDefinition(table.name, connection)?.key.isEmpty == true
             {

@@ -47,6 +47,8 @@ final class Table {
     var rival: String?
     /// How many rows the rival had when it was last found not to be a copy.
     var rivalRowCount: Int64 = 0
+    /// Whether it was found to be one, so that the transaction which follows that need not look twice.
+    var isRivalComplete: Bool = false
 
     init(id: Int64, _ description: TableDescription) {
         self.id = id

@@ -45,13 +45,16 @@ extension SharedDatabase {
     /// The number of days since 1970.
     var today: Int64 { wallClock().nanoseconds / 86_400_000_000_000 }
 
+    /// Frees as many rows as one slice can, the oldest first.
     func freeDeletedRows() throws(TablesError) {
+        let oldest = "SELECT rowid FROM mesh_rows WHERE \(Self.isFreeable) ORDER BY deleted, rowid"
+        let isNext = "rowid IN (\(oldest) LIMIT \(pace.rowCount))"
         let today = today
         var (writes, renumbered): (SyncProgress, [Row]) = (SyncProgress(), [])
-        try connection.rows("SELECT k, alias, state, t FROM mesh_rows WHERE \(Self.isFreeable)") {
+        try connection.rows("SELECT k, alias, state, t FROM mesh_rows WHERE \(isNext)") {
             found throws(TablesError) in
             guard let table = table(found.integer(3)) else { return }
-            let row = try Row(table, stored: found)
+            let row = try load(found, of: table)
             guard !row.isSequenceMark else { return }
             if row.state.has(.number, Entry.wholeRow) { return renumbered.append(row) }
             if table.layout?.usesSequence == true, let id = try key(of: row)[0].integer {
@@ -64,12 +67,12 @@ extension SharedDatabase {
             guard deletions.contains(where: { $0.tag == 1 }) else { return }
             try connection.run("INSERT OR REPLACE INTO mesh_deleted VALUES (?, ?)", [hash(of: row), .integer(today)])
         }
+        try connection.run("DELETE FROM mesh_rows WHERE \(isNext)")
         // Snapshots need the new id of a row for as long as a reference to it can arrive, so only its values go.
         for row in renumbered {
             (row.shown, row.deletedCounters) = ([], nil)
             try connection.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, .null, .null, row.encoded])
         }
-        try connection.run("DELETE FROM mesh_rows WHERE \(Self.isFreeable)")
         guard !writes.stamps.isEmpty else { return }
         try addFreed(writes)
         try connection.run("DELETE FROM mesh_deleted WHERE day < ?", [.integer(today - Self.retentionDays)])

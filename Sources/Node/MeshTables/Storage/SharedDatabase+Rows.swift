@@ -21,6 +21,7 @@ extension SharedDatabase {
     /// Decodes the columns `k`, `alias` and `state` of `mesh_rows`.
     func load(_ stored: Statement, of table: Table) throws(TablesError) -> Row {
         let row = try Row(table, stored: stored)
+        transaction.rowCount += 1
         try applyFills(to: row)
         return row
     }
@@ -126,6 +127,7 @@ extension SharedDatabase {
         let isShown = row.shownKey != nil
         if isShown != row.wasShown { transaction.countChanges[row.table.id, default: 0] += isShown ? 1 : -1 }
         row.wasShown = isShown
+        transaction.rowCount += 1
         if let layout = row.table.layout { layout.holders?.add(row, layout) }
         if transaction.usesScans { transaction.scans[row.table.id]?.unsettled.insert(row.id) }
         try listIfWaiting(row)

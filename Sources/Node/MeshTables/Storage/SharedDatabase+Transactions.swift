@@ -28,16 +28,18 @@ extension SharedDatabase {
         try loadProgress()
         guard try isOriginal(peer: peer), !isAheadOfClock else { return nil }
         guard collects else { return try body() }
-        guard !hasRowsToShow, !hasUnsentFills, try !hasUnfinishedMerge else { return nil }
+        let isMerging = try hasUnfinishedMerge
+        guard !hasRowsToShow, !hasUnsentFills, isMerging ? try hasPostponedFirstShare : true else { return nil }
         if try hasNotes() {
             guard defersBookkeeping, let journal else { return nil }
             try journal.start(author: author, after: transaction.progress[author])
             try collectLocalChanges()
+            if !transaction.needsLock, try hasDeferredFirstShare { try listRowsToShow() }
             guard !transaction.needsLock, transaction.changedRows.isEmpty, !hasRowsToShow else { return nil }
             try finish()
         }
         // A first share starts again if the journal is lost, so no peer may have it before the file does.
-        return try hasDeferredFirstShare ? nil : body()
+        return try hasDeferredFirstShare || isMerging ? nil : body()
     }
 
     private var hasRowsToShow: Bool { tables.contains { $0.isBehind && $0.writableLayout != nil } }
@@ -45,12 +47,14 @@ extension SharedDatabase {
     /// Runs a closure with the write lock, and then writes the rows that it changed to their tables.
     ///
     /// It first finishes the work that any process has begun in slices.
+    ///
+    /// - Parameter usesScans: Whether the closure may be rolled back for a scan, and then run again.
     func withTransaction<Result>(
-        peer: SyncProgress = SyncProgress(), _ body: () throws(TablesError) -> Result
+        peer: SyncProgress = SyncProgress(), usesScans: Bool = false, _ body: () throws(TablesError) -> Result
     ) throws(TablesError) -> Result {
         try moveFirstShare()
         while true {
-            let result = try withSlice(peer: peer) { () throws(TablesError) -> Result? in
+            let result = try withSlice(peer: peer, usesScans: usesScans) { () throws(TablesError) -> Result? in
                 try hasUnfinishedMerge || hasUnsentFills ? .none : .some(body())
             }
             if let result { return result }
@@ -76,9 +80,9 @@ extension SharedDatabase {
         try moveLongBatches()
     }
 
-    /// Like ``withTransaction(peer:_:)``, also in the middle of a merge.
+    /// Like ``withTransaction(peer:usesScans:_:)``, also in the middle of a merge.
     func withSlice<Result>(
-        peer: SyncProgress = SyncProgress(), _ body: () throws(TablesError) -> Result
+        peer: SyncProgress = SyncProgress(), usesScans: Bool = false, _ body: () throws(TablesError) -> Result
     ) throws(TablesError) -> Result {
         // SQLite would refuse to commit an orphan, so this module runs the actions of foreign keys itself.
         let checksKeys = connection.checksForeignKeys
@@ -88,9 +92,13 @@ extension SharedDatabase {
         while true {
             let attempts = next.rollbacks.count
             try begin("BEGIN IMMEDIATE", next)
-            defer { end() }
+            let (attempt, start) = (transaction, Self.systemTime())
+            defer {
+                longestSlice = max(longestSlice, attempt.rowCount)
+                end()
+            }
             do throws(TablesError) {
-                try catchUp(peer: peer)
+                try catchUp(peer: peer, keepsScans: usesScans)
                 let result = try body()
                 try reviewInheritedRows()
                 try project()
@@ -99,17 +107,15 @@ extension SharedDatabase {
                 try saveTables()
                 try saveFormat()
                 try connection.run("COMMIT")
+                reportLock(heldFor: Self.systemTime() - start)
                 try finish()
                 return result
             } catch {
                 loadedSchema = nil
-                guard transaction.rollbacks.count > attempts || transaction.requestedScan != nil else { throw error }
+                guard transaction.rollbacks.count > attempts || attempt.longRead != nil else { throw error }
                 next = Transaction()
-                (next.rollbacks, next.scans) = (transaction.rollbacks, transaction.scans)
-                guard let scan = transaction.requestedScan else { continue }
-                try prepare(scan)
-                end()
-                next.scans[scan.table.id] = try run(scan) ? scan : nil
+                (next.rollbacks, next.scans, next.overlaps) = (attempt.rollbacks, attempt.scans, attempt.overlaps)
+                try attempt.longRead.take()?(next)
             }
         }
     }
@@ -127,23 +133,25 @@ extension SharedDatabase {
         }
     }
 
-    private func catchUp(peer: SyncProgress) throws(TablesError) {
+    private func catchUp(peer: SyncProgress, keepsScans: Bool) throws(TablesError) {
         // The journal is only created under the write lock, so no other writer overlooks it.
         try lockJournal(creates: defersBookkeeping)
         let isLoaded = try loadTables()
-        if !isLoaded { try allowScans() }
+        if !isLoaded || keepsScans { try allowScans() }
         let hasLostNotes = isLoaded ? false : try prepareBookkeeping()
         try takeJournal(hasLostNotes: hasLostNotes)
         try loadProgress()
         if try !isOriginal(peer: peer) { try renewAuthor() }
         if isAheadOfClock { try followClock() }
-        try collectLocalChanges(after: isLoaded ? [:] : try followMigrations())
+        let migrations = isLoaded ? [:] : try followMigrations()
+        try collectLocalChanges(after: migrations)
         try deferInheritance()
         transaction.earlierProgress = transaction.progress
         try applyBuffered()
         if transaction.progress != transaction.earlierProgress { transaction.usesScans = false }
         try project()
-        transaction.usesScans = false
+        // A table has one scan, which two migrations would take from each other forever.
+        if !keepsScans || !migrations.isEmpty { transaction.usesScans = false }
     }
 
     /// Makes durable what is kept outside the file, which must happen before a new batch leaves this process.
@@ -177,6 +185,13 @@ extension SharedDatabase {
         } else if transaction.notices.count < Self.noticeLimit {
             transaction.notices.append("further events of this transaction are not listed")
         }
+    }
+
+    /// Explains a lock that is a fifth of the usual busy timeout of 5 s, unless only the machine was slow.
+    private func reportLock(heldFor duration: Interval) {
+        guard worksInSlices, duration > .seconds(1), transaction.rowCount > 10 * Pace().rowCount else { return }
+        let cause = "a large transaction, a migration or missed changes had to be followed in one step"
+        transaction.notices.append("the write lock was held for \(duration.nanoseconds / 1_000_000) ms: \(cause)")
     }
 
     /// Returns the latest events since the last call, such as renumbered or parked rows, as lines for a log.

@@ -75,6 +75,8 @@ final class Transaction {
     var reusedIDs: [(table: Table, id: SQLValue)] = []
     /// By version vector: the identities of the rows that the logged batches outside it delete.
     var unseenDeletions: [SyncProgress: Set<EncodedKey>] = [:]
+    /// The rows that got an id while their table was unshared, which a peer had given to another row meanwhile.
+    var rowsWithUsedIDs: Set<Row.Reference> = []
     /// The ids that renumbered rows had before.
     var formerNumbers: [(table: Table, number: SQLValue)] = []
     /// By table ID: the rows that may have reused ids, if any; no entry until it is needed.
@@ -90,14 +92,20 @@ final class Transaction {
 
     /// The writes for which an application's trigger rolled back an earlier attempt at this transaction.
     var rollbacks: [(table: String, values: [SQLValue])] = []
-    /// Whether the transaction is following a migration, and may be rolled back for a scan.
+    /// Whether the transaction is following a migration or sharing a table, and may be rolled back for a scan.
     var usesScans: Bool = false
-    /// The scans for which earlier attempts were rolled back, by table ID, and the one that ends this attempt.
+    /// What was found out after earlier attempts were rolled back: scans by table ID, and overlaps by their basis.
     var scans: [Int64: TableScan] = [:]
-    var requestedScan: TableScan?
+    var overlaps: [[SQLValue]: SharedDatabase.Overlap] = [:]
+    /// The long read for which this attempt ends; it releases the lock, and leaves its result to the next attempt.
+    var longRead: ((_ next: Transaction) throws(TablesError) -> Void)?
+    /// By table ID: what interim triggers have noted.
+    var interimRows: [Int64: TouchedRows] = [:]
     /// What the sidecar held before the file took a new author ID, which the next attempt needs again.
     var formerSidecar: Sidecar.Content?
     var notices: [String] = []
+    /// How many stored rows were read or written.
+    var rowCount: Int = 0
 
     func changedRow(_ id: EncodedKey, of table: Table) -> Row? {
         changedRows.isEmpty ? nil : changedByReference[Row.Reference(table: table.id, id: id)]

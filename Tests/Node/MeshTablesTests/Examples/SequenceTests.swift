@@ -81,4 +81,29 @@ struct SequenceTests {
         }
         try computers.expect("SELECT * FROM t", "1|x 2|y")
     }
+
+    @Test(arguments: 0..<16) func `A table that is shared late reuses no id of a peer's deleted rows`(choice: Int)
+        throws
+    {
+        let (wasShared, isFreed, insertsFirst, isSliced) = (
+            choice & 1 > 0, choice & 2 > 0, choice & 4 > 0, choice & 8 > 0
+        )
+        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, label)"
+        let computers = try Computers()
+        try computers.add("a", schema, ["t"])
+        try computers.add("b", schema, wasShared ? ["t"] : [])
+        let b = try computers["b"]
+        (b.defersBookkeeping, b.worksInSlices) = (isSliced, isSliced)
+        (b.pace.rowCount, b.pace.pause) = (1, { count, _ in count })
+        if wasShared { try b.unshare("t") }
+        try computers.commit("a", "INSERT INTO t (label) VALUES ('x'), ('y'), ('z')")
+        try computers.commit("a", "DELETE FROM t")
+        try computers.sync()
+        if isFreed { try computers.compact() }
+        let insertion = "INSERT INTO t (label) VALUES ('new')"
+        if insertsFirst { try computers.run("b", insertion) }
+        try b.share(["t"])
+        if !insertsFirst { try computers.run("b", insertion) }
+        try computers.expect("SELECT id > 3, label FROM t", "1|new")
+    }
 }

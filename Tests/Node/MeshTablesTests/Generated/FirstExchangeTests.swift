@@ -26,6 +26,21 @@ struct FirstExchangeTests {
         try run.computers.expect("SELECT count(*) FROM mesh_log", "0")
     }
 
+    /// In seed 12 a renumbered copy gets a child, and in 48 the parent of rows that wait is deleted.
+    @Test(arguments: Set(1...runCount / 2 + 1).union([12, 48]).sorted())
+    func `So it is if the rows arrive before their tables are shared`(seed: UInt64)
+        throws
+    {
+        let run = try FirstExchangeRun(seed: seed)
+        try run.fill("a", count: 12)
+        if run.hasCopy { try run.computers.copy("a", over: "b") } else { try run.fill("b", count: run.draw(2) * 5) }
+        try run.fill("c", count: 4)
+        try run.meet(["a", "c"])
+        try run.computers["b"].apply(run.computers["a"].batches(after: SyncProgress()))
+        try run.meet(["a", "b", "c"])
+        try run.check()
+    }
+
     @Test(arguments: [false, true]) func `No slice has many more rows than the pace asks for`(isSnapshot: Bool) throws {
         let computers = try Computers()
         let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, boss INT REFERENCES t)"
@@ -190,6 +205,8 @@ private final class FirstExchangeRun {
         guard budget > 0, draw(3) == 0 else { return }
         budget -= 1
         guard draw(6) > 0 else { throw Self.kill }
+        // A write before the triggers exist is from before the sharing, and a copy may win against it.
+        guard computers.text(name, "SELECT 1 FROM sqlite_schema WHERE type = 'trigger'") != "" else { return }
         #expect(throws: Never.self) { try write(at: name, actions: deletes ? 8 : 6) }
     }
 
@@ -209,7 +226,8 @@ private final class FirstExchangeRun {
                 }
                 return try body(database)
             } catch let error as TablesError where error == Self.kill {
-                let isSharing = computers.text(name, "SELECT count(*) FROM mesh_authors") == "0"
+                let own = "SELECT count(*) FROM mesh_authors JOIN mesh_state ON name = 'author' AND value = author"
+                let isSharing = computers.text(name, own) == "0"
                 let hasSentChanges = try computers[name].hasDeferredBookkeeping && !isSharing
                 computers.close(name)
                 started.remove(name)

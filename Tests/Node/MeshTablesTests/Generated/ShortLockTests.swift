@@ -1,0 +1,163 @@
+import Foundation
+import MeshCore
+import MeshTables
+import Testing
+
+/// An operator shares, unshares, neglects and rebuilds long tables in any order, while an application writes a little.
+///
+/// `MESH_TABLE_RUNS` sets the number of runs.
+struct ShortLockTests {
+    private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 12
+
+    @Test(arguments: 1...runCount) func `No write lock covers a whole table, and no write is lost`(seed: UInt64) throws
+    {
+        let run = try ShortLockRun(seed: seed)
+        for _ in 0..<5 { try run.step() }
+    }
+
+    @Test func `Deleted rows are freed in slices`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY)", ["t"])
+        let values = (1...50).map { "(\($0))" }.joined(separator: ", ")
+        for sql in ["INSERT INTO t VALUES \(values)", "DELETE FROM t"] { try computers.commit("a", sql) }
+        try computers.sync()
+        let database = try computers["a"]
+        (database.longestSlice, database.pace.rowCount) = (0, 10)
+        try computers.compact()
+        #expect(database.longestSlice == 10)
+        try computers.expect("SELECT count(*) FROM mesh_rows", "0")
+    }
+
+    @Test func `The original that one rebuild has kept does not take over during the next`() throws {
+        let create = { "CREATE TABLE \($0 as String) (id INTEGER PRIMARY KEY, v)" }
+        let computers = try Computers(create("t"), ["t"])
+        for sql in [
+            "INSERT INTO t VALUES (1, 'old')", "ALTER TABLE t RENAME TO kept", create("t"),
+            "INSERT INTO t SELECT * FROM kept", "UPDATE t SET v = 'new'; INSERT INTO t VALUES (2, 'added')",
+            create("next"), "INSERT INTO next SELECT * FROM t", "DROP TABLE t", "ALTER TABLE next RENAME TO t",
+            "INSERT INTO t VALUES (3, 'last')",
+        ] {
+            try computers.commit("a", sql)
+        }
+        try computers.expect("SELECT * FROM t", "1|new 2|added 3|last")
+    }
+}
+
+private final class ShortLockRun {
+    private static let rowCount = 300
+    private static let columns = "(id INTEGER PRIMARY KEY, label TEXT UNIQUE, value INT)"
+
+    private let computers: Computers
+    private let seed: UInt64
+    private var draws: UInt64 = 0
+    private var names: [String] = []
+    /// By table and label: the value that was written last.
+    private var values: [[String: Int]] = []
+    /// The table to which `b` writes between its next slices, and how often.
+    private var budget: (table: Int, count: Int) = (0, 0)
+
+    init(seed: UInt64) throws {
+        (computers, self.seed) = (try Computers(seed: seed), seed)
+        for name in ["a", "b"] {
+            let database = try computers[name]
+            (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 10)
+            database.pace.pause = { [unowned self] count, _ in
+                guard name == "b", budget.count > 0, draw(8) == 0 else { return count }
+                budget.count -= 1
+                #expect(throws: Never.self) { try write(to: budget.table, at: "b") }
+                return count
+            }
+        }
+    }
+
+    private func draw(_ count: Int) -> Int {
+        draws += 1
+        return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
+    }
+
+    /// Each computer changes only its half of the first rows, so only new ids conflict.
+    private func write(to table: Int, at name: String) throws {
+        let (label, value) = ("r\(2 * draw(100) + (name == "a" ? 1 : 2))", Int(draws))
+        let isShown = computers.text(name, "SELECT 1 FROM \(names[table]) WHERE label = '\(label)'") == "1"
+        switch isShown ? draw(3) : 0 {
+        case 0:
+            try computers.run(name, "INSERT INTO \(names[table]) (label, value) VALUES ('n\(value)', \(value))")
+            values[table]["n\(value)"] = value
+        case 1:
+            try computers.run(name, "UPDATE \(names[table]) SET value = \(value) WHERE label = '\(label)'")
+            values[table][label] = value
+        case _:
+            try computers.run(name, "DELETE FROM \(names[table]) WHERE label = '\(label)'")
+            values[table][label] = nil
+        }
+    }
+
+    private func write(to table: Int, at writers: [String]) throws {
+        for name in writers { for _ in 0..<1 + draw(3) { try write(to: table, at: name) } }
+    }
+
+    private func addTable(isLate: Bool) throws {
+        let (table, name) = (names.count, "t\(draws)")
+        names.append(name)
+        values.append(Dictionary(uniqueKeysWithValues: (1...Self.rowCount).map { ("r\($0)", 0) }))
+        let fill = """
+            WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < \(Self.rowCount))
+            INSERT INTO \(name) SELECT i, 'r' || i, 0 FROM s
+            """
+        let filled = [["a"], ["b"], ["a", "b"]][draw(3)]
+        for host in ["a", "b"] {
+            try computers.run(host, "CREATE TABLE \(name) \(Self.columns); \(filled.contains(host) ? fill : "")")
+        }
+        try computers["a"].share([SharedTable(name)])
+        try write(to: table, at: ["a"])
+        if isLate { try computers.sync() }
+        budget = (table, 4)
+        try computers["b"].share([SharedTable(name)])
+    }
+
+    private func rebuild(_ table: Int, keepsOriginal: Bool) throws {
+        let (old, other) = (names[table], "t\(draws)")
+        let (source, target) = keepsOriginal ? (other, old) : (old, other)
+        let copy = ["CREATE TABLE \(target) \(Self.columns)", "INSERT INTO \(target) SELECT * FROM \(source)"]
+        let statements = keepsOriginal ? ["ALTER TABLE \(old) RENAME TO \(other)"] + copy : copy + ["DROP TABLE \(old)"]
+        try computers.commit("a", statements.joined(separator: ";"))
+        for sql in statements {
+            if keepsOriginal, draw(2) == 0 { _ = try computers["b"].progress }
+            try computers.run("b", sql)
+        }
+        (names[table], budget) = (target, (table, 4))
+    }
+
+    func step() throws {
+        let kinds = ["share", "share late", "write", "share again", "miss batches", "rebuild", "rebuild and keep"]
+        let (kind, table) = (kinds[draw(names.isEmpty ? 2 : kinds.count)], draw(max(1, names.count)))
+        switch kind {
+        case "share", "share late": try addTable(isLate: kind == "share late")
+        case "write": try write(to: table, at: ["a", "b"])
+        case "share again":
+            try computers["b"].unshare(names[table])
+            try write(to: table, at: ["a", "b"])
+            try computers.sync()
+            budget = (table, 4)
+            try computers["b"].share([SharedTable(names[table])])
+        case "miss batches":
+            try write(to: table, at: ["a", "b"])
+            try computers["a"].compact(heldBy: [computers["a"].progress])
+        case _: try rebuild(table, keepsOriginal: kind == "rebuild and keep")
+        }
+        try computers.sync()
+        budget.count = 0
+        try computers.sync()
+        for (name, written) in zip(names, values) {
+            let rows = computers.text("a", "SELECT label, value FROM \(name)").split(separator: " ").map(String.init)
+            try #require(
+                Set(rows).symmetricDifference(written.map { "\($0.key)|\($0.value)" }).sorted() == [], "\(kind)")
+            let all = "SELECT * FROM \(name) ORDER BY id"
+            try computers.expect(all, computers.text("a", all))
+        }
+        for name in ["a", "b"] {
+            let database = try computers[name]
+            #expect(database.longestSlice < Self.rowCount * 2 / 3, "\(kind) in \(name)")
+            database.longestSlice = 0
+        }
+    }
+}
