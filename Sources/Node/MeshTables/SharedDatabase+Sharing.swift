@@ -16,7 +16,7 @@ extension SharedDatabase {
         }
         guard hasWork else { return }
         let waiting = try copyWaitingRows(of: tables)
-        try withTransaction(usesScans: true) { () throws(TablesError) in
+        try withTransaction(isRepeatable: true) { () throws(TablesError) in
             if let waiting { try setAside(waiting) }
             for (table, id, rule) in try movedRules(in: tables) {
                 table.setRule(rule, of: id)

@@ -16,9 +16,10 @@ public import MeshCore
 /// Other applications may write to the file concurrently, with any SQLite library. An instance must be used by one
 /// thread at a time; several instances may open the same file.
 public final class SharedDatabase {
-    let connection: Connection
-    let hooks: ConnectionHooks
-    let wallClock: () -> Instant
+    // Only a `Rehearsal` replaces these three, and for its duration.
+    var connection: Connection
+    var hooks: ConnectionHooks
+    var wallClock: () -> Instant
     /// Translates the time of a note, which the system clock gave it, to the ``wallClock``, whose time is `now`.
     package var timeOfWrite: (_ note: Instant, _ now: Instant) -> Instant = SharedDatabase.timeOfWrite
     let randomNumber: () -> UInt64

@@ -168,7 +168,7 @@ extension ChangeCollector {
             // The increments stay, and are added to whatever integer wins.
             entry.value = .integer((entry.value.integer ?? 0) &- state.sum(field.id))
         }
-        if row.table.isBehind,
+        if row.table.mayBeOutdated,
             try database.value(of: field.id, rule: field.rule, in: state)?.isEquivalent(to: old) == false
         {
             // The table has not shown what arrived while it could not be written, so that is concurrent.

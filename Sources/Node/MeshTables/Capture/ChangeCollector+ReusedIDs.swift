@@ -101,7 +101,7 @@ extension ChangeCollector {
         database.notify("\(subject) may be new, but will count as updated; concurrent changes are listed")
         try database.recordDoubtfulRows(rows.compactMap { $0.shownKey?[0].integer }, of: table)
         // Others have arrived while the table could not be written.
-        for row in rows where table.isBehind {
+        for row in rows where table.mayBeOutdated {
             if try !TableWriter(database, table, layout).isCurrent(row) {
                 try database.listDoubtfulRow(row, changedIn: table)
             }

@@ -251,7 +251,7 @@ final class ChangeCollector {
         -> Bool
     {
         guard touch.hasEndedCounters, touch.insertion != nil, touch.formerKey == nil, row.state.isAlive,
-            migrations[row.table.id] == nil, database.transaction.inheritance == nil, !row.table.isBehind
+            migrations[row.table.id] == nil, database.transaction.inheritance == nil, !row.table.mayBeOutdated
         else { return false }
         var isRestarted = false
         for (field, value) in zip(layout.fields, values) where field.rule == .counter {
@@ -304,7 +304,7 @@ final class ChangeCollector {
 
     func delete(_ row: Row) throws(TablesError) {
         let key = row.shownKey ?? []
-        if row.table.isBehind, !row.table.isAppendOnly, row.state.isAlive, let layout = row.table.layout,
+        if row.table.mayBeOutdated, !row.table.isAppendOnly, row.state.isAlive, let layout = row.table.layout,
             try !TableWriter(database, row.table, layout).isCurrent(row)
         {
             // The table has not shown the latest changes of the row.

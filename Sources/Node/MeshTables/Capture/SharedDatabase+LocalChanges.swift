@@ -168,6 +168,7 @@ extension SharedDatabase {
         }
         if let scan {
             for row in try rows(scan.unsettled, of: table) { try compare(row) }
+            try expectRows(scan.unstoredKeys.count)
             for id in scan.unstoredKeys.sorted(by: { $0.value.precedes($1.value) }) {
                 keys.append(try id.parts(count: table.key.count).key)
             }
@@ -177,6 +178,7 @@ extension SharedDatabase {
         guard try found != rowCount(of: table) else { return keys }
         try connection.rows(layout.select(layout.definition.keyNames)) { row throws(TablesError) in
             let key = row.row
+            try expectRows(keys.count)
             if found > 0, try shownRow(key, of: table) != nil { return }
             if !key.contains(.null) { keys.append(key) }
         }

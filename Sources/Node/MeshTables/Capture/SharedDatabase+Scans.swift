@@ -1,4 +1,3 @@
-import CSQLite
 import MeshCore
 
 /// Asking for a ``TableScan``, and making it in short read transactions.
@@ -6,16 +5,17 @@ extension SharedDatabase {
     /// Whether a table has more stored rows than one slice visits.
     func isLong(_ table: Table) throws(TablesError) -> Bool {
         // Nobody waits for a database without a file.
-        guard !sidecar.database.isEmpty else { return false }
+        sidecar.database.isEmpty ? false : try hasMoreRows(table, than: pace.rowCount)
+    }
+
+    func hasMoreRows(_ table: Table, than count: Int) throws(TablesError) -> Bool {
         let query = "SELECT 1 FROM mesh_rows WHERE t = ? LIMIT 1 OFFSET ?"
-        return try connection.hasRows(query, [table.sqlID, SQLValue(pace.rowCount)])
+        return try connection.hasRows(query, [table.sqlID, SQLValue(count)])
     }
 
     /// Begins to follow a migration, with the scans that still hold.
     func allowScans() throws(TablesError) {
-        guard try connection.bookkeepingTables().count == Bookkeeping.columns.count,
-            try connection.setting("format") != .null
-        else { return }
+        guard try connection.hasAllBookkeeping, try connection.setting("format") != .null else { return }
         for (id, scan) in transaction.scans where try !isValid(scan) { transaction.scans[id] = nil }
         try connection.run("SAVEPOINT mesh_migration")
         transaction.usesScans = true
@@ -44,10 +44,9 @@ extension SharedDatabase {
         transaction.longRead = { [unowned self] next throws(TablesError) in
             try connection.run("ROLLBACK TO mesh_migration")
             try journal?.reload()
-            if let content = transaction.formerSidecar { sidecar.save(content) }
             try read(next)
         }
-        return .sqlite(code: SQLITE_INTERRUPT, "a table has to be read first", statement: "")
+        return .interrupted
     }
 
     /// Returns the rows of a table that may refer to an automatic id without its origin.
@@ -59,8 +58,7 @@ extension SharedDatabase {
     /// Whether nothing has happened since a scan began but writes that triggers have noted.
     private func isValid(_ scan: TableScan) throws(TablesError) -> Bool {
         guard try scan.basis == basis(of: scan) else { return false }
-        guard let note = scan.lastNote else { return true }
-        return try connection.hasRows("SELECT 1 FROM mesh_notes WHERE n = ? AND time = ?", note)
+        return try hasPartsToReplay ? false : connection.has(note: scan.lastNote)
     }
 
     private func basis(of scan: TableScan) throws(TablesError) -> TableScan.Basis {
@@ -73,7 +71,7 @@ extension SharedDatabase {
     /// Commits only the triggers that note the writes during a scan.
     @_optimize(none)
     private func prepare(_ scan: TableScan) throws(TablesError) {
-        try installInterimTriggers()
+        try installInterimTriggers(on: tables.filter { storedTables[$0.id] != nil })
         scan.basis = try basis(of: scan)
         try connection.run("COMMIT")
         end()
@@ -86,7 +84,7 @@ extension SharedDatabase {
             defer { end() }
             guard try self.isValid(scan) else { return false }
             if scan.basis?.journalMark == 0 { journal?.clear() }
-            scan.lastNote = try connection.all("SELECT n, time FROM mesh_notes ORDER BY n DESC LIMIT 1").first
+            scan.lastNote = try connection.lastNote
             try body()
             return true
         }

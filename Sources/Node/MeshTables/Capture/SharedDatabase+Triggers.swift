@@ -2,9 +2,15 @@ import MeshCore
 
 /// Installing the ``CaptureTriggers``.
 extension SharedDatabase {
-    private func widenNotes(to width: Int) throws(TablesError) {
+    /// Runs a statement that a ``Rehearsal`` has to repeat in the file.
+    func changeSchema(_ statement: String) throws(TablesError) {
+        try connection.run(statement)
+        transaction.schemaChanges.append(statement)
+    }
+
+    func widenNotes(to width: Int) throws(TablesError) {
         let count = Int(try connection.integer("SELECT count(*) FROM pragma_table_info('mesh_notes')")) - 4
-        for index in count..<max(count, width) { try connection.run("ALTER TABLE mesh_notes ADD COLUMN k\(index)") }
+        for index in count..<max(count, width) { try changeSchema("ALTER TABLE mesh_notes ADD COLUMN k\(index)") }
     }
 
     /// Creates the triggers of each table whose definition has changed, and returns those tables.
@@ -12,6 +18,13 @@ extension SharedDatabase {
     /// Being the youngest, they run before a trigger of the application can end the statement with `RAISE`.
     @_optimize(none)
     func replaceTriggers(_ triggers: [Connection.Trigger]) throws(TablesError) -> [Table] {
+        if let original = transaction.triggersOfOriginal,
+            tables.contains(where: {
+                $0.layout != nil && (!$0.isCaptured(by: original) || original.contains(where: $0.isStray))
+            })
+        {
+            throw .interrupted
+        }
         var changed: [Table] = []
         for table in tables {
             if table.layout == nil {
@@ -26,14 +39,14 @@ extension SharedDatabase {
             guard trigger.isInterim || owner?.layout == nil || changed.contains(where: { $0 === owner }) else {
                 continue
             }
-            try connection.run("DROP TRIGGER IF EXISTS main.\(quoted(trigger.name))")
+            try changeSchema("DROP TRIGGER IF EXISTS main.\(quoted(trigger.name))")
         }
         for table in changed {
             guard let layout = table.layout else { continue }
             let new = CaptureTriggers(table: table, layout: layout)
             try widenNotes(to: new.noteWidth)
             let statements = new.statements(replacing: triggers, generation: table.wasCaptured ? schemaVersion : 0)
-            for statement in statements { try connection.run(statement) }
+            for statement in statements { try changeSchema(statement) }
             table.signature = try signature(of: table)
         }
         return changed
@@ -41,15 +54,14 @@ extension SharedDatabase {
 
     /// Makes sure that all further writes leave notes, while the migration stays to be followed.
     @_optimize(none)
-    func installInterimTriggers() throws(TablesError) {
+    func installInterimTriggers(on tables: [Table]) throws(TablesError) {
         let (installed, generation) = (try connection.triggers(), try connection.integer("PRAGMA schema_version"))
-        for table in tables where storedTables[table.id] != nil {
+        for table in tables {
             guard let layout = table.layout else { continue }
-            let youngest = installed.filter { $0.table.folded == table.name.folded }.reversed().prefix {
-                $0.owner != nil
+            for trigger in installed where table.isStray(trigger) {
+                try connection.run("DROP TRIGGER main.\(quoted(trigger.name))")
             }
-            let parts = youngest.filter { $0.owner == table.id }.compactMap { $0.captureName?.part }
-            guard !Set(parts).isSuperset(of: ["insert", "update", "delete"]) else { continue }
+            guard !table.isCaptured(by: installed) else { continue }
             let interim = CaptureTriggers(table: table, layout: layout, isInterim: true)
             try widenNotes(to: interim.noteWidth)
             for statement in interim.statements(replacing: [], generation: generation) { try connection.run(statement) }
@@ -58,5 +70,19 @@ extension SharedDatabase {
 
     func signature(of table: Table) throws(TablesError) -> UInt64 {
         try connection.schemaDigest(of: table.name) | 1
+    }
+}
+
+extension Table {
+    /// Whether these triggers note every write to the table, before one of the application's can end the statement.
+    func isCaptured(by triggers: [Connection.Trigger]) -> Bool {
+        let youngest = triggers.filter { $0.table.folded == name.folded }.reversed().prefix { $0.owner != nil }
+        let parts = youngest.filter { $0.owner == id }.compactMap { $0.captureName?.part }
+        return Set(parts).isSuperset(of: ["insert", "update", "delete"] + (layout?.choosesIDs == true ? ["id"] : []))
+    }
+
+    /// Whether an abandoned attempt has left an interim trigger with this table's ID on another.
+    fileprivate func isStray(_ trigger: Connection.Trigger) -> Bool {
+        trigger.isInterim && trigger.owner == id && trigger.table.folded != name.folded
     }
 }

@@ -8,10 +8,12 @@ extension SharedDatabase {
 
     /// Whether some stored values are not in the application's tables, and may refer to a parent.
     private var hasWaitingValues: Bool {
-        tables.contains { table in
-            table.description.presence != .retired
-                && (table.isBehind && table.writableLayout == nil || table.columns.contains { $0.presence == .awaited })
-        }
+        hasUnshownRows
+            || tables.contains { table in
+                table.description.presence != .retired
+                    && (table.isBehind && table.writableLayout == nil
+                        || table.columns.contains { $0.presence == .awaited })
+            }
     }
 
     /// Records that the application has deleted rows whose children it may not have seen.

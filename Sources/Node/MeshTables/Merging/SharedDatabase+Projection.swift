@@ -6,10 +6,13 @@ import MeshCore
 extension SharedDatabase {
     /// Makes the tables show the transaction's changed rows.
     func project() throws(TablesError) {
+        if transaction.isRehearsal { return try postponeProjection() }
         while true {
             try publish()
             try addRowsOfBehindTables()
             for table in tables { try KeyChange(from: table, in: self)?.forwardChanges() }
+            // A rehearsal would save nothing of the rest.
+            transaction.rowLimit = nil
             try addParkedRows()
             guard
                 !transaction.changedRows.isEmpty || !transaction.formerNumbers.isEmpty || !transaction.reusedIDs.isEmpty

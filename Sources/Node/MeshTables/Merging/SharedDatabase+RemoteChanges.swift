@@ -15,8 +15,10 @@ extension SharedDatabase {
         }
     }
 
-    /// - Parameter all: The batches that have arrived together with these.
-    func applyAtOnce(_ batches: [Batch], among all: [Batch]) throws(TablesError) {
+    /// - Parameters:
+    ///   - all: The batches that have arrived together with these.
+    ///   - refusesLongJoins: Whether to throw ``TablesError/interrupted`` if one joins two long columns or tables.
+    func applyAtOnce(_ batches: [Batch], among all: [Batch], refusesLongJoins: Bool = false) throws(TablesError) {
         var peer = SyncProgress()
         for batch in batches { peer[batch.author] = max(peer[batch.author], batch.stamp) }
         if transaction.progress.covers(peer) {
@@ -28,7 +30,9 @@ extension SharedDatabase {
         }
         try withTransaction(peer: peer) { () throws(TablesError) in
             try matchReusedNames(in: all)
+            transaction.refusesLongJoins = refusesLongJoins && takesDetours
             for batch in batches where try !tryApply(batch) { try buffer(batch) }
+            transaction.refusesLongJoins = false
             try applyBuffered()
         }
     }

@@ -108,7 +108,10 @@ struct LateRename {
             // The first value has taken its slot. As a write, it could beat one that has overwritten it meanwhile.
             let isBase = own == winner && table.columns[id].rule == .counter
             // But an edit of a peer's value must still beat the copy that the peer has made of that value.
-            let isEdit = isCopy && own == winner && former.state[id].contains { $0.kind == .value && !$0.isLive }
+            let hasRival = former.state[id].contains {
+                $0.kind == .value && $0 != own && (!$0.isLive || $0.rank == .write)
+            }
+            let isEdit = isCopy && own == winner && hasRival
             if !isEdit {
                 own.rank = isBase ? max(own.rank, .backfill) : min(own.rank, own == winner ? .backfill : .preexisting)
             }

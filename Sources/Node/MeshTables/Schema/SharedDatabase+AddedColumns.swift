@@ -94,11 +94,13 @@ extension SharedDatabase {
     /// Returns the rows that may have a value for a column, or `nil` if any may.
     func waitingRows(for column: Int, of table: Table) throws(TablesError) -> [EncodedKey]? {
         guard try connection.setting(waitingPrefix(of: table) + "column \(column)") == 1 else { return nil }
+        try expectSettings(startingWith: waitingPrefix(of: table))
         return try connection.settings(startingWith: waitingPrefix(of: table) + "row ").map { EncodedKey($0[1]) }
     }
 
     func forgetWaitingRows(of table: Table) throws(TablesError) {
         guard !table.columns.contains(where: { $0.presence == .awaited }) else { return }
+        try expectSettings(startingWith: waitingPrefix(of: table))
         try connection.removeSettings(startingWith: waitingPrefix(of: table))
     }
 }

@@ -157,7 +157,7 @@ extension SharedDatabase {
     func original(of definition: TableDefinition) throws(TablesError) -> Table? {
         if let table = pausedTable(withRival: definition.name) {
             for trigger in try connection.triggers() where trigger.owner == table.id {
-                try connection.run("DROP TRIGGER main.\(quoted(trigger.name))")
+                try changeSchema("DROP TRIGGER main.\(quoted(trigger.name))")
             }
             notify("the table \(definition.name) is shared in place of \(table.name), which is empty")
             return table

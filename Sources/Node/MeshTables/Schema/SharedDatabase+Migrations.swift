@@ -211,6 +211,8 @@ extension SharedDatabase {
         if let named = candidates.first(where: { $0.name.folded == definition.name.folded }) { return named }
         // A table that was renamed while it had no triggers is recognized by its rows.
         for table in candidates where table.wasCaptured && !table.isRebuilding {
+            // One that continues under another primary key has not vanished.
+            guard try connection.setting("successor \(table.id)") == .null else { continue }
             if try TableDefinition(table.name, connection) == nil, try holdsRows(of: table, definition) { return table }
         }
         return candidates.first {

@@ -266,6 +266,7 @@ extension SharedDatabase {
 
     /// Returns all rows of a table, after saving those that the transaction has changed.
     func allRows(of table: Table) throws(TablesError) -> [Row] {
+        try expectAllRows(of: table)
         // The caller may move their entries to where the fills would not find them.
         try sendFillsAtOnce(of: table)
         for row in transaction.takeChangedRows(where: { $0.table === table }) { try save(row) }

@@ -96,10 +96,10 @@ extension SharedDatabase {
         guard let other = try TableDefinition(name, connection), other.key.count == table.key.count,
             try other.readError(connection) == nil
         else { return Overlap() }
-        guard transaction.usesScans, try isLong(table) else { return try overlap(of: table, with: other) }
         // Later writes to the rows do not matter: the result is that of having looked a moment earlier.
         let basis = try basisOfOverlap(of: table, with: other)
         if let known = transaction.overlaps[basis] { return known }
+        guard transaction.usesScans, try isLong(table) else { return try overlap(of: table, with: other) }
         throw interruption { [self] next throws(TablesError) in
             end()
             try begin("BEGIN", Transaction())

@@ -24,7 +24,7 @@ extension SharedDatabase {
             version == loadedSchema?.version ? try connection.setting("revision") == loadedSchema?.revision : false
         if !isLoaded {
             loadedSchema = nil
-            guard try connection.bookkeepingTables().count == Bookkeeping.columns.count,
+            guard try connection.hasAllBookkeeping,
                 try connection.setting("schema") == SQLValue(unsigned: connection.schemaDigest())
             else { return false }
             try readTables()

@@ -31,6 +31,8 @@ final class Table {
     var isBehind: Bool = false { didSet { rowsBehind = nil } }
     /// The only rows that may differ, if that is known.
     private(set) var rowsBehind: Set<EncodedKey>?
+    /// Whether lists name rows that it has yet to show.
+    var hasUnshownRows: Bool = false
     /// Whether the table was created again, and its rows have yet to be copied back.
     var isRebuilding: Bool = false
     /// A digest of the table's definition when its triggers were installed, or zero.
@@ -67,6 +69,9 @@ final class Table {
 
     /// Whether the table was shared and no longer is, or has a successor with another primary key.
     var isUnshared: Bool { wasCaptured && !isShared && description.presence == .dropped }
+
+    /// Whether the application may not have seen what is stored for a row.
+    var mayBeOutdated: Bool { isBehind || hasUnshownRows }
 
     /// What a paused table waits for.
     var pauseReason: String? {

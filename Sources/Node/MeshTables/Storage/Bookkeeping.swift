@@ -4,7 +4,7 @@ import MeshCore
 enum Bookkeeping {
     /// The value of `format` in `mesh_state`; format 1 has none.
     static let format: Int64 = 2
-    /// The value while there is a ``LongValue``, a ``ColumnFill`` or an unfinished merge, which format 2 does not have.
+    /// The value while there is a ``LongValue`` or unfinished work in slices, which format 2 does not have.
     static let slicedFormat: Int64 = 3
 
     /// The tables that a ``Journal`` also has.
@@ -43,6 +43,9 @@ enum Bookkeeping {
         INSERT INTO mesh_rows (t, k, alias, deleted, state) VALUES (?1, ?2, ?3, ?4, ?5)
         ON CONFLICT DO UPDATE SET alias = ?3, deleted = ?4, state = ?5
         """
+    static let logBatch: String = "INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)"
+    static let advanceAuthor: String =
+        "INSERT INTO mesh_authors (stamp, author) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET stamp = max(stamp, ?1)"
 }
 
 extension Connection {
@@ -66,8 +69,28 @@ extension Connection {
         try all("SELECT name, value FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(prefix)])
     }
 
+    func countSettings(startingWith prefix: String, upTo limit: Int) throws(TablesError) -> Int {
+        let query = "SELECT count(*) FROM (SELECT 1 FROM mesh_state WHERE name > ?1 AND name < ?1 || '~' LIMIT ?2)"
+        return Int(try integer(query, [SQLValue(prefix), SQLValue(limit)]))
+    }
+
     func removeSettings(startingWith prefix: String) throws(TablesError) {
         try run("DELETE FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(prefix)])
+    }
+
+    /// The number and time of the last note, which a restore would remove.
+    var lastNote: [SQLValue]? {
+        get throws(TablesError) { try all("SELECT n, time FROM mesh_notes ORDER BY n DESC LIMIT 1").first }
+    }
+
+    /// Whether the file still has a former ``lastNote``, if there was one.
+    func has(note: [SQLValue]?) throws(TablesError) -> Bool {
+        guard let note else { return true }
+        return try hasRows("SELECT 1 FROM mesh_notes WHERE n = ? AND time = ?", note)
+    }
+
+    var hasAllBookkeeping: Bool {
+        get throws(TablesError) { try bookkeepingTables().count == Bookkeeping.columns.count }
     }
 
     /// Returns the bookkeeping tables that exist, and throws if this version cannot use them.
@@ -104,7 +127,9 @@ extension SharedDatabase {
             return true
         }
         if found.contains("mesh_tables") { try readTables() }
-        let isUsable = found.isSuperset(of: ["mesh_state", "mesh_tables", "mesh_authors", "mesh_rows"])
+        // A redo log cannot be replayed without all tables, and may be half done.
+        let isTorn = try connection.committedRedoLog != .null && found.count < Bookkeeping.columns.count
+        let isUsable = !isTorn && found.isSuperset(of: ["mesh_state", "mesh_tables", "mesh_authors", "mesh_rows"])
         if !isUsable { for table in found { try connection.run("DROP TABLE \(table)") } }
         try connection.run(Bookkeeping.allTables)
         try connection.set("format", to: .integer(Bookkeeping.format))
@@ -130,7 +155,7 @@ extension SharedDatabase {
 
     /// Records the lowest format that describes the file.
     func saveFormat() throws(TablesError) {
-        let isSliced = try hasUnfinishedMerge || hasUnsentFills ? true : hasLongValues
+        let isSliced = try hasUnfinishedMerge || hasUnsentFills || hasUnshownRows ? true : hasLongValues
         let format = SQLValue.integer(isSliced ? Bookkeeping.slicedFormat : Bookkeeping.format)
         if try connection.setting("format") != format { try connection.set("format", to: format) }
     }
@@ -147,20 +172,15 @@ extension SharedDatabase {
     }
 
     /// Appends a batch to the log.
-    func log(_ batch: Batch) throws(TablesError) { try log(.blob(batch.bytes), as: batch.version) }
-
-    /// - Parameter content: The bytes of a batch, or its name as a ``LongValue``.
-    func log(_ content: SQLValue, as version: WriteVersion) throws(TablesError) {
-        try store.run("INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", version.values + [content])
-        try advanceProgress(to: version)
+    func log(_ batch: Batch) throws(TablesError) {
+        try store.run(Bookkeeping.logBatch, batch.version.values + [.blob(batch.bytes)])
+        try advanceProgress(to: batch.version)
     }
 
     func advanceProgress(to version: WriteVersion) throws(TablesError) {
         transaction.progress[version.author] = max(version.stamp, transaction.progress[version.author])
         guard !transaction.isDeferred else { return }
-        try connection.run(
-            "INSERT INTO mesh_authors (stamp, author) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET stamp = max(stamp, ?1)",
-            version.values)
+        try connection.run(Bookkeeping.advanceAuthor, version.values)
     }
 }
 

@@ -13,14 +13,14 @@ final class Journal {
     static let formerSuffix: String = "-mesh-journal"
     /// The unused pages that an empty journal may keep; 4 MB, as for SQLite's write-ahead log.
     private static let keptPageCount: Int64 = 1_000
+    /// The rows that are read at once; enough to make up for the system calls of a read transaction.
+    private static let pageLength: Int = 256
 
     let connection: Connection
     let inode: UInt64
     /// The number of the last note that was collected into the journal; zero if the journal is empty.
     private(set) var lastNote: Int64 = 0
     private var wasCleared: Bool = false
-    /// The long batches whose parts this process has copied to the file.
-    var movedBatches: [WriteVersion: LongValue] = [:]
 
     init(_ path: String) throws(TablesError) {
         self.connection = try Connection(path)
@@ -85,7 +85,28 @@ final class Journal {
     }
 
     /// Empties the journal as of its commit.
-    func clear() { (lastNote, wasCleared, movedBatches) = (0, true, [:]) }
+    func clear() { (lastNote, wasCleared) = (0, true) }
+
+    /// Visits the writes that move the content into the file, without keeping other processes from the journal.
+    func forEachWrite(_ body: (BookkeepingWrite) throws(TablesError) -> Void) throws(TablesError) {
+        func forEachRow(_ selection: String, _ visit: ([SQLValue]) throws(TablesError) -> Void) throws(TablesError) {
+            let query = "SELECT rowid, \(selection) WHERE rowid > ? ORDER BY rowid LIMIT \(Self.pageLength)"
+            var last: SQLValue? = 0
+            while let start = last {
+                let rows = try connection.all(query, [start])
+                for row in rows { try visit(Array(row.dropFirst())) }
+                last = rows.count == Self.pageLength ? rows.last?[0] : .none
+            }
+        }
+        try forEachRow("t, k, alias, deleted, state FROM mesh_rows") { row throws(TablesError) in try body(.row(row)) }
+        try forEachRow("stamp, author, batch FROM mesh_log") { row throws(TablesError) in
+            try body(.logEntry(row))
+            try body(.progress(Array(row.prefix(2))))
+        }
+        for prefix in ["rows ", "orphans ", "doubtful ", "waiting ", "unshown "] {
+            for row in try connection.settings(startingWith: prefix) { try body(.setting(row)) }
+        }
+    }
 }
 
 extension SharedDatabase {
@@ -143,22 +164,50 @@ extension SharedDatabase {
     func takeJournal(hasLostNotes: Bool) throws(TablesError) {
         guard let journal, !journal.isEmpty else { return }
         guard try journal.matches(connection, hasLostNotes: hasLostNotes) else { return journal.clear() }
-        for row in try journal.connection.all("SELECT stamp, author, n FROM mesh_log ORDER BY n") {
-            let version = WriteVersion(stamp: .init(row[0].unsigned), author: NodeID(row[1].unsigned))
-            if let name = try name(ifWhole: journal.movedBatches[version]) {
-                try log(name, as: version)
-            } else {
-                try log(try journal.connection.loggedBatch(at: row[2].integer ?? 0))
-            }
+        try journal.forEachWrite { write throws(TablesError) in transaction.rowCount += try write.run(on: connection) }
+        try journal.connection.rows("SELECT DISTINCT t FROM mesh_rows") {
+            transaction.touchedTables.insert($0.integer(0))
         }
-        try moveRemainingRows(of: journal)
-        let settings = """
-            SELECT name, value FROM mesh_state
-            WHERE name LIKE 'rows %' OR name LIKE 'orphans %' OR name LIKE 'doubtful %' OR name LIKE 'waiting %'
-            """
-        for row in try journal.connection.all(settings) { try connection.set(row[0].string ?? "", to: row[1]) }
-        if !hasLostNotes { try connection.run("DELETE FROM mesh_notes WHERE n <= ?", [.integer(journal.lastNote)]) }
+        if !hasLostNotes { try BookkeepingWrite.deletingNotes(upTo: journal.lastNote).run(on: connection) }
         journal.clear()
+    }
+
+    /// Whether the journal has more than one slice can move.
+    var hasLongJournal: Bool {
+        get throws(TablesError) {
+            guard let journal, !journal.isEmpty else { return false }
+            let query = """
+                SELECT 1 WHERE (SELECT max(rowid) FROM mesh_rows) > ?1 OR (SELECT max(rowid) FROM mesh_log) > ?1
+                OR (SELECT total(length(state)) FROM mesh_rows) + (SELECT total(length(batch)) FROM mesh_log) > ?2
+                """
+            let isLong = try journal.connection.hasRows(query, [SQLValue(pace.rowCount), SQLValue(pace.partSize)])
+            let hasManyNotes = journal.lastNote > pace.rowCount * BookkeepingWrite.notesPerRow
+            return isLong || hasManyNotes ? try connection.hasAllBookkeeping : false
+        }
+    }
+
+    /// Like ``takeJournal(hasLostNotes:)``, by a ``RedoLog``; this does nothing if another process is faster.
+    func moveJournalInSlices() throws(TablesError) {
+        func markOfJournal() throws(TablesError) -> UInt64? {
+            try begin("BEGIN", Transaction())
+            defer { end() }
+            guard let journal, !journal.isEmpty, try !hasPartsToReplay else { return nil }
+            if try journal.matches(connection) { return try journal.mark }
+            journal.clear()
+            try journal.commit()
+            return nil
+        }
+        guard let mark = try markOfJournal(), let moved = journal else { return }
+        let log = try RedoLog(in: self)
+        try moved.forEachWrite(log.add)
+        try log.deleteNotes(upTo: moved.lastNote)
+        try log.commit { () throws(TablesError) in
+            try journal?.mark == mark ? moved.matches(connection) : false
+        } then: { () throws(TablesError) in
+            journal?.clear()
+            try journal?.commit()
+        }
+        try replayRedoLog()
     }
 }
 

@@ -21,7 +21,7 @@ extension SharedDatabase {
     /// Decodes the columns `k`, `alias` and `state` of `mesh_rows`.
     func load(_ stored: Statement, of table: Table) throws(TablesError) -> Row {
         let row = try Row(table, stored: stored)
-        transaction.rowCount += 1
+        try countRow()
         try applyFills(to: row)
         return row
     }
@@ -42,7 +42,8 @@ extension SharedDatabase {
 
     /// Returns the rows with some identities, in the order of those.
     func rows(_ ids: Set<EncodedKey>, of table: Table) throws(TablesError) -> [Row] {
-        try ids.sorted { $0.value.precedes($1.value) }.map { id throws(TablesError) in try row(id, of: table) }
+        try expectRows(ids.count)
+        return try ids.sorted { $0.value.precedes($1.value) }.map { id throws(TablesError) in try row(id, of: table) }
     }
 
     /// Returns the version of a row that takes precedence over the file's, if any.
@@ -127,7 +128,7 @@ extension SharedDatabase {
         let isShown = row.shownKey != nil
         if isShown != row.wasShown { transaction.countChanges[row.table.id, default: 0] += isShown ? 1 : -1 }
         row.wasShown = isShown
-        transaction.rowCount += 1
+        try countRow()
         if let layout = row.table.layout { layout.holders?.add(row, layout) }
         if transaction.usesScans { transaction.scans[row.table.id]?.unsettled.insert(row.id) }
         try listIfWaiting(row)

@@ -24,7 +24,9 @@ extension SharedDatabase {
         try begin("BEGIN", Transaction())
         defer { end() }
         transaction.isDeferred = true
-        guard try loadTables(), try journal?.matches(connection) != false else { return nil }
+        guard try connection.committedRedoLog == .null, try loadTables(), try journal?.matches(connection) != false
+        else { return nil }
+        try loadUnshownTables()
         try loadProgress()
         guard try isOriginal(peer: peer), !isAheadOfClock else { return nil }
         guard collects else { return try body() }
@@ -34,12 +36,19 @@ extension SharedDatabase {
             guard defersBookkeeping, let journal else { return nil }
             try journal.start(author: author, after: transaction.progress[author])
             try collectLocalChanges()
-            if !transaction.needsLock, try hasDeferredFirstShare { try listRowsToShow() }
+            if !transaction.needsLock, try hasDeferredFirstShare { try postponeProjection() }
             guard !transaction.needsLock, transaction.changedRows.isEmpty, !hasRowsToShow else { return nil }
             try finish()
         }
         // A first share starts again if the journal is lost, so no peer may have it before the file does.
-        return try hasDeferredFirstShare || isMerging ? nil : body()
+        return try hasDeferredFirstShare || isMerging || hasUnshownRows ? nil : body()
+    }
+
+    /// Collects local changes without the write lock, and returns whether there were any that allow it.
+    func collectIntoJournal(peer: SyncProgress) throws(TablesError) -> Bool {
+        let before = try journal?.connection.setting("note")
+        try withReadTransaction(peer: peer) {}
+        return try journal?.connection.setting("note") != before
     }
 
     private var hasRowsToShow: Bool { tables.contains { $0.isBehind && $0.writableLayout != nil } }
@@ -48,76 +57,36 @@ extension SharedDatabase {
     ///
     /// It first finishes the work that any process has begun in slices.
     ///
-    /// - Parameter usesScans: Whether the closure may be rolled back for a scan, and then run again.
+    /// - Parameter isRepeatable: Whether the closure may be rolled back, and then run again or in a ``Rehearsal``.
     func withTransaction<Result>(
-        peer: SyncProgress = SyncProgress(), usesScans: Bool = false, _ body: () throws(TablesError) -> Result
+        peer: SyncProgress = SyncProgress(), isRepeatable: Bool = false, _ body: () throws(TablesError) -> Result
     ) throws(TablesError) -> Result {
-        try moveFirstShare()
         while true {
-            let result = try withSlice(peer: peer, usesScans: usesScans) { () throws(TablesError) -> Result? in
-                try hasUnfinishedMerge || hasUnsentFills ? .none : .some(body())
+            let result = try withSlice(peer: peer, isRepeatable: isRepeatable) { () throws(TablesError) -> Result? in
+                try hasUnfinishedMerge || hasUnsentFills || hasUnshownRows ? .none : .some(body())
             }
             if let result { return result }
-            if hasUnsentFills { try sendFills() } else { try finishMerge() }
+            try sendFills()
+            if try hasUnfinishedMerge { try finishMerge() }
+            try showUnshownRows()
         }
     }
 
-    private func moveFirstShare() throws(TablesError) {
-        guard try hasDeferredFirstShare else { return }
-        var (pace, isMoving) = (pace, true)
-        while isMoving {
-            let rowCount = pace.rowCount
-            isMoving = try pace.run { () throws(TablesError) in
-                try begin("BEGIN IMMEDIATE", Transaction())
-                defer { end() }
-                guard let journal, try loadTables(), try journal.matches(connection),
-                    try moveSlice(of: journal, rowCount: rowCount)
-                else { return false }
-                try connection.run("COMMIT")
-                return true
-            }
-        }
-        try moveLongBatches()
-    }
-
-    /// Like ``withTransaction(peer:usesScans:_:)``, also in the middle of a merge.
-    func withSlice<Result>(
-        peer: SyncProgress = SyncProgress(), usesScans: Bool = false, _ body: () throws(TablesError) -> Result
-    ) throws(TablesError) -> Result {
-        // SQLite would refuse to commit an orphan, so this module runs the actions of foreign keys itself.
-        let checksKeys = connection.checksForeignKeys
-        if connection.isIdle { connection.checksForeignKeys = false }
-        defer { connection.checksForeignKeys = checksKeys }
-        var next = Transaction()
-        while true {
-            let attempts = next.rollbacks.count
-            try begin("BEGIN IMMEDIATE", next)
-            let (attempt, start) = (transaction, Self.systemTime())
-            defer {
-                longestSlice = max(longestSlice, attempt.rowCount)
-                end()
-            }
-            do throws(TablesError) {
-                try catchUp(peer: peer, keepsScans: usesScans)
-                let result = try body()
-                try reviewInheritedRows()
-                try project()
-                try publish()
-                try saveRowCounts()
-                try saveTables()
-                try saveFormat()
-                try connection.run("COMMIT")
-                reportLock(heldFor: Self.systemTime() - start)
-                try finish()
-                return result
-            } catch {
-                loadedSchema = nil
-                guard transaction.rollbacks.count > attempts || attempt.longRead != nil else { throw error }
-                next = Transaction()
-                (next.rollbacks, next.scans, next.overlaps) = (attempt.rollbacks, attempt.scans, attempt.overlaps)
-                try attempt.longRead.take()?(next)
-            }
-        }
+    /// Does all that a write transaction does between its `BEGIN` and `COMMIT`.
+    func perform<Result>(peer: SyncProgress, isRepeatable: Bool, _ body: () throws(TablesError) -> Result)
+        throws(TablesError) -> Result
+    {
+        try catchUp(peer: peer, keepsScans: isRepeatable)
+        transaction.hasCaughtUp = true
+        if isRepeatable, worksInSlices, takesDetours { transaction.rowLimit = transaction.rowCount + pace.rowLimit }
+        let result = try body()
+        try reviewInheritedRows()
+        try project()
+        try publish()
+        try saveRowCounts()
+        try saveTables()
+        try saveFormat()
+        return result
     }
 
     func begin(_ statement: String, _ next: Transaction) throws(TablesError) {
@@ -135,34 +104,58 @@ extension SharedDatabase {
 
     private func catchUp(peer: SyncProgress, keepsScans: Bool) throws(TablesError) {
         // The journal is only created under the write lock, so no other writer overlooks it.
-        try lockJournal(creates: defersBookkeeping)
+        if !transaction.isRehearsal { try lockJournal(creates: defersBookkeeping) }
+        let hasRedoLog = try connection.committedRedoLog != .null
+        if hasRedoLog, try hasPartsToReplay { throw interruption(for: .replayRedoLog) }
+        if takesDetours, try hasLongJournal { throw interruption(for: .moveJournal) }
         let isLoaded = try loadTables()
-        if !isLoaded || keepsScans { try allowScans() }
+        if !isLoaded || keepsScans, !transaction.isRehearsal { try allowScans() }
         let hasLostNotes = isLoaded ? false : try prepareBookkeeping()
+        try connection.run("DELETE FROM mesh_state WHERE name IN ('\(RedoLog.setting)', '\(Rehearsal.setting)')")
+        if hasRedoLog { transaction.touchedTables.formUnion(tables.map { $0.id }) }
         try takeJournal(hasLostNotes: hasLostNotes)
+        try loadUnshownTables()
         try loadProgress()
-        if try !isOriginal(peer: peer) { try renewAuthor() }
+        let isOriginal = try isOriginal(peer: peer)
+        if !isOriginal { try renewAuthor() }
         if isAheadOfClock { try followClock() }
+        // Without a journal, every large transaction would otherwise cost a copy of the file.
+        if takesDetours, worksInSlices || !isLoaded || !isOriginal {
+            transaction.rowLimit = transaction.rowCount + pace.rowLimit
+            try expectRows(
+                Int(try connection.integer("SELECT max(n) - (SELECT min(n) FROM mesh_notes) FROM mesh_notes")))
+        }
         let migrations = isLoaded ? [:] : try followMigrations()
         try collectLocalChanges(after: migrations)
         try deferInheritance()
         transaction.earlierProgress = transaction.progress
-        try applyBuffered()
-        if transaction.progress != transaction.earlierProgress { transaction.usesScans = false }
+        if !transaction.isRehearsal {
+            let (limit, unshownCount) = (transaction.rowLimit.take(), try takeUnshownRows(.together))
+            try applyBuffered()
+            if transaction.progress == transaction.earlierProgress {
+                transaction.rowLimit = limit.map { $0 + unshownCount }
+            } else {
+                transaction.usesScans = false
+            }
+        }
         try project()
         // A table has one scan, which two migrations would take from each other forever.
         if !keepsScans || !migrations.isEmpty { transaction.usesScans = false }
     }
 
     /// Makes durable what is kept outside the file, which must happen before a new batch leaves this process.
-    private func finish() throws(TablesError) {
+    func finish(collectedUntil end: Instant = SharedDatabase.systemTime()) throws(TablesError) {
         try journal?.commit()
         committedProgress = transaction.progress
         // Notes have the time of the system clock. A file that replaces this one cannot have older ones of its own.
-        let time = max(transaction.lastNoteTime ?? 0, Self.systemTime().nanoseconds / 1_000_000 - 1)
+        let time = max(transaction.lastNoteTime ?? 0, end.nanoseconds / 1_000_000 - 1)
         sidecar.advance(
             to: transaction.progress[author], noteTime: time, hasUnnotedChanges: transaction.hasUnnotedChanges,
             journalMark: try journal?.mark ?? 0)
+        publishNotices()
+    }
+
+    func publishNotices() {
         notices = Array((notices + transaction.notices).suffix(Self.noticeLimit))
         transaction.notices = []
     }
@@ -185,13 +178,6 @@ extension SharedDatabase {
         } else if transaction.notices.count < Self.noticeLimit {
             transaction.notices.append("further events of this transaction are not listed")
         }
-    }
-
-    /// Explains a lock that is a fifth of the usual busy timeout of 5 s, unless only the machine was slow.
-    private func reportLock(heldFor duration: Interval) {
-        guard worksInSlices, duration > .seconds(1), transaction.rowCount > 10 * Pace().rowCount else { return }
-        let cause = "a large transaction, a migration or missed changes had to be followed in one step"
-        transaction.notices.append("the write lock was held for \(duration.nanoseconds / 1_000_000) ms: \(cause)")
     }
 
     /// Returns the latest events since the last call, such as renumbered or parked rows, as lines for a log.

@@ -28,6 +28,8 @@ struct Sidecar {
     private(set) var content: Content?
     /// Whether the last write failed, which only causes a harmless new author ID at the next open.
     private var isStale: Bool = false
+    /// Whether the content is only kept in memory, as during a ``Rehearsal``.
+    var isDetached: Bool = false
 
     init(database: String) {
         self.database = database
@@ -58,7 +60,7 @@ struct Sidecar {
 
     /// Reads the content, which another process may have changed.
     mutating func reload() {
-        guard !database.isEmpty, !isStale else { return }
+        guard !database.isEmpty, !isStale, !isDetached else { return }
         let file = unsafe open(database + "-mesh", O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return }
         defer { _ = close(file) }
@@ -89,7 +91,7 @@ struct Sidecar {
     /// Overwrites the file in place and with a fixed length, so that a reader never finds it empty.
     mutating func save(_ new: Content) {
         content = new
-        guard !database.isEmpty else { return }
+        guard !database.isEmpty, !isDetached else { return }
         let numbers = "\(new.token) \(new.inode) \(new.stamp.rawValue) \(new.noteTime) \(new.unnotedStamp.rawValue)"
         var text = Array("\(numbers) \(new.journalMark)".utf8)
         text += repeatElement(UInt8(ascii: " "), count: 126 - text.count)

@@ -21,7 +21,7 @@ final class Transaction {
 
     /// Whether the transaction only reads the file, and writes its bookkeeping to the ``Journal``.
     var isDeferred: Bool = false
-    /// Whether a deferred transaction has met work that needs the write lock.
+    /// Whether a deferred transaction or a rehearsal has met work that needs the write lock.
     var needsLock: Bool = false
 
     /// Whether the file is being upgraded from format 1, whose notes of unsent changes are gone.
@@ -106,6 +106,22 @@ final class Transaction {
     var notices: [String] = []
     /// How many stored rows were read or written.
     var rowCount: Int = 0
+    /// The count at which the attempt ends for a ``Rehearsal``; `nil` during work that cannot be rehearsed.
+    var rowLimit: Int?
+    /// Whether the caller has another way to apply a batch that joins two long columns or tables.
+    var refusesLongJoins: Bool = false
+    /// Whether the caller's own work has begun.
+    var hasCaughtUp: Bool = false
+    /// The detour for which this attempt ends.
+    var detour: SharedDatabase.Detour?
+    /// Why it takes none.
+    var reasonForLongLock: String?
+    /// In a rehearsal: the triggers of the file when it was copied.
+    var triggersOfOriginal: [Connection.Trigger]?
+    /// The statements that have changed the schema.
+    var schemaChanges: [String] = []
+
+    var isRehearsal: Bool { triggersOfOriginal != nil }
 
     func changedRow(_ id: EncodedKey, of table: Table) -> Row? {
         changedRows.isEmpty ? nil : changedByReference[Row.Reference(table: table.id, id: id)]

@@ -65,8 +65,9 @@ struct FirstExchangeTests {
         }
         if isSnapshot { try computers["a"].compact(heldBy: [computers["a"].progress]) }
         try computers.expect("SELECT count(*), sum(boss - id) FROM t", "100|99")
-        #expect(counts["a"] == Array(stride(from: 10, through: 100, by: 10)))
-        #expect(counts["b"] == counts["a"])
+        for name in ["a", "b"] {
+            #expect(Set(counts[name] ?? []).union([0]).sorted() == Array(stride(from: 0, through: 100, by: 10)))
+        }
     }
 
     @Test(arguments: [false, true]) func `No transaction stores or deletes more than one part`(isSnapshot: Bool) throws
@@ -218,6 +219,7 @@ private final class FirstExchangeRun {
                 if started.insert(name).inserted {
                     (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 3)
                     database.pace.partSize = 200
+                    if seed % 5 == 0 { database.pace.rowLimit = 6 }
                     database.pace.pause = { [unowned self] count, _ throws(TablesError) in
                         try pause(name)
                         return count

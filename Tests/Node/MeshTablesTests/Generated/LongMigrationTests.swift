@@ -175,6 +175,7 @@ private final class LongMigrationRun {
         while true {
             let database = try computers[name]
             (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (seed % 2 == 1, true, 3)
+            if seed % 4 > 1 { database.pace.rowLimit = 20 }
             database.pace.pause = { [unowned self] count, _ throws(TablesError) in
                 try pause()
                 return count

@@ -84,6 +84,8 @@ final class Replica {
         // As in `mesh attach`, but with slices of two rows.
         (database.defersBookkeeping, database.worksInSlices) = (scenario.defersBookkeeping, scenario.defersBookkeeping)
         (database.pace.rowCount, database.pace.pause) = (2, { count, _ in count })
+        // Half of the processes rehearse nearly every migration.
+        if Random(seed: database.author.rawValue).bits(1) % 2 == 0 { database.pace.rowLimit = 4 }
         attached = database
         try shareTables(again: true)
         return database

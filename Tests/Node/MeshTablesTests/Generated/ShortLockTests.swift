@@ -3,7 +3,7 @@ import MeshCore
 import MeshTables
 import Testing
 
-/// An operator shares, unshares, neglects and rebuilds long tables in any order, while an application writes a little.
+/// An operator shares, unshares, neglects and migrates long tables in any order, while an application writes a little.
 ///
 /// `MESH_TABLE_RUNS` sets the number of runs.
 struct ShortLockTests {
@@ -27,6 +27,53 @@ struct ShortLockTests {
         try computers.expect("SELECT count(*) FROM mesh_rows", "0")
     }
 
+    @Test func `A large transaction appears at once, and the log explains its lock`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, v)", ["t"])
+        try computers.commit("a", "INSERT INTO t VALUES " + (1...50).map { "(\($0), 0)" }.joined(separator: ", "))
+        try computers.sync()
+        let database = try computers["b"]
+        (database.worksInSlices, database.pace.rowCount, database.pace.rowLimit) = (true, 5, 20)
+        var sums: Set<String> = []
+        database.pace.longLock = .zero
+        database.pace.pause = { [unowned computers] count, _ in
+            sums.insert(computers.text("b", "SELECT sum(v) FROM t"))
+            return count
+        }
+        try computers.commit("a", "UPDATE t SET v = 1")
+        try database.apply(computers["a"].batches(after: database.progress))
+        #expect(sums == ["0"] && computers.text("b", "SELECT sum(v) FROM t") == "50")
+        #expect(database.takeNotices().count { $0.hasSuffix("had to appear at once") } == 1)
+    }
+
+    @Test func `A write that has beaten a peer's copy of its column survives the local copy`() throws {
+        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, v)", ["t"])
+        let swap = "ALTER TABLE t DROP COLUMN v; ALTER TABLE t RENAME COLUMN c TO v"
+        try computers.commit("a", "INSERT INTO t VALUES (1, 'old')")
+        try computers.sync()
+        for sql in ["ALTER TABLE t ADD COLUMN c", "UPDATE t SET c = v", swap] { try computers.commit("a", sql) }
+        try computers.commit("b", "UPDATE t SET v = 'new'")
+        try computers.expect("SELECT v FROM t", "new")
+        for sql in ["ALTER TABLE t ADD COLUMN c; UPDATE t SET c = v", swap] { try computers.commit("b", sql) }
+        try computers.expect("SELECT v FROM t", "new")
+    }
+
+    @Test func `A new table does not continue the former primary key of another`() throws {
+        let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY, v)", ["t"])
+        try computers.commit("a", "INSERT INTO t VALUES (1, 'x'), (2, 'y')")
+        try computers.sync()
+        let rebuild = """
+            CREATE TABLE c (id INT, v PRIMARY KEY); INSERT INTO c SELECT * FROM t;
+            DROP TABLE t; ALTER TABLE c RENAME TO t
+            """
+        for sql in [rebuild, "ALTER TABLE t RENAME TO u", "CREATE TABLE other (id INT PRIMARY KEY, v)"] {
+            for name in ["a", "b"] { try computers.commit(name, sql) }
+        }
+        try computers.run("a", "INSERT INTO other VALUES (1, 'unrelated')")
+        for name in ["a", "b"] { try computers[name].share(["other"]) }
+        try computers.expect("SELECT * FROM u ORDER BY id", "1|x 2|y")
+        try computers.expect("SELECT * FROM other", "1|unrelated")
+    }
+
     @Test func `The original that one rebuild has kept does not take over during the next`() throws {
         let create = { "CREATE TABLE \($0 as String) (id INTEGER PRIMARY KEY, v)" }
         let computers = try Computers(create("t"), ["t"])
@@ -44,12 +91,16 @@ struct ShortLockTests {
 
 private final class ShortLockRun {
     private static let rowCount = 300
-    private static let columns = "(id INTEGER PRIMARY KEY, label TEXT UNIQUE, value INT)"
+    private static let columns = [
+        "(id INTEGER PRIMARY KEY, label TEXT UNIQUE, value INT)", "(id INT, label TEXT PRIMARY KEY, value INT)",
+    ]
 
     private let computers: Computers
     private let seed: UInt64
     private var draws: UInt64 = 0
     private var names: [String] = []
+    /// The tables whose key is the label.
+    private var rekeyed: Set<Int> = []
     /// By table and label: the value that was written last.
     private var values: [[String: Int]] = []
     /// The table to which `b` writes between its next slices, and how often.
@@ -60,6 +111,7 @@ private final class ShortLockRun {
         for name in ["a", "b"] {
             let database = try computers[name]
             (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 10)
+            database.pace.rowLimit = 80
             database.pace.pause = { [unowned self] count, _ in
                 guard name == "b", budget.count > 0, draw(8) == 0 else { return count }
                 budget.count -= 1
@@ -105,7 +157,7 @@ private final class ShortLockRun {
             """
         let filled = [["a"], ["b"], ["a", "b"]][draw(3)]
         for host in ["a", "b"] {
-            try computers.run(host, "CREATE TABLE \(name) \(Self.columns); \(filled.contains(host) ? fill : "")")
+            try computers.run(host, "CREATE TABLE \(name) \(Self.columns[0]); \(filled.contains(host) ? fill : "")")
         }
         try computers["a"].share([SharedTable(name)])
         try write(to: table, at: ["a"])
@@ -117,7 +169,7 @@ private final class ShortLockRun {
     private func rebuild(_ table: Int, keepsOriginal: Bool) throws {
         let (old, other) = (names[table], "t\(draws)")
         let (source, target) = keepsOriginal ? (other, old) : (old, other)
-        let copy = ["CREATE TABLE \(target) \(Self.columns)", "INSERT INTO \(target) SELECT * FROM \(source)"]
+        let copy = copying(table, from: source, to: target)
         let statements = keepsOriginal ? ["ALTER TABLE \(old) RENAME TO \(other)"] + copy : copy + ["DROP TABLE \(old)"]
         try computers.commit("a", statements.joined(separator: ";"))
         for sql in statements {
@@ -127,8 +179,55 @@ private final class ShortLockRun {
         (names[table], budget) = (target, (table, 4))
     }
 
+    private func copying(_ table: Int, from source: String, to target: String) -> [String] {
+        let columns = Self.columns[rekeyed.contains(table) ? 1 : 0]
+        return ["CREATE TABLE \(target) \(columns)", "INSERT INTO \(target) SELECT id, label, value FROM \(source)"]
+    }
+
+    /// Runs transactions on one computer after the other, of which Mesh sees some on their own.
+    private func migrate(_ table: Int, _ transactions: [String]) throws {
+        for name in draw(2) == 0 ? ["a", "b"] : ["b", "a"] {
+            for sql in transactions {
+                if sql == transactions[0], draw(2) == 0 {
+                    // The migration then finds changes in the journal.
+                    try write(to: table, at: [name])
+                    try computers.sync()
+                }
+                if draw(2) == 0 { try computers.sync() }
+                try computers.run(name, sql)
+            }
+            budget = (table, 4)
+            try computers.sync()
+            budget.count = 0
+            try computers.sync()
+        }
+    }
+
+    private func changeAllRows(of table: Int, kind: String) throws {
+        let (name, new) = (names[table], "c\(draws)")
+        let backfill = ["ALTER TABLE \(name) ADD COLUMN \(new) INT", "UPDATE \(name) SET \(new) = value"]
+        switch kind {
+        case "backfill": try migrate(table, backfill)
+        case "replace a column":
+            let swap = ["DROP COLUMN value", "RENAME COLUMN \(new) TO value"].map { "ALTER TABLE \(name) \($0)" }
+            try migrate(table, backfill + swap)
+        case "change the key":
+            rekeyed.insert(table)
+            let swap = ["DROP TABLE \(name)", "ALTER TABLE \(new) RENAME TO \(name)"]
+            try migrate(table, [(copying(table, from: name, to: new) + swap).joined(separator: ";")])
+        case "repair": try migrate(table, ["DROP TABLE mesh_parked"])
+        case _:
+            // Both get the same result, so that no table has to show a large transaction.
+            for host in ["a", "b"] { try computers.run(host, "UPDATE \(name) SET value = value + 1") }
+            values[table] = values[table].mapValues { $0 + 1 }
+        }
+    }
+
     func step() throws {
-        let kinds = ["share", "share late", "write", "share again", "miss batches", "rebuild", "rebuild and keep"]
+        let kinds = [
+            "share", "share late", "write", "share again", "miss batches", "rebuild", "rebuild and keep", "backfill",
+            "replace a column", "change the key", "repair", "update all",
+        ]
         let (kind, table) = (kinds[draw(names.isEmpty ? 2 : kinds.count)], draw(max(1, names.count)))
         switch kind {
         case "share", "share late": try addTable(isLate: kind == "share late")
@@ -142,7 +241,8 @@ private final class ShortLockRun {
         case "miss batches":
             try write(to: table, at: ["a", "b"])
             try computers["a"].compact(heldBy: [computers["a"].progress])
-        case _: try rebuild(table, keepsOriginal: kind == "rebuild and keep")
+        case "rebuild", "rebuild and keep": try rebuild(table, keepsOriginal: kind == "rebuild and keep")
+        case _: try changeAllRows(of: table, kind: kind)
         }
         try computers.sync()
         budget.count = 0
@@ -151,7 +251,7 @@ private final class ShortLockRun {
             let rows = computers.text("a", "SELECT label, value FROM \(name)").split(separator: " ").map(String.init)
             try #require(
                 Set(rows).symmetricDifference(written.map { "\($0.key)|\($0.value)" }).sorted() == [], "\(kind)")
-            let all = "SELECT * FROM \(name) ORDER BY id"
+            let all = "SELECT * FROM \(name) ORDER BY label"
             try computers.expect(all, computers.text("a", all))
         }
         for name in ["a", "b"] {

@@ -35,13 +35,18 @@ extension SharedDatabase {
     /// Writes each part of a value in a transaction of its own; `nil` if the value is short.
     func storeParts(of bytes: Bytes) throws(TablesError) -> LongValue? {
         guard bytes.count > pace.partSize else { return nil }
-        let name = SQLValue("part \(try connection.integer("SELECT random()"))")
+        let name = try newPartName()
         let starts = Array(stride(from: 0, to: bytes.count, by: pace.partSize))
         for start in starts {
-            let part = bytes.part(start..<min(start + pace.partSize, bytes.count))
-            try runSlice("INSERT INTO mesh_log (author, batch) VALUES (?, ?)", [name, .blob(part)])
+            try store([bytes.part(start..<min(start + pace.partSize, bytes.count))], as: name)
         }
         return LongValue(name: name, partCount: starts.count)
+    }
+
+    func newPartName() throws(TablesError) -> SQLValue { SQLValue("part \(try connection.integer("SELECT random()"))") }
+
+    func store(_ parts: [Bytes], as name: SQLValue) throws(TablesError) {
+        try runSlice("INSERT INTO mesh_log (author, batch) VALUES (?, ?)", with: parts.map { [name, .blob($0)] })
     }
 
     /// Returns the name of a value, unless another process or a restore has since removed any of its parts.
@@ -54,15 +59,34 @@ extension SharedDatabase {
     /// Deletes the parts of the values that have left the log, or that a crash has kept from entering it.
     func removeUnusedParts() throws(TablesError) {
         // All texts sort after all numbers.
-        let isUnused = "author >= '' AND author NOT IN (SELECT batch FROM mesh_log WHERE typeof(batch) = 'text')"
-        for found in try connection.all("SELECT n FROM mesh_log WHERE \(isUnused)") {
-            try runSlice("DELETE FROM mesh_log WHERE n = ? AND \(isUnused)", found)
+        try removeParts(
+            where: """
+                author >= '' AND author NOT IN (SELECT batch FROM mesh_log WHERE typeof(batch) = 'text')
+                AND NOT EXISTS (SELECT 1 FROM mesh_state WHERE name = '\(RedoLog.setting)')
+                """)
+    }
+
+    func removeParts(of value: LongValue) throws(TablesError) { try removeParts(where: "author = ?", [value.name]) }
+
+    private func removeParts(where condition: String, _ values: [SQLValue] = []) throws(TablesError) {
+        var parts = try connection.all("SELECT n, length(batch) FROM mesh_log WHERE \(condition)", values)
+        while !parts.isEmpty {
+            var (slice, size): ([[SQLValue]], Int64) = ([], 0)
+            while let length = parts.last.map({ $0[1].integer ?? 0 }), slice.isEmpty || size + length <= pace.partSize {
+                slice.append([parts.removeLast()[0]] + values)
+                size += length
+            }
+            try runSlice("DELETE FROM mesh_log WHERE n = ? AND \(condition)", with: slice)
         }
     }
 
-    private func runSlice(_ statement: String, _ values: [SQLValue]) throws(TablesError) {
+    /// Runs a statement for each list of values, in one transaction.
+    private func runSlice(_ statement: String, with lists: [[SQLValue]]) throws(TablesError) {
         try sidecar.checkDatabase()
-        try connection.run(statement, values)
+        try connection.run("BEGIN IMMEDIATE")
+        defer { connection.rollBack() }
+        for values in lists { try connection.run(statement, values) }
+        try connection.run("COMMIT")
         _ = try pace.pause(0, .zero)
     }
 }

@@ -8,6 +8,10 @@ package struct Pace {
 
     /// The rows of the first slice, which take about ``target``; work of no more rows is not divided.
     package var rowCount: Int = 4_000
+    /// How often a transaction may read or write a stored row before it is rehearsed; about the work of a slice.
+    package var rowLimit: Int = 5_000
+    /// The duration from which a lock is reported; a fifth of the usual busy timeout.
+    package var longLock: Interval = .seconds(1)
     /// The bytes of a ``LongValue`` that one slice writes or deletes, which takes less than ``target`` at 100 MB/s.
     package var partSize: Int = 4 << 20
     /// Runs after a slice that took some time, and returns the rows of the next one.
@@ -21,7 +25,9 @@ package struct Pace {
         usleep(UInt32(target.nanoseconds / 2 / 1_000))
         let fitting = Int64(rowCount) * target.nanoseconds / max(duration.nanoseconds, 1)
         // A slice may have waited for an application, or have had little to do.
-        return max(rowCount / 2 + 1, min(Int(fitting), rowCount + rowCount / 4))
+        let next = max(rowCount / 2 + 1, min(Int(fitting), rowCount + rowCount / 4))
+        // Rows that take little work may be followed by others.
+        return min(next, 2 * Pace().rowCount)
     }
 
     /// Runs a slice, and pauses if it returns true.

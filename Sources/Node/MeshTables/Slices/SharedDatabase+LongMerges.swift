@@ -4,6 +4,8 @@ import MeshCore
 ///
 /// Those are the rows that a batch has from before the sharing, and the rows of a database's first snapshot. The batch
 /// or snapshot is stored first, and no process does other work on the file until it has finished the merge.
+///
+/// The long batch of a migration goes the same way, for the values that change nothing in the application's tables.
 extension SharedDatabase {
     /// The position in `mesh_log` of what is being merged; a snapshot has no author there.
     private static let mergeSetting: String = "merging"
@@ -28,7 +30,7 @@ extension SharedDatabase {
     func applyInSlices(_ batches: [Batch]) throws(TablesError) {
         var (pace, rest) = (pace, batches[...])
         while let first = rest.first {
-            if try beginMerge(of: first, among: batches) {
+            if try isLong(first), try beginMerge(of: first, among: batches) {
                 try finishMerge()
                 rest.removeFirst()
                 continue
@@ -41,17 +43,40 @@ extension SharedDatabase {
                 count += 1
             }
             _ = try pace.run { () throws(TablesError) in
-                try applyAtOnce(Array(rest.prefix(count)), among: rest.count == batches.count ? batches : [])
+                try applySlice(Array(rest.prefix(count)), among: rest.count == batches.count ? batches : [])
                 return rest.count > count
             }
             rest.removeFirst(count)
         }
     }
 
-    private func beginMerge(of batch: Batch, among others: [Batch]) throws(TablesError) -> Bool {
+    /// Applies batches in one transaction, apart from one that joins two long columns or tables.
+    private func applySlice(_ batches: [Batch], among all: [Batch]) throws(TablesError) {
+        do throws(TablesError) {
+            try applyAtOnce(batches, among: all, refusesLongJoins: true)
+        } catch {
+            guard error == .interrupted else { throw error }
+            if case let half = batches.count / 2, half > 0 {
+                try applySlice(Array(batches[..<half]), among: all)
+                return try applySlice(Array(batches[half...]), among: [])
+            }
+            if !batches[0].isLegacy, case let changes = try batches[0].changes(), !changes.isRepair {
+                // Nothing may be stored whose merge cannot end.
+                try changes.forEachRow { _ in }
+                if try beginMerge(of: batches[0], among: all) { return try finishMerge() }
+            }
+            try applyAtOnce(batches, among: all)
+        }
+    }
+
+    private func isLong(_ batch: Batch) throws(TablesError) -> Bool {
         guard batch.bytes.count > pace.rowCount, !batch.isLegacy, batch.stamp > transaction.progress[batch.author],
-            case let changes = try batch.changes(), !changes.isRepair, try isLong(changes, \.isPreexisting)
+            case let changes = try batch.changes(), !changes.isRepair
         else { return false }
+        return try isLong(changes) { $0.isPreexisting || $0.isUpdate }
+    }
+
+    private func beginMerge(of batch: Batch, among others: [Batch]) throws(TablesError) -> Bool {
         let (context, long) = (try batch.body().context, try storeParts(of: batch.bytes))
         return try withTransaction(peer: context.only(batch.author)) { () throws(TablesError) in
             guard batch.previous == transaction.progress[batch.author], try missingDependency(of: batch) == nil else {
@@ -85,7 +110,7 @@ extension SharedDatabase {
     }
 
     func storeForMerge(_ content: SQLValue, _ version: [SQLValue]) throws(TablesError) {
-        try connection.run("INSERT INTO mesh_log (stamp, author, batch) VALUES (?, ?, ?)", version + [content])
+        try connection.run(Bookkeeping.logBatch, version + [content])
         try connection.set(Self.mergeSetting, to: .integer(try connection.integer("SELECT max(n) FROM mesh_log")))
     }
 
@@ -105,8 +130,8 @@ extension SharedDatabase {
         let stored = try withReadTransaction(collects: false, readMerge)
         let (position, source) = if let stored { stored } else { try withSlice(readMerge) }
         /// Returns false if another process has finished the merge.
-        func slice(_ body: () throws(TablesError) -> Void) throws(TablesError) -> Bool {
-            try withSlice { () throws(TablesError) in
+        func slice(isRepeatable: Bool = false, _ body: () throws(TablesError) -> Void) throws(TablesError) -> Bool {
+            try withSlice(isRepeatable: isRepeatable) { () throws(TablesError) in
                 guard try connection.setting(Self.mergeSetting) == position else { return false }
                 try body()
                 return true
@@ -119,7 +144,7 @@ extension SharedDatabase {
         case nil: return _ = try slice { () throws(TablesError) in try connection.remove(Self.mergeSetting) }
         }
         var localIDs: [Int64: Int64] = [:]
-        let isBegun = try slice { () throws(TablesError) in
+        let isBegun = try slice(isRepeatable: true) { () throws(TablesError) in
             localIDs = try mappings(for: changes).mapValues { $0.table.id }
         }
         guard isBegun, let source else { return }
@@ -134,38 +159,62 @@ extension SharedDatabase {
         let withIDs = localIDs.filter { table($0.value)?.layout?.hasAutomaticIDs == true }
         var order = MergeOrder(changes, tablesWithIDs: Set(withIDs.keys))
         func isEarly(_ row: Changes.Change) -> Bool {
-            guard isSnapshot else { return row.isPreexisting }
+            guard isSnapshot else { return row.isPreexisting || row.isUpdate }
             guard let ids = withIDs[row.table].flatMap({ deletions.ids[$0] }) else { return row.isAlive }
             return row.isAlive && !ids.contains(row.automaticID)
         }
-        var orphans: [Changes.Change] = []
-        let rest = try order.visit(where: isEarly) { row throws(TablesError) in
+        var (postponed, visitCount): ([Changes.Change], Int) = ([], 0)
+        func visit(_ row: Changes.Change) throws(TablesError) {
+            visitCount += 1
             guard isOpen else { return }
             rows.append(row)
-            weight += row.weight
+            // An update is tried before it is merged.
+            weight += row.isUpdate ? 2 * row.weight : row.weight
             guard weight >= pace.rowCount else { return }
             isOpen = try pace.run { () throws(TablesError) in
                 try slice { () throws(TablesError) in
-                    orphans += try mergeSlice(changes.with(rows), context: context, isSnapshot: isSnapshot)
+                    postponed += try mergeSlice(changes.with(rows), context: context, isSnapshot: isSnapshot)
                 }
             }
             (rows, weight) = ([], 0)
         }
+        let rest = try order.visit(where: isEarly, visit)
+        // A migration can change each row twice, and the second change then hides the first.
+        if !isSnapshot, visitCount - postponed.count > pace.rowCount, case let again = postponed {
+            postponed = []
+            for row in again { try visit(row) }
+        }
         _ = try slice { () throws(TablesError) in
             try connection.remove(Self.mergeSetting)
-            try complete(source, with: changes.with(orphans + rows + rest), freed: deletions.freed, at: position)
+            try complete(source, with: changes.with(postponed + rows + rest), freed: deletions.freed, at: position)
         }
         if isSnapshot { try removeUnusedParts() }
+        try showUnshownRows()
     }
 
-    /// Returns the rows that must wait for the last slice, in which a parent that is missing will not come any more.
+    /// Returns the rows that must wait for the last slice: visible updates, and children whose parent may be missing.
     private func mergeSlice(_ changes: Changes, context: SyncProgress, isSnapshot: Bool) throws(TablesError)
         -> [Changes.Change]
     {
-        let missed = try missedChildren(among: changes)
-        func waits(_ row: Changes.Change) -> Bool { missed[Row.Reference(table: row.table, id: row.id)] != nil }
-        try merge(changes.with(changes.rows.filter { !waits($0) }), context: context, isSnapshot: isSnapshot)
-        return changes.rows.filter(waits)
+        let (missed, mappings) = (try missedChildren(among: changes), try mappings(for: changes))
+        let writers = mappings.compactMapValues { mapping in
+            mapping.table.writableLayout.map { TableWriter(self, mapping.table, $0) }
+        }
+        func waits(_ change: Changes.Change) throws(TablesError) -> Bool {
+            guard change.isUpdate, let mapping = mappings[change.table] else {
+                return missed[Row.Reference(table: change.table, id: change.id)] != nil
+            }
+            let row = try row(change.id, of: mapping.table)
+            guard row.state.isAlive, transaction.changedRow(row.id, of: row.table) == nil else { return true }
+            // The rows of a former primary key are shown through their copies.
+            guard let writer = writers[change.table] else { return try KeyChange(from: row.table, in: self) != nil }
+            row.state.join(mapping.local(change.entries))
+            return try !writer.isCurrent(row)
+        }
+        var (early, late): ([Changes.Change], [Changes.Change]) = ([], [])
+        for change in changes.rows { if try waits(change) { late.append(change) } else { early.append(change) } }
+        try merge(changes.with(early), context: context, isSnapshot: isSnapshot)
+        return late
     }
 
     @_optimize(none)
@@ -220,6 +269,8 @@ extension Changes.Change {
     fileprivate var isAlive: Bool { entries.contains { $0.kind == .insertion && $0.isLive } }
 
     fileprivate var isPreexisting: Bool { predecessor == nil && isAlive && entries.allSatisfy { $0.rank < .write } }
+
+    fileprivate var isUpdate: Bool { predecessor == nil && entries.allSatisfy { $0.column != Entry.wholeRow } }
 
     fileprivate var weight: Int { Pace.weight(ofRowWith: entries.reduce(0) { $0 + $1.value.bytes.count }) }
 }
