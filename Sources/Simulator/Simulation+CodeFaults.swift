@@ -44,6 +44,7 @@ extension Simulation {
     /// Steps a machine whose code may query fault injection points and make assertions.
     @inlinable
     @inline(never)
+    @_semantics("optimize.sil.specialize.owned2guarantee.never")
     mutating func stepProbed(
         _ input: consuming Input<Machine>, at host: Int, _ local: Instant, _ outbox: inout Outbox<Effect<Machine>>
     ) {
@@ -51,9 +52,11 @@ extension Simulation {
         swap(&probe, &self.probe)
         probe.reset(at: now)
         for fault in codeFaults where fault.host == host { probe.faults.append(fault.name) }
-        // A closure cannot consume what it captures.
-        let input = copy input
-        outbox.probe(&probe) { outbox in hosts[host].machine.step(input, at: local, into: &outbox) }
+        // A closure cannot consume what it captures, but it can empty an optional.
+        var pending: Input<Machine>? = consume input
+        outbox.probe(&probe) { outbox in
+            if let input = pending.take() { hosts[host].machine.step(consume input, at: local, into: &outbox) }
+        }
         swap(&probe, &self.probe)
     }
 }

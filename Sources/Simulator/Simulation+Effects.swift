@@ -6,7 +6,7 @@ extension Simulation {
     mutating func execute<Watcher: Observer>(
         _ effect: consuming Effect<Machine>, at host: Int, _ local: Instant, _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        switch effect {
+        switch consume effect {
         case .send(var message, to: let peer):
             var fingerprint = Digest()
             message.digest(into: &fingerprint)
@@ -27,9 +27,9 @@ extension Simulation {
             runningDigest.mix(DigestTag.output)
             output.digest(into: &runningDigest)
             if hosts[host].log.isIdle && hosts[host].deferredEffects.isEmpty {
-                observer.forwardRelease(of: output, at: id(host), in: self)
+                observer.forwardRelease(of: consume output, at: id(host), in: self)
             } else {
-                deferEffect(.output(output), 0, at: host)
+                deferEffect(.output(consume output), 0, at: host)
             }
         case .setTimer(let timer, at: let instant):
             runningDigest.mix(DigestTag.setTimer)
@@ -48,7 +48,7 @@ extension Simulation {
                 integrity.check(record: record, after: hosts[host].log.stable, eventContext(at: id(host)))
             }
             if Machine.Message.isAlwaysDecoded { record = integrity.decode(record: record, eventContext(at: id(host))) }
-            let byteCount = hosts[host].log.appendUnchecked(record, ticket).count
+            let byteCount = hosts[host].log.appendUnchecked(consume record, ticket).count
             if byteCount > Storage.Settings.recordByteLimit {
                 integrity.reportRecord(byteCount: byteCount, eventContext(at: id(host)))
             }
@@ -83,7 +83,7 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         switch consume effect {
         case .send(let message, to: let peer): release(consume message, to: peer, fingerprint, at: host, &observer)
-        case .output(let output): observer.forwardRelease(of: output, at: id(host), in: self)
+        case .output(let output): observer.forwardRelease(of: consume output, at: id(host), in: self)
         case .setTimer, .cancelTimer, .persist: break
         }
     }

@@ -135,6 +135,7 @@ public struct Bytes: Sendable, Comparable, ExpressibleByStringLiteral, CustomStr
 extension Bytes: Hashable {
     /// - Complexity: O(`count`); O(1) when both are the same array.
     public static func == (left: Bytes, right: Bytes) -> Bool {
+        guard left.count == right.count else { return false }
         if left.isWhole && right.isWhole { return left.buffer == right.buffer }
         return left.slice == right.slice
     }

@@ -51,6 +51,9 @@ public struct SortedMap<Key: Comparable, Value> {
         if let value {
             if position.isPresent {
                 mappedValues[position.index] = value
+            } else if position.index == count {
+                sortedKeys.append(key)
+                mappedValues.append(value)
             } else {
                 sortedKeys.insert(key, at: position.index)
                 mappedValues.insert(value, at: position.index)

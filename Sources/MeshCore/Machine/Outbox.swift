@@ -7,6 +7,8 @@
 public struct Outbox<Element>: ~Copyable {
     @usableFromInline var elements: UnsafeMutablePointer<Element>
     @usableFromInline var capacity: Int
+    /// The size of the memory, which a loan may not divide into whole elements.
+    @usableFromInline var byteCount: Int
     /// Memory kept for the outboxes of inner machines, see ``lend(_:)``.
     @usableFromInline var scratch: Scratch
     /// The simulation's probe for fault points and assertions; `nil` in production.
@@ -23,6 +25,7 @@ public struct Outbox<Element>: ~Copyable {
         let roundedUp = capacity < 1 ? 1 : capacity
         unsafe self.elements = UnsafeMutablePointer<Element>.allocate(capacity: roundedUp)
         self.capacity = roundedUp
+        self.byteCount = roundedUp * MemoryLayout<Element>.stride
         unsafe self.scratch = Scratch(memory: nil, byteCount: 0)
         unsafe self.probe = nil
         self.endIndex = 0
@@ -120,6 +123,7 @@ public struct Outbox<Element>: ~Copyable {
         unsafe elements.deallocate()
         unsafe elements = larger
         capacity = doubled
+        byteCount = doubled * MemoryLayout<Element>.stride
     }
 }
 
@@ -129,7 +133,7 @@ public struct Outbox<Element>: ~Copyable {
     @usableFromInline var memory: UnsafeMutableRawPointer?
     @usableFromInline var byteCount: Int
 
-    @usableFromInline
+    @inlinable
     init(memory: UnsafeMutableRawPointer?, byteCount: Int) {
         unsafe self.memory = memory
         unsafe self.byteCount = byteCount
@@ -179,16 +183,18 @@ extension Outbox {
 
     /// Creates an outbox over lent memory, or over new memory when that is too small.
     @inlinable
+    @inline(__always)
     init(over lent: Scratch) {
         let stride = MemoryLayout<Element>.stride
         if let memory = unsafe lent.memory, unsafe lent.byteCount >= stride * 8 {
             self.capacity = unsafe lent.byteCount / stride
+            self.byteCount = unsafe lent.byteCount
             unsafe self.elements = memory.bindMemory(to: Element.self, capacity: capacity)
         } else {
             unsafe lent.memory?.deallocate()
-            // Not `smallCapacity`: each loan rounds the size down to whole elements, and would soon need new memory.
-            self.capacity = 32
-            unsafe self.elements = UnsafeMutablePointer<Element>.allocate(capacity: 32)
+            self.capacity = Self.smallCapacity
+            self.byteCount = Self.smallCapacity * stride
+            unsafe self.elements = UnsafeMutablePointer<Element>.allocate(capacity: Self.smallCapacity)
         }
         unsafe self.scratch = Scratch(memory: nil, byteCount: 0)
         unsafe self.probe = nil
@@ -200,7 +206,7 @@ extension Outbox {
     @inlinable
     consuming func release() -> Scratch {
         let memory = unsafe UnsafeMutableRawPointer(elements)
-        let byteCount = capacity * MemoryLayout<Element>.stride
+        let byteCount: Int = byteCount
         unsafe scratch.memory?.deallocate()
         discard self
         return unsafe Scratch(memory: memory, byteCount: byteCount)

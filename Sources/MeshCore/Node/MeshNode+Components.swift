@@ -24,13 +24,14 @@ extension MeshNode {
         var inner = outbox.lend(Effect<Part>.self)
         Part.step(on: &self, input, now, &inner)
         while !inner.isEmpty {
+            // If one case only borrows its payload, all of them are copied.
             switch inner.take() {
-            case .send(let message, to: let peer): outbox.send(Part.wrap(message), to: peer)
+            case .send(let message, to: let peer): outbox.send(Part.wrap(consume message), to: peer)
             case .setTimer(let timer, at: let instant): outbox.setTimer(Part.wrap(timer), at: instant)
             case .cancelTimer(let timer): outbox.cancelTimer(Part.wrap(timer))
             case .persist(let record, let ticket):
-                outbox.persist(Part.wrap(record), writes.wrap(ticket, of: Part.number))
-            case .output(let output): Part.handle(output, on: &self, now, &outbox)
+                outbox.persist(Part.wrap(consume record), writes.wrap(ticket, of: Part.number))
+            case .output(let output): Part.handle(consume output, on: &self, now, &outbox)
             }
         }
         outbox.takeBack(inner)

@@ -19,9 +19,9 @@ extension MeshNode {
 
         /// Applies one durable record to the state of its protocol.
         public mutating func apply(_ record: consuming Record) {
-            switch record {
-            case .raft(let record): raft.apply(record)
-            case .gossip(let record): gossip.apply(record)
+            switch consume record {
+            case .raft(let record): raft.apply(consume record)
+            case .gossip(let record): gossip.apply(consume record)
             }
         }
     }

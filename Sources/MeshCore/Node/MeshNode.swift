@@ -74,9 +74,9 @@ public struct MeshNode: StateMachine {
         _ input: consuming Input<MeshNode>, at now: Instant, into outbox: inout Outbox<Effect<MeshNode>>
     ) {
         switch consume input {
-        case .receive(let message, from: let peer): receive(message, from: peer, now, &outbox)
+        case .receive(let message, from: let peer): receive(consume message, from: peer, now, &outbox)
         case .timer(let timer): dispatch(.timer(timer), now, &outbox)
-        case .command(let command): perform(command, now, &outbox)
+        case .command(let command): perform(consume command, now, &outbox)
         case .persisted(let ticket):
             dispatch(.persisted(ticket), now, &outbox)
             writes.finish(upTo: ticket)

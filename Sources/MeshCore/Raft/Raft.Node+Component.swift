@@ -18,7 +18,8 @@ extension Raft.Node: Component {
         node.raft?.step(input, at: now, into: &out)
     }
     static func handle(
-        _ output: Raft.Output, on node: inout MeshNode, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>
+        _ output: consuming Raft.Output, on node: inout MeshNode, _ now: Instant,
+        _ outbox: inout Outbox<Effect<MeshNode>>
     ) {
         node.handle(output, now, &outbox)
     }

@@ -208,9 +208,9 @@ extension Raft.Node: StateMachine {
         if isQuiescent || quiesceRound > 0 { wakeIfNeeded(for: input, &outbox) }
         // One level of cases moves the payloads; nested patterns would copy the input.
         switch consume input {
-        case .receive(let message, let from): receive(message, from: from, &outbox)
+        case .receive(let message, let from): receive(consume message, from: from, &outbox)
         case .timer(let timer): handle(timer, &outbox)
-        case .command(let command): handle(command, &outbox)
+        case .command(let command): handle(consume command, &outbox)
         case .persisted(let ticket): handlePersisted(ticket, &outbox)
         case .restarted: handleRestarted(&outbox)
         }

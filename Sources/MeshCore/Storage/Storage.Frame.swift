@@ -78,7 +78,7 @@ extension Storage.FileHeader {
             bytes.appendFixed(UInt64(bitPattern: fileBytes))
             bytes.appendFixed(Self.sizeChecksum(bytes, number))
         }
-        while bytes.count < sectorBytes { bytes.append(0) }
+        bytes.appendZeros(upTo: sectorBytes)
         return bytes
     }
 

@@ -45,6 +45,9 @@ extension KeyValueStore {
             return replace(at: Int(order[index]), by: value)
         }
 
+        /// Adds a key that follows all others.
+        mutating func append(_ value: Bytes, for key: Bytes) { insert(value, for: key, at: count) }
+
         /// Removes the entry at an index, and returns its value.
         @discardableResult
         mutating func remove(at index: Int) -> Bytes {
@@ -66,7 +69,7 @@ extension KeyValueStore {
         }
 
         private mutating func insert(_ value: Bytes, for key: Bytes, at index: Int) {
-            order.insert(Int32(slots.count), at: index)
+            if index == count { order.append(Int32(count)) } else { order.insert(Int32(count), at: index) }
             slots.append((key, value))
             guard count >= Self.hintThreshold, 4 * count > hints.count else { return updateHint(for: count - 1) }
             hints = [Int32](repeating: 0, count: max(2 * hints.count, 8 * Self.hintThreshold))

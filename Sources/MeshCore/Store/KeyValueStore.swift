@@ -204,7 +204,7 @@ extension KeyValueStore: FieldListable, WireCodable {
         for _ in 0..<(try reader.count(each: 2, limit: 1 << 24)) {
             let key = try reader.bytes(limit: Self.keyByteLimit)
             if let last, !(last < key) { throw .invalid("a store whose keys are not in order") }
-            entries.set(try reader.bytes(limit: Self.valueByteLimit), for: key)
+            entries.append(try reader.bytes(limit: Self.valueByteLimit), for: key)
             last = key
         }
         sessions = try Sessions(from: &reader)

@@ -41,12 +41,14 @@ public struct WireWriter: Sendable {
 
     /// Writes one byte.
     @inline(never)
-    public mutating func byte(_ value: UInt8) { append(value) }
+    public mutating func byte(_ value: UInt8) { if isCounting { count += 1 } else { write(byte: value) } }
+
+    @inline(never)
+    private mutating func write(byte: UInt8) { append(byte) }
 
     @inline(__always)
     private mutating func append(_ value: UInt8) {
         count += 1
-        guard !isCounting else { return }
         if bytes.capacity == 0 { bytes.reserveCapacity(Self.firstCapacity) }
         bytes.append(value)
     }
@@ -56,6 +58,12 @@ public struct WireWriter: Sendable {
     /// Source: LEB128 (DWARF 4, section 7.6).
     @inline(never)
     public mutating func number(_ value: UInt64) {
+        guard isCounting else { return write(number: value) }
+        count += value < 0x80 ? 1 : (UInt64.bitWidth - value.leadingZeroBitCount + 6) / 7
+    }
+
+    @inline(never)
+    private mutating func write(number value: UInt64) {
         var rest = value
         while rest >= 0x80 {
             append(UInt8(truncatingIfNeeded: rest) | 0x80)
