@@ -116,7 +116,7 @@ struct EventQueue<Message: Sendable>: Sendable {
     @usableFromInline var freeSlots: [Int32] = []
     @usableFromInline var nextSequence: UInt64 = 0
 
-    @usableFromInline
+    @inlinable
     init() {}
 
     /// The number of entries, stale timers included.

@@ -7,12 +7,13 @@ public import MeshCore
 @usableFromInline
 struct HostTable<Machine: StateMachine>: Sendable {
     @usableFromInline var storage: ContiguousArray<Host<Machine>> = []
+    /// Stored, because unspecialised code would look up the type of the elements to count them.
+    @usableFromInline var count: Int = 0
 
     @inlinable
     init() {}
 
-    @inlinable var count: Int { storage.count }
-    @inlinable var indices: Range<Int> { 0..<storage.count }
+    @inlinable var indices: Range<Int> { 0..<count }
 
     @inlinable
     subscript(index: Int) -> Host<Machine> {
@@ -23,5 +24,8 @@ struct HostTable<Machine: StateMachine>: Sendable {
         @inline(__always) _modify { yield &storage[index] }
     }
 
-    mutating func append(_ host: Host<Machine>) { storage.append(host) }
+    mutating func append(_ host: Host<Machine>) {
+        storage.append(host)
+        count += 1
+    }
 }

@@ -18,7 +18,12 @@ public struct NodeTable: Hashable, Sendable {
     /// - Complexity: O(1) for numbered nodes, O(log n) for others.
     @inlinable
     public func index(of node: NodeID) -> Int {
-        if ids.isEmpty { return Int(truncatingIfNeeded: node.rawValue) - 1 }
+        ids.isEmpty ? Int(truncatingIfNeeded: node.rawValue) - 1 : search(for: node)
+    }
+
+    @inlinable
+    @inline(never)
+    func search(for node: NodeID) -> Int {
         var low = 0
         var high = ids.count
         while low < high {

@@ -11,6 +11,12 @@ extension Simulation {
         public let message: Machine.Message
         /// The arrival time, or `nil` while the message is clogged.
         public let arrival: Instant?
+
+        @inlinable
+        init(from: NodeID, to: NodeID, message: Machine.Message, arrival: Instant?) {
+            (self.from, self.to, self.arrival) = (from, to, arrival)
+            self.message = message
+        }
     }
 
     /// Every message in flight, in order of arrival, with clogged messages last.

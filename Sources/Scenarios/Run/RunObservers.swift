@@ -11,10 +11,11 @@ public struct RunObservers<Tested: Subject>: Observer {
 
     /// The notices that await delivery to clients, in order.
     @usableFromInline var notices: [ClientNotice] = []
-    @usableFromInline package var propertyChecker = Tested.PropertyChecker()
-    @usableFromInline var checkers: Tested.Dialect
     @usableFromInline var recorder = RunRecorder()
     @usableFromInline var activity: RunActivity = []
+    // These come last, so that unspecialised code knows the offsets of the others.
+    @usableFromInline package var propertyChecker = Tested.PropertyChecker()
+    @usableFromInline var checkers: Tested.Dialect
 
     init(checkers: Tested.Dialect) { self.checkers = checkers }
 
@@ -32,7 +33,7 @@ enum ClientNotice: Sendable {
 
 // MARK: - Events
 
-/// These methods are inlined into the run loop, because calls would copy the whole simulation.
+/// These methods are inlined into the run loop.
 extension RunObservers {
     @inlinable
     @inline(__always)
@@ -40,8 +41,8 @@ extension RunObservers {
         _ input: Input<Tested.Machine>, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willStep(input, at: node, in: simulation)
-        checkers.willStep(input, at: node, simulation.view)
-        if recorder.isRecording { recorder.willStep(input, at: node, simulation.view) }
+        checkers.willStep(input, at: node, simulation.world)
+        if recorder.isRecording { recorder.willStep(input, at: node, simulation.world) }
     }
 
     @inlinable
@@ -51,9 +52,9 @@ extension RunObservers {
         in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.didStep(effects, at: node, in: simulation)
-        if !simulation.notes.isEmpty, simulation.isProbing { note(simulation.notes, at: node, simulation.view) }
-        didStep(effects, at: node, simulation.view)
-        if simulation.isProbing, recorder.isRecording { recordLog(simulation.notes, at: node, simulation.view) }
+        if !simulation.notes.isEmpty, simulation.isProbing { note(simulation.notes, at: node, simulation.world) }
+        didStep(effects, at: node, simulation.world)
+        if simulation.isProbing, recorder.isRecording { recordLog(simulation.notes, at: node, simulation.world) }
     }
 
     @inlinable
@@ -75,7 +76,7 @@ extension RunObservers {
         in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willRelease(.send(message, to: peer), at: node, in: simulation)
-        if recorder.isRecording { recordSend(message, from: node, to: peer, simulation.view) }
+        if recorder.isRecording { recordSend(message, from: node, to: peer, simulation.world) }
         checkers.willSend(message, to: peer, simulation.eventContext(at: node), in: simulation, &recorder)
         checkForViolations()
     }
@@ -108,7 +109,7 @@ extension RunObservers {
         _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.didChange(change, at: node, in: simulation)
-        didChange(change, at: node, simulation.view)
+        didChange(change, at: node, simulation.world)
         if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
 
@@ -118,7 +119,7 @@ extension RunObservers {
         _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.didLose(reason, from: from, to: to, in: simulation)
-        if recorder.isRecording { recorder.didLose(reason, from: from, to: to, simulation.view) }
+        if recorder.isRecording { recorder.didLose(reason, from: from, to: to, simulation.world) }
         activity.formUnion(.loss)
         if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
@@ -128,7 +129,7 @@ extension RunObservers {
         in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willInject(message, by: behavior, from: from, to: to, in: simulation)
-        if recorder.isRecording { recorder.willInject(message, behavior.label, from: from, to: to, simulation.view) }
+        if recorder.isRecording { recorder.willInject(message, behavior.label, from: from, to: to, simulation.world) }
     }
 
     public mutating func twinDidStep(
@@ -233,7 +234,7 @@ extension RunObservers {
     mutating func checkAtEnd(_ simulation: borrowing Simulation<Tested.Machine>) {
         // Otherwise a record that cannot be read back is reported only when it becomes durable.
         if let violation = simulation.integrity.violations.first { fail(violation) }
-        checkers.judgeEnd(simulation.view)
+        checkers.judgeEnd(simulation.world)
         checkForViolations()
     }
 

@@ -3,6 +3,9 @@ import MeshCore
 import Simulator
 
 /// A type that is encoded by its contents, because its stored fields refer to a buffer or depend on its past.
+///
+/// One whose first field is an empty array is encoded as the number 0 without a call, so its encoding must begin with a
+/// count.
 protocol CanonicalContainer: SendableMetatype {
     func encodeContents(into encoder: inout StateEncoder) throws(StateEncoder.OpaqueField)
 }

@@ -18,9 +18,20 @@ struct StateEncoder {
     private(set) var orders: [[Int]] = []
 
     private var bytes: [UInt8] = []
-    private var layouts: [ObjectIdentifier: TypeLayout] = [:]
-    /// For each enumeration, the tags that are known to have no payload.
-    private var plainTags: [ObjectIdentifier: [UInt32]] = [:]
+    /// The fields of all types so far, their paths, and the range of each type's fields.
+    private var fields: [Field] = []
+    private var paths: [String] = []
+    private var layouts: [ObjectIdentifier: Range<Int>] = [:]
+
+    /// A field of a ``TypeLayout`` with what is known about it, so that encoding it needs no lookup and no retain.
+    private struct Field {
+        let offset: Int
+        let kind: TypeLayout.Kind
+        /// The fields of an array's element or an optional's value, once there has been one.
+        var nested: Range<Int>?
+        /// A bit for each of the first 64 tags of an enumeration that is known to have no payload.
+        var plainTags: UInt64 = 0
+    }
 
     /// Returns the encoding of a value, padded to whole words.
     mutating func words(of value: some Any, renaming: [Int]? = nil) throws(OpaqueField) -> [UInt32] {
@@ -41,6 +52,7 @@ struct StateEncoder {
     }
 
     /// Appends a number in LEB128.
+    @inline(__always)
     mutating func append(number: UInt64) {
         var rest = number
         while rest >= 0x80 {
@@ -64,18 +76,19 @@ struct StateEncoder {
         // Every array is one reference, so this needs no metadata of the element's containers.
         let storage: AnyObject = unsafe unsafeBitCast(elements, to: AnyObject.self)
         try unsafe withUnsafePointer(to: storage) { array throws(OpaqueField) in
-            try unsafe encode(arrayAt: array, of: Element.self, isOrdered: isOrdered, isHashed: isHashed)
+            try unsafe encode(
+                arrayAt: array, of: Element.self, layout(of: Element.self), isOrdered: isOrdered, isHashed: isHashed)
         }
     }
 
     private mutating func encode(
-        arrayAt array: UnsafeRawPointer, of element: Any.Type, isOrdered: Bool, isHashed: Bool = false
+        arrayAt array: UnsafeRawPointer, of element: Any.Type, _ layout: Range<Int>, isOrdered: Bool,
+        isHashed: Bool = false
     ) throws(OpaqueField) {
         let metadata: TypeMetadata = TypeMetadata(element)
         let (first, count) = unsafe metadata.elements(ofArrayAt: array)
         append(number: UInt64(count))
         guard count > 0 else { return }
-        let layout: TypeLayout = layout(of: element)
         var parts: [[UInt8]] = []
         for index in 0..<count {
             let start: Int = bytes.count
@@ -89,25 +102,37 @@ struct StateEncoder {
         for part in parts.sorted(by: { $0.lexicographicallyPrecedes($1) }) { bytes += part }
     }
 
-    private mutating func layout(of type: Any.Type) -> TypeLayout {
+    private mutating func layout(of type: Any.Type) -> Range<Int> {
         if let known = layouts[ObjectIdentifier(type)] { return known }
-        let layout = TypeLayout.of(type)
-        layouts[ObjectIdentifier(type)] = layout
-        return layout
+        let start: Int = fields.count
+        for field in TypeLayout.of(type).fields {
+            fields.append(Field(offset: field.offset, kind: field.kind))
+            paths.append(field.path)
+        }
+        layouts[ObjectIdentifier(type)] = start..<fields.count
+        return start..<fields.count
     }
 
-    private mutating func encode(at value: UnsafeRawPointer, _ layout: TypeLayout) throws(OpaqueField) {
-        for index in 0..<layout.fields.count {
+    private mutating func layout(of type: Any.Type, nestedIn index: Int) -> Range<Int> {
+        if let known = fields[index].nested { return known }
+        let nested: Range<Int> = layout(of: type)
+        fields[index].nested = nested
+        return nested
+    }
+
+    private mutating func encode(at value: UnsafeRawPointer, _ layout: Range<Int>) throws(OpaqueField) {
+        for index in layout {
             do {
-                try unsafe encode(at: value + layout.fields[index].offset, layout.fields[index].kind)
+                try unsafe encodeField(index, at: value + fields[index].offset)
             } catch {
-                throw OpaqueField(type: error.type, path: layout.fields[index].path + error.path)
+                throw OpaqueField(type: error.type, path: paths[index] + error.path)
             }
         }
     }
 
-    private mutating func encode(at field: UnsafeRawPointer, _ kind: TypeLayout.Kind) throws(OpaqueField) {
-        switch kind {
+    @inline(__always)
+    private mutating func encodeField(_ index: Int, at field: UnsafeRawPointer) throws(OpaqueField) {
+        switch fields[index].kind {
         case .scalar(size: 8): append(number: unsafe field.loadUnaligned(as: UInt64.self))
         case .scalar(let size):
             for offset in 0..<size { bytes.append(unsafe field.load(fromByteOffset: offset, as: UInt8.self)) }
@@ -119,28 +144,34 @@ struct StateEncoder {
             let isPresent = unsafe TypeMetadata(type).tag(at: field) == 0
             bytes.append(isPresent ? 1 : 0)
             // The only payload of an enumeration is stored unchanged at its start.
-            if isPresent { try unsafe encode(at: field, layout(of: wrapped)) }
-        case .enumeration(let type): try unsafe encodeCase(at: field, of: type)
+            if isPresent { try unsafe encode(at: field, layout(of: wrapped, nestedIn: index)) }
+        case .enumeration(let type):
+            let tag: UInt32 = unsafe TypeMetadata(type).tag(at: field)
+            append(number: UInt64(tag))
+            guard fields[index].plainTags >> tag & 1 == 0 else { return }
+            if try unsafe !encodePayload(at: field, of: type) { fields[index].plainTags |= 1 << tag }
         case .array(let element):
+            guard unsafe TypeMetadata.count(ofArrayAt: field) > 0 else { return bytes.append(0) }
             // A list of nodes counts as a set when they are renamed; otherwise no list of peers would be symmetric.
-            try unsafe encode(arrayAt: field, of: element, isOrdered: renaming == nil || element != NodeID.self)
-        case .container(let type): try unsafe type.encode(at: field, into: &self)
+            let isOrdered: Bool = renaming == nil || element != NodeID.self
+            try unsafe encode(arrayAt: field, of: element, layout(of: element, nestedIn: index), isOrdered: isOrdered)
+        case .container(let type, let startsWithArray):
+            if startsWithArray, unsafe TypeMetadata.count(ofArrayAt: field) == 0 { return bytes.append(0) }
+            try unsafe type.encode(at: field, into: &self)
         case .opaque(let type): throw OpaqueField(type: "\(type)", path: "")
         }
     }
 
-    private mutating func encodeCase(at field: UnsafeRawPointer, of type: Any.Type) throws(OpaqueField) {
-        let tag = unsafe TypeMetadata(type).tag(at: field)
-        append(number: UInt64(tag))
-        guard plainTags[ObjectIdentifier(type)]?.contains(tag) != true else { return }
+    /// Encodes the payload of an enumeration's case, and returns whether it has one.
+    @inline(never)
+    private mutating func encodePayload(at field: UnsafeRawPointer, of type: Any.Type) throws(OpaqueField) -> Bool {
         func reflect<Value>(_: Value.Type) -> Mirror { Mirror(reflecting: unsafe field.load(as: Value.self)) }
         let mirror = _openExistential(type, do: reflect)
         guard mirror.displayStyle == .enum else { throw OpaqueField(type: "\(type)", path: "") }
-        guard let payload = mirror.children.first?.value else {
-            return plainTags[ObjectIdentifier(type), default: []].append(tag)
-        }
+        guard let payload = mirror.children.first?.value else { return false }
         // A payload that is declared as a protocol can have any type.
         append(number: UInt64(UInt(bitPattern: ObjectIdentifier(Swift.type(of: payload)))))
         try encode(payload)
+        return true
     }
 }

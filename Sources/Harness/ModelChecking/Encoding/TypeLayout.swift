@@ -20,7 +20,8 @@ struct TypeLayout: Sendable {
         case optional(Any.Type, wrapped: Any.Type)
         case enumeration(Any.Type)
         case array(element: Any.Type)
-        case container(any CanonicalContainer.Type)
+        /// A type with its own encoding; if it starts with an array, it has no contents while that is empty.
+        case container(any CanonicalContainer.Type, startsWithArray: Bool)
         /// A reference, a function or a pointer, whose value does not describe its state.
         case opaque(Any.Type)
     }
@@ -40,9 +41,12 @@ struct TypeLayout: Sendable {
     private mutating func add(_ type: Any.Type, at offset: Int, path: String) {
         let metadata = TypeMetadata(type)
         func append(_ kind: Kind) { fields.append(Field(offset: offset, kind: kind, path: path)) }
+        guard metadata.size > 0 else { return }
         if type == NodeID.self { return append(.node) }
         if let array = type as? any ArrayType.Type { return append(.array(element: array.element)) }
-        if let container = type as? any CanonicalContainer.Type { return append(.container(container)) }
+        if let container = type as? any CanonicalContainer.Type {
+            return append(.container(container, startsWithArray: Self.startsWithArray(type)))
+        }
         if let optional = type as? any OptionalType.Type { return append(.optional(type, wrapped: optional.wrapped)) }
         switch metadata.kind {
         case .structure, .tuple:
@@ -52,7 +56,7 @@ struct TypeLayout: Sendable {
                 return true
             }
             // A module can be compiled without the metadata of its fields.
-            if members.isEmpty, metadata.size > 0 { append(.opaque(type)) }
+            if members.isEmpty { append(.opaque(type)) }
             for member in members {
                 let isHidden = member.name.hasPrefix("_") || member.name.hasPrefix(".")
                 add(member.type, at: offset + member.offset, path: isHidden ? path : "\(path).\(member.name)")
@@ -65,6 +69,15 @@ struct TypeLayout: Sendable {
             }
         case .builtin, nil: append(.opaque(type))
         }
+    }
+
+    private static func startsWithArray(_ type: Any.Type) -> Bool {
+        var isArray: Bool = false
+        unsafe _forEachField(of: type) { _, offset, type, _ in
+            isArray = offset == 0 && type is any ArrayType.Type
+            return false
+        }
+        return isArray
     }
 
     /// Whether a type such as `Builtin.Int64` or `Builtin.Vec4xFPIEEE32` holds only numbers.
@@ -109,7 +122,11 @@ struct TypeMetadata {
         let storage: UnsafeRawPointer = unsafe array.load(as: UnsafeRawPointer.self)
         let alignmentMask: Int = Int(unsafe valueWitnesses.load(fromByteOffset: 10 * Self.word, as: UInt32.self) & 0xff)
         let start: Int = (4 * Self.word + alignmentMask) & ~alignmentMask
-        return unsafe (storage + start, storage.load(fromByteOffset: 2 * Self.word, as: Int.self))
+        return unsafe (storage + start, Self.count(ofArrayAt: array))
+    }
+
+    static func count(ofArrayAt array: UnsafeRawPointer) -> Int {
+        unsafe array.load(as: UnsafeRawPointer.self).load(fromByteOffset: 2 * word, as: Int.self)
     }
 
     /// The number of the case of an enumeration or an optional, for which 0 means that it has a value.

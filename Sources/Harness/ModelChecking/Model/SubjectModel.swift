@@ -76,12 +76,15 @@ struct SubjectModel<Tested: Subject>: Model {
 
     func execute(_ invocation: Invocation, _ encoder: inout StateEncoder) throws(StateEncoder.OpaqueField) -> Execution
     {
-        var run = initial
-        for (index, value) in invocation.nodes { run.simulation[snapshotOf: id(index)] = unbox(value) as Snapshot }
-        run.monitor = unbox(invocation.monitor)
-        let message: Message? = invocation.message.map { unbox($0) }
-        run.simulation.setHeldMessages(message.map { [$0] } ?? [])
-        var next: Scenario.Step? = try step(for: invocation.move, message, in: run, &encoder)
+        var message: Message?
+        if let value = invocation.message { message = unbox(value) as Message }
+        var run: Run = fork(invocation.nodes.map { $0.value }, invocation.monitor, message)
+        var next: Scenario.Step?
+        if let message, invocation.move.kind != .lose {
+            next = step(for: invocation.move, delivering: message, number: 1)
+        } else {
+            next = try step(for: invocation.move, nil, in: run, &encoder)
+        }
         let node = id(invocation.node)
         var count = 0
         while let step = next {
@@ -93,10 +96,17 @@ struct SubjectModel<Tested: Subject>: Model {
         let kind = invocation.move.kind
         // A crash ends the requests that wait at the node.
         let concernsClients = invocation.move.isFromClient || kind == .crashCleanly || kind == .crashLosingUnsynced
-        let isObserved = rules.monitorSeesNodes || run.hasEmittedOutput || concernsClients
+        let isObserved = run.hasEmittedOutput || rules.monitorSeesNodes || concernsClients
         return try .performed(
             invocation.isNodeKnown ? nil : (component(of: node, in: run, &encoder), sent(in: run, &encoder), run.marks),
             monitor: isObserved && !invocation.isRepetition ? monitor(of: run, &encoder) : nil)
+    }
+
+    private func fork(_ nodes: [any Sendable], _ monitor: any Sendable, _ message: Message?) -> Run {
+        var snapshots: [Snapshot] = []
+        snapshots.reserveCapacity(nodes.count)
+        for node in nodes { snapshots.append(unbox(node)) }
+        return initial.fork(nodes: snapshots, monitor: unbox(monitor), message: message)
     }
 
     func description(of invocation: Invocation) -> String {
@@ -117,14 +127,9 @@ struct SubjectModel<Tested: Subject>: Model {
 
     /// A run with the nodes and the monitor of a visited state, in a search without symmetry.
     func run(in state: Int, of space: StateSpace) -> ControlledRun<Tested> {
-        var run = initial
         let words = Array(space.visited.lists[state])
-        for index in 0..<rules.nodeCount {
-            run.simulation[snapshotOf: id(index)] = unbox(space.nodes.values[Int(words[index])]) as Snapshot
-        }
-        run.monitor = unbox(space.monitors.values[Int(words[space.monitorIndex])])
-        run.simulation.setHeldMessages([])
-        return run
+        let nodes: [any Sendable] = words.prefix(rules.nodeCount).map { space.nodes.values[Int($0)] }
+        return fork(nodes, space.monitors.values[Int(words[space.monitorIndex])], nil)
     }
 
     /// Translates a path into the steps of a scenario, by performing it from the start.
@@ -150,7 +155,8 @@ struct SubjectModel<Tested: Subject>: Model {
 
     /// The write that an instant disk completes as part of a move; a node that never stops writing takes many moves.
     private func automaticStep(at node: NodeID, after count: Int, in run: Run) -> Scenario.Step? {
-        hasInstantDisks && count <= 16 && run.simulation.isWriting(node) ? Scenario.Step(.sync, at: node) : nil
+        guard hasInstantDisks, count <= 16, run.simulation.isWriting(node) else { return nil }
+        return Scenario.Step(.sync, at: node)
     }
 
     /// The step that performs a move in a run; `nil` if its message or timer does not exist there.
@@ -167,9 +173,7 @@ struct SubjectModel<Tested: Subject>: Model {
                 let wanted = try encoder.words(of: message.message)
                 index = try encodings(of: held.map { $0.message }, &encoder).firstIndex(of: wanted)
             }
-            let kind: Scenario.Step.Kind =
-                move.kind == .deliver ? .deliver(from: message.from) : .duplicate(from: message.from)
-            return index.map { Scenario.Step(kind, at: message.to, number: $0 + 1) }
+            return index.map { step(for: move, delivering: message, number: $0 + 1) }
         case .timer:
             let timers = try encodings(of: run.simulation.pendingTimers(of: node).map { $0.timer }, &encoder)
             let order = timers.indices.sorted { timers[$0].lexicographicallyPrecedes(timers[$1]) }
@@ -184,6 +188,13 @@ struct SubjectModel<Tested: Subject>: Model {
         }
     }
 
+    /// The step that delivers the message with this number on its link.
+    private func step(for move: Move, delivering message: Message, number: Int) -> Scenario.Step {
+        let kind: Scenario.Step.Kind =
+            move.kind == .deliver ? .deliver(from: message.from) : .duplicate(from: message.from)
+        return Scenario.Step(kind, at: message.to, number: number)
+    }
+
     // MARK: Components
 
     private func component(
@@ -194,16 +205,13 @@ struct SubjectModel<Tested: Subject>: Model {
         let summary = Component.Summary(
             node: Int(node.rawValue) - 1, timerCount: timers.elements.count, isRunning: state.node.status == .running,
             isWriting: run.simulation.isWriting(node))
-        return try Component(run.simulation[snapshotOf: node], state: state, summary: summary, &encoder)
+        return try Component(run.simulation.snapshot(of: node), state: state, summary: summary, &encoder)
     }
 
     private func monitor(of run: Run, _ encoder: inout StateEncoder) throws(StateEncoder.OpaqueField) -> Component {
-        let monitor = run.monitor
-        let state = (
-            checker: monitor.propertyChecker, checkers: Self.hasCustomDialect ? nil : monitor.dialect,
-            clients: monitor.clients
-        )
-        return try Component(monitor, state: state, &encoder)
+        let monitor: Run.Monitor = run.monitor()
+        guard Self.hasCustomDialect else { return try Component(monitor, state: monitor, &encoder) }
+        return try Component(monitor, state: monitor.withoutDialect, &encoder)
     }
 
     private func sent(in run: Run, _ encoder: inout StateEncoder) throws(StateEncoder.OpaqueField) -> [Component] {

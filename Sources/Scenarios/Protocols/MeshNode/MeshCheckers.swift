@@ -87,6 +87,7 @@ public struct MeshCheckers: Sendable {
     }
 
     public mutating func judgeEnd(_ simulation: borrowing View) {
+        guard raft.acknowledgedIndex > .zero else { return }
         var inForce: [(index: Raft.LogIndex, configuration: Raft.Configuration)] = []
         for id in simulation.nodes {
             // A node without a recording is a placeholder.

@@ -8,9 +8,12 @@ package import Simulator
 package struct ControlledRun<Tested: Subject>: Sendable {
     /// The state of a run besides its nodes and messages that can influence a later step or its verdict.
     package struct Monitor: Sendable {
-        package let propertyChecker: Tested.PropertyChecker
-        package let dialect: Tested.Dialect
-        package let clients: Clients
+        /// The state is the only element, so that copies of the monitor share it.
+        fileprivate let storage: [(checker: Tested.PropertyChecker, dialect: Tested.Dialect, clients: Clients)]
+
+        package var withoutDialect: (checker: Tested.PropertyChecker, clients: Clients) {
+            (storage[0].checker, storage[0].clients)
+        }
     }
 
     /// The pending requests of the clients, and their history.
@@ -39,18 +42,26 @@ package struct ControlledRun<Tested: Subject>: Sendable {
         _modify { yield &run.simulation }
     }
 
-    package var monitor: Monitor {
-        get {
-            Monitor(
-                propertyChecker: run.observers.propertyChecker, dialect: run.checkers,
-                clients: Clients(tracker: run.clients, operationCount: run.workloads.first?.operationCount ?? 0))
-        }
-        set {
-            run.observers.propertyChecker = newValue.propertyChecker
-            run.checkers = newValue.dialect
-            run.clients = newValue.clients.tracker
-            if !run.workloads.isEmpty { run.workloads[0].operationCount = newValue.clients.operationCount }
-        }
+    @specialized(where Tested == MeshSubject)
+    package func monitor() -> Monitor {
+        let clients: Clients = Clients(tracker: run.clients, operationCount: run.workloads.first?.operationCount ?? 0)
+        return Monitor(storage: [(run.observers.propertyChecker, run.observers.checkers, clients)])
+    }
+
+    /// Returns a copy with these nodes and this monitor, in which at most one message is in flight.
+    @specialized(where Tested == MeshSubject)
+    package func fork(
+        nodes: [Simulation<Tested.Machine>.NodeSnapshot], monitor: Monitor,
+        message: Simulation<Tested.Machine>.InFlightMessage?
+    ) -> Self {
+        var fork: Self = self
+        fork.run.simulation.restore(nodes)
+        fork.run.simulation.setHeldMessages(message.map { [$0] } ?? [])
+        fork.run.observers.propertyChecker = monitor.storage[0].checker
+        fork.run.observers.checkers = monitor.storage[0].dialect
+        fork.run.clients = monitor.storage[0].clients.tracker
+        if !run.workloads.isEmpty { fork.run.workloads[0].operationCount = monitor.storage[0].clients.operationCount }
+        return fork
     }
 
     /// Whether an output has left a node in one of the steps.
@@ -69,6 +80,7 @@ package struct ControlledRun<Tested: Subject>: Sendable {
     package func nodes(of target: Scenario.Target) -> [NodeID] { run.layout.fixed(target) }
 
     /// Performs a step, and returns whether it was possible.
+    @specialized(where Tested == MeshSubject)
     package mutating func perform(_ step: Scenario.Step) -> Bool {
         guard run.perform(step) == nil else { return false }
         if !run.observers.notices.isEmpty { hasNewResponse = true }
@@ -82,6 +94,7 @@ package struct ControlledRun<Tested: Subject>: Sendable {
     /// Returns the first violation of a required property that a run which ends here would report.
     ///
     /// Liveness properties are not checked.
+    @specialized(where Tested == MeshSubject)
     package mutating func findViolation() -> Violation? {
         var observers = run.observers
         observers.checkAtEnd(run.simulation)

@@ -62,10 +62,14 @@ extension BasicRun {
     @inline(__always)
     var eventBudget: UInt64 { UInt64(clamping: scenario.budget.events ?? Int64.max) }
 
+    /// Whether the run has exceeded a limit.
+    ///
+    /// Do not read it in a closure, such as the right operand of `||`: unspecialised code would copy the whole run.
     @inline(__always)
     var isExhausted: Bool {
-        workCount >= eventBudget || isStuck || recorder.hostReport.abortReason != nil
-            || (scenario.budget.events == nil && actionCounter.idleCount >= ActionCounter.idleLimit)
+        if workCount >= eventBudget { return true }
+        if scenario.budget.events == nil, actionCounter.idleCount >= ActionCounter.idleLimit { return true }
+        return isStuck ? true : observers.recorder.hostReport.abortReason != nil
     }
 
     /// Whether the timeline keeps acting without virtual time advancing.

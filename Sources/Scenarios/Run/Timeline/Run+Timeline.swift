@@ -85,7 +85,7 @@ extension BasicRun {
             if workCount == before, !item.isDeadline { actionCounter.idleCount += 1 }
             processEvents()
             if scenario.steps != nil { simulation.holdEvents() }
-            if isFinished || recorder.isViolated || isExhausted || actionCounter.idleCount >= idlePauseCount { return }
+            if isExhausted || isFinished || recorder.isViolated || actionCounter.idleCount >= idlePauseCount { return }
         }
     }
 
@@ -112,7 +112,8 @@ extension BasicRun {
         settlePendingFaults()
         let waiting = lines.pending.count
         actionCounter.note(statement: index, at: simulation.now)
-        let lasting = event.lasting.map { interval($0, index, UInt64(bitPattern: simulation.now.nanoseconds)) }
+        var lasting: Interval?
+        if let pace = event.lasting { lasting = interval(pace, index, UInt64(bitPattern: simulation.now.nanoseconds)) }
         recordExactAction(event.action, index, lasting: lasting)
         observers.recorder.diagram?.add(.deed(event.action.description), at: simulation.now)
         // An earlier refusal of a client's request says nothing about this line.
@@ -205,7 +206,7 @@ extension BasicRun {
         }
         rolesBeforeEvent.leader = recorder.leader
         rolesBeforeEvent.previousLeader = recorder.previousLeader
-        if observers.recorder.states.isDue { observers.noteState(simulation.view) }
+        if observers.recorder.states.isDue { observers.noteState(simulation.world) }
         if recorder.isDirty {
             recorder.isDirty = false
             evaluateConditions()

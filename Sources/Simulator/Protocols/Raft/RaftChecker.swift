@@ -33,7 +33,7 @@ public struct RaftChecker: Sendable {
     /// The last committed configuration, and its log index.
     private(set) var lastConfiguration: (index: Raft.LogIndex, configuration: Raft.Configuration)?
     /// The highest index whose result a client has received.
-    var acknowledgedIndex = Raft.LogIndex.zero
+    package internal(set) var acknowledgedIndex: Raft.LogIndex = Raft.LogIndex.zero
 
     /// The checker's record of one node.
     struct NodeState: Sendable {
