@@ -45,6 +45,11 @@ extension KeyValueStore {
             return replace(at: Int(order[index]), by: value)
         }
 
+        mutating func reserveCapacity(_ count: Int) {
+            slots.reserveCapacity(count)
+            order.reserveCapacity(count)
+        }
+
         /// Adds a key that follows all others.
         mutating func append(_ value: Bytes, for key: Bytes) { insert(value, for: key, at: count) }
 

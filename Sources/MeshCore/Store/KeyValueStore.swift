@@ -201,7 +201,10 @@ extension KeyValueStore: FieldListable, WireCodable {
     public init(from reader: inout WireReader) throws(WireError) {
         self.init()
         var last: Bytes?
-        for _ in 0..<(try reader.count(each: 2, limit: 1 << 24)) {
+        let count: Int = try reader.count(each: 2, limit: 1 << 24)
+        // The count is not verified yet, so it may claim about a kilobyte.
+        if count > 0 { entries.reserveCapacity(min(count, 32)) }
+        for _ in 0..<count {
             let key = try reader.bytes(limit: Self.keyByteLimit)
             if let last, !(last < key) { throw .invalid("a store whose keys are not in order") }
             entries.append(try reader.bytes(limit: Self.valueByteLimit), for: key)

@@ -27,9 +27,11 @@ extension BasicRun {
             }
         }
         for client in 0..<clients.count {
-            guard let operation = clients.operation(of: client), let node = operation.node else { continue }
+            guard let request = clients.request(of: client), let node = clients.operation(of: client)?.node else {
+                continue
+            }
             book.add(
-                .asks(client: client, node, operation.request.operation.description), at: simulation.now)
+                .asks(client: client, node, request.operation.description), at: simulation.now)
         }
         recorder.diagram = book
         recordFaultChanges()
@@ -48,9 +50,9 @@ extension BasicRun {
     }
 
     mutating func recordRequest(_ client: Int, _ node: NodeID) {
-        guard recorder.diagram != nil, let operation = clients.operation(of: client) else { return }
+        guard recorder.hasDiagram, let request = clients.request(of: client) else { return }
         observers.recorder.diagram?.add(
-            .asks(client: client, node, operation.request.operation.description), at: simulation.now)
+            .asks(client: client, node, request.operation.description), at: simulation.now)
     }
 }
 
@@ -59,7 +61,7 @@ extension BasicRun {
 extension BasicRun {
     /// Adds the faults that began or ended to the diagram and the trace.
     mutating func recordFaultChanges() {
-        guard recorder.diagram != nil || recorder.trace != nil else { return }
+        guard recorder.hasDiagram || recorder.hasTrace else { return }
         let current = faults.entries.flatMap { shown($0.fault) }
         recorder.note(current, event: simulation.eventCount, at: simulation.now)
     }

@@ -39,13 +39,14 @@ struct Invocation {
     /// Whether only the move's effect on the node matters.
     private(set) var isRepetition = false
 
-    init(_ move: Move, in state: [UInt32], of space: StateSpace) {
+    init(_ move: Move, in state: [UInt32], of space: borrowing StateSpace) {
         self.move = move.asInput
         node = space.node(of: move)
-        let visible = space.rules.monitorSeesNodes ? Array(0..<space.rules.nodeCount) : [node]
-        nodes = visible.map { ($0, space.nodes.values[Int(state[$0])]) }
+        let visible: Range<Int> = space.rules.monitorSeesNodes ? 0..<space.rules.nodeCount : node..<node + 1
+        let values: [any Sendable] = space.nodes.values
+        nodes = visible.map { ($0, values[Int(state[$0])]) }
         monitor = space.monitors.values[Int(state[space.monitorIndex])]
-        message = move.message.map { space.messages.values[$0] }
+        if let index = move.message { message = space.messages.values[index] }
         var key: [UInt32] = []
         isNodeKnown = space.localOutcome(of: move, in: state.span, &key)?.kind == .observed
     }

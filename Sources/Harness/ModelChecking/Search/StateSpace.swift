@@ -125,7 +125,9 @@ struct StateSpace: Sendable {
     }
 
     /// Sorts messages by their numbers or, on ordered links, by their links and then in the order of sending.
-    func arranged(_ numbers: [UInt32]) -> [UInt32] { numbers.sorted { rank(of: $0) < rank(of: $1) } }
+    func arranged(_ numbers: [UInt32]) -> [UInt32] {
+        numbers.count < 2 ? numbers : numbers.sorted { rank(of: $0) < rank(of: $1) }
+    }
 
     /// Messages of equal rank keep their order, and only the first of them can arrive.
     @inline(__always)

@@ -19,6 +19,13 @@ struct ActionKeywords: Sendable {
         return prefixes
     }()
 
+    private static let firstWords: [Bytes] = all.map { $0.words[0] }
+
+    /// Returns those whose first word is this token, without copying the actions of the others.
+    static func starting(with token: Token, in parser: Parser) -> [ActionKeywords] {
+        firstWords.indices.filter { parser.matches(token, firstWords[$0]) }.map { all[$0] }
+    }
+
     /// Returns how many of the keywords match the parser's next tokens.
     func match(_ parser: Parser) -> Int {
         var count = 0
@@ -53,7 +60,8 @@ extension Parser {
         offerCompletions { _ in ActionKeywords.all.map { $0.words } }
         guard let first = current, first.kind == .word else { throw expected("an action such as \"crash leader\"") }
         var best: (head: ActionKeywords, count: Int)?
-        for prefix in ActionKeywords.all {
+        let candidates: [ActionKeywords] = ActionKeywords.starting(with: first, in: self)
+        for prefix in candidates {
             let count = prefix.match(self)
             let isBetter = best.map { count > $0.count || (count == $0.count && prefix.words.count == count) } ?? true
             if count > 0, isBetter { best = (prefix, count) }
@@ -65,7 +73,7 @@ extension Parser {
         }
         // The keywords with which other actions continue after the same prefix.
         var others: [Bytes] = []
-        for other in ActionKeywords.all where other.words.count > count && other.match(self) == count {
+        for other in candidates where other.words.count > count && other.match(self) == count {
             if !others.contains(other.words[count]) { others.append(other.words[count]) }
         }
         let end = position + count

@@ -27,7 +27,7 @@ extension Parser {
     package func matches(_ token: Token, _ text: Bytes) -> Bool {
         if let canonical = token.canonical { return canonical == text }
         guard token.end - token.start == text.count else { return false }
-        for index in 0..<text.count where source[token.start + index] != text.storage[index] { return false }
+        for index in 0..<text.count where source[token.start + index] != text[index] { return false }
         return true
     }
 

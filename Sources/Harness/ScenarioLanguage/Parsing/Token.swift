@@ -181,7 +181,7 @@ struct Lexer {
 
     private func matches(_ symbol: Bytes) -> Bool {
         guard offset + symbol.count <= end else { return false }
-        for index in 0..<symbol.count where source[offset + index] != symbol.storage[index] { return false }
+        for index in 0..<symbol.count where source[offset + index] != symbol[index] { return false }
         return true
     }
 

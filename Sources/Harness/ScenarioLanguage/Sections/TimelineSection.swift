@@ -20,8 +20,7 @@ enum TimelineSection {
 
     /// Whether the line begins with an action and ends with `from` and `until`.
     private static func isActionAhead(_ parser: Parser) -> Bool {
-        guard let token = parser.current, ActionKeywords.all.contains(where: { parser.matches(token, $0.words[0]) })
-        else {
+        guard let token = parser.current, !ActionKeywords.starting(with: token, in: parser).isEmpty else {
             return false
         }
         var hasStart = false

@@ -27,8 +27,8 @@ public enum MeshSubject: Subject {
     ) -> (request: UInt64, result: KeyValueStore.Result?)? { MeshNode.answer(in: output) }
 
     public static func leads(_ machine: borrowing MeshNode) -> UInt64? {
-        guard let raft = machine.raft, raft.role == .leader else { return nil }
-        return raft.term.rawValue
+        guard machine.raft?.role == .leader else { return nil }
+        return machine.raft?.term.rawValue
     }
 
     public static func reseed(_ machine: inout MeshNode, _ random: Random) { machine.reseed(random) }

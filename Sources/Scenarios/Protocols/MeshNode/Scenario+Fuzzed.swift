@@ -46,8 +46,8 @@ extension Scenario {
             scenario.randomizeSettings(
                 chooser, recovers: recovers, isMild: recovers && !chooser.chance(25, "far settings"))
             let isCritical = SettingDescriptor.all.indices.contains { index in
-                recoveryCriticalSettings.contains(SettingDescriptor.all[index].name)
-                    && scenario.cluster.settings[index] != stated[index]
+                scenario.cluster.settings[index] != stated[index]
+                    && recoveryCriticalSettings.contains(SettingDescriptor.all[index].name)
             }
             if isCritical, scenario.expectations.contains(where: { $0.claim.concernsRecovery }) {
                 scenario.checkRecovery(isPromised: false)

@@ -29,7 +29,7 @@ public enum ScenarioProperties {
         case _:
             return
                 (RaftProperties.all + [RaftProperties.settles] + MembershipProperties.all + GossipProperties.all
-                + BroadcastProperties.all + StabilityProperties.all).filter { $0.key == name }
+                + BroadcastProperties.all + StabilityProperties.all).filter { name.equals($0.name) }
         }
     }
 

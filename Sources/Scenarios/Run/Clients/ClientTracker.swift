@@ -10,8 +10,10 @@ struct ClientTracker: Sendable {
     /// The longest time that a client waits for a response, including retries.
     static var requestTimeout: Interval { .seconds(5) }
 
+    /// What is known about a request besides its content, which stays with the client so that this copies cheaply.
     struct PendingRequest: Sendable {
-        let request: KeyValueStore.Request
+        let id: UInt64
+        let isWrite: Bool
         let path: Scenario.ReadPath
         /// The time of the first attempt.
         let startTime: Instant
@@ -30,20 +32,19 @@ struct ClientTracker: Sendable {
         let faultCount: UInt64
         /// Whether the request started in a steady period; see ``WorkloadState/steady``.
         let isSteady: Bool
-
-        var key: Bytes {
-            switch request.operation {
-            case .put(let key, _), .get(let key), .delete(let key), .compareAndSwap(let key, _, _): key
-            case .openSession, .closeSession: Bytes()
-            }
-        }
     }
 
     /// The history of requests and responses; `nil` unless the run checks linearizability.
     var history: ClientHistory?
 
     private struct Client: Sendable {
-        var pending: PendingRequest? { didSet { waitingSince = pending?.startTime } }
+        var pending: PendingRequest? {
+            didSet {
+                waitingSince = pending?.startTime
+                if waitingSince == nil { request = nil }
+            }
+        }
+        var request: KeyValueStore.Request?
         /// Each arrival reads this of all busy clients, and reading ``pending`` copies the whole client.
         private(set) var waitingSince: Instant?
         /// The last value that the client read for each key.
@@ -82,9 +83,10 @@ struct ClientTracker: Sendable {
     }
 
     /// Looks up a request that is pending at a node.
+    @inline(__always)
     private func pendingRequest(for request: UInt64, at node: NodeID) -> (client: Int, operation: PendingRequest)? {
         guard let client = client(of: request), let operation = clients[client].pending,
-            operation.request.id == request, operation.node == node
+            operation.id == request, operation.node == node
         else { return nil }
         return (client, operation)
     }
@@ -114,7 +116,7 @@ struct ClientTracker: Sendable {
             if let late = timedOut[answer.request], late.end == nil { timedOut[answer.request]?.end = context.time }
             // A client that retries may have asked that node before.
             guard let client = client(of: answer.request), let pending = clients[client].pending else { return }
-            if pending.request.id == answer.request, !pending.hasRetried, pending.lastNode != context.node {
+            if pending.id == answer.request, !pending.hasRetried, pending.lastNode != context.node {
                 totals.misrouted += 1
             }
             return
@@ -123,7 +125,7 @@ struct ClientTracker: Sendable {
         switch answer.result {
         case nil, .refused?:
             clients[client].tally.refusals += 1
-            if isOversized, operation.request.operation.isWrite { clients[client].tally.oversized += 1 }
+            if isOversized, operation.isWrite { clients[client].tally.oversized += 1 }
         case let result?:
             clients[client].tally.answers += 1
             if operation.isSteady { clients[client].tally.steadyAnswers += 1 }
@@ -142,15 +144,28 @@ struct ClientTracker: Sendable {
 
     func operation(of client: Int) -> PendingRequest? { clients[client].pending }
 
+    func request(of client: Int) -> KeyValueStore.Request? { clients[client].request }
+
+    /// Returns the first of these clients that ``isIdle(_:at:)``, in round-robin order from one of them.
+    mutating func firstIdle(in range: Range<Int>, from start: Int, at now: Instant) -> Int? {
+        for client in start..<range.upperBound where isIdle(client, at: now) { return client }
+        for client in range.lowerBound..<start where isIdle(client, at: now) { return client }
+        return nil
+    }
+
     /// Returns whether a client has no pending request, abandoning one that has timed out.
+    @inline(__always)
     mutating func isIdle(_ client: Int, at now: Instant) -> Bool {
         guard let startTime = clients[client].waitingSince else { return true }
-        guard now - startTime >= Self.requestTimeout, let operation = clients[client].pending.take() else {
-            return false
-        }
-        clients[client].tally.abandon(operation, at: now)
-        timedOut[operation.request.id] = (startTime, nil)
+        guard now - startTime >= Self.requestTimeout else { return false }
+        abandonRequest(of: client, at: now)
         return true
+    }
+
+    private mutating func abandonRequest(of client: Int, at now: Instant) {
+        guard let operation = clients[client].pending.take() else { return }
+        clients[client].tally.abandon(operation, at: now)
+        timedOut[operation.id] = (operation.startTime, nil)
     }
 
     /// Adds the requests that are pending or have timed out to the latencies of those that clients saw answered.
@@ -180,8 +195,10 @@ struct ClientTracker: Sendable {
         guard let client = client(of: request.id) else { return }
         let entry = history?.called(request.operation, by: client, context) ?? nil
         clients[client].pending = PendingRequest(
-            request: request, path: path, startTime: context.time, retries: retries, entry: entry,
+            id: request.id, isWrite: request.operation.isWrite, path: path, startTime: context.time, retries: retries,
+            entry: entry,
             node: context.node, lastNode: context.node, faultCount: faultCount, isSteady: isSteady)
+        clients[client].request = request
         totals.unanswered += 1
         outage.didRequest(isWrite: request.operation.isWrite, at: context.time)
         if request.operation.isWrite { clients[client].tally.attemptedWrites += 1 }
@@ -203,6 +220,7 @@ struct ClientTracker: Sendable {
     /// - Returns: The client whose request has ended, its key, and the time of its first attempt if it succeeded.
     mutating func accept(_ answer: Answer, _ context: EventContext) -> (client: Int, key: Bytes, asked: Instant?)? {
         guard let (client, operation) = pendingRequest(for: answer.request, at: context.node) else { return nil }
+        let key: Bytes = clients[client].request?.operation.clientKey ?? Bytes()
         guard let result = answer.result else {
             // The client may try again.
             guard !operation.retries else {
@@ -213,7 +231,7 @@ struct ClientTracker: Sendable {
             if let entry = operation.entry { history?.refused(entry) }
             totals.unanswered -= 1
             totals.failed += 1
-            return (client, operation.key, nil)
+            return (client, key, nil)
         }
         clients[client].pending = nil
         totals.unanswered -= 1
@@ -221,26 +239,26 @@ struct ClientTracker: Sendable {
             totals.failed += 1
         } else {
             totals.succeeded += 1
-            outage.didSucceed(isWrite: operation.request.operation.isWrite)
+            outage.didSucceed(isWrite: operation.isWrite)
         }
         switch result {
         case .session(let session):
             if let entry = operation.entry { history?.returned(entry, result, context) }
             clients[client].session = session
             clients[client].sequence = 1
-            return (client, operation.key, nil)
+            return (client, key, nil)
         case .refused:
             // This attempt had no effect; the result of an earlier one is lost with the session.
             clients[client].session = nil
             if let entry = operation.entry, !operation.isUncertain { history?.refused(entry) }
-            return (client, operation.key, nil)
+            return (client, key, nil)
         case .value(let value):
-            if case .get = operation.request.operation { clients[client].lastRead[operation.key] = .some(value) }
-        case .mismatch(let value): clients[client].lastRead[operation.key] = .some(value)
+            if !operation.isWrite { clients[client].lastRead[key] = .some(value) }
+        case .mismatch(let value): clients[client].lastRead[key] = .some(value)
         case .done: break
         }
         if let entry = operation.entry { history?.returned(entry, result, context) }
-        return (client, operation.key, operation.startTime)
+        return (client, key, operation.startTime)
     }
 
     /// Makes the clients that wait for a crashed node retry elsewhere or give up.
@@ -259,4 +277,13 @@ struct ClientTracker: Sendable {
 
     /// Returns the last value that a client read for a key, if any.
     func lastRead(by client: Int, _ key: Bytes) -> Bytes? { clients[client].lastRead[key] ?? nil }
+}
+
+extension KeyValueStore.Operation {
+    fileprivate var clientKey: Bytes? {
+        switch self {
+        case .put(let key, _), .get(let key), .delete(let key), .compareAndSwap(let key, _, _): key
+        case .openSession, .closeSession: nil
+        }
+    }
 }

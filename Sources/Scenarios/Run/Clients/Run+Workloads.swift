@@ -118,12 +118,11 @@ extension BasicRun {
 
     /// Returns the next client, in round-robin order, that has no pending request.
     mutating func idleClient(_ index: Int) -> Int? {
-        for _ in 0..<workloads[index].clientCount {
-            let client = workloads[index].firstClient + workloads[index].nextClient
-            workloads[index].nextClient = (workloads[index].nextClient + 1) % workloads[index].clientCount
-            if clients.isIdle(client, at: simulation.now) { return client }
-        }
-        return nil
+        let range: Range<Int> = workloads[index].clientRange
+        let start: Int = range.lowerBound + workloads[index].nextClient
+        guard let client = clients.firstIdle(in: range, from: start, at: simulation.now) else { return nil }
+        workloads[index].nextClient = (client - range.lowerBound + 1) % range.count
+        return client
     }
 
     /// Returns the random bits for one choice about the current operation of a workload.
@@ -136,8 +135,8 @@ extension BasicRun {
     ///
     /// This and the other choices about an operation are always inlined, because a call would copy the whole run.
     @inline(__always)
-    private func node(for index: Int, _ bits: UInt64) -> NodeID? {
-        guard workloads[index].workload.target != nil else { return simulation.runningNode(chosenBy: bits) }
+    private mutating func node(for index: Int, _ bits: UInt64) -> NodeID? {
+        guard case .some = workloads[index].workload.target else { return simulation.runningNode(chosenBy: bits) }
         let nodes = runningNodes(servingWorkload: index)
         return nodes.isEmpty ? nil : nodes[Random.index(below: nodes.count, from: bits)]
     }
@@ -204,7 +203,7 @@ extension BasicRun {
     /// Retries a request if its client is still waiting.
     mutating func performRetry(_ index: Int, _ client: Int, _ request: UInt64) {
         guard let retry = workloads[index].workload.retry,
-            let operation = clients.operation(of: client), operation.request.id == request,
+            let operation = clients.operation(of: client), operation.id == request,
             !clients.isIdle(client, at: simulation.now)
         else { return }
         agenda.add(.retry(index, client: client, request: request), at: simulation.now + retry.value)
@@ -216,13 +215,13 @@ extension BasicRun {
 
     /// Passes the request of a client to its node.
     private mutating func submit(_ client: Int, _ node: NodeID) {
-        guard let operation = clients.operation(of: client),
-            let command = Tested.Dialect.command(for: operation.request, by: operation.path)
+        guard let operation = clients.operation(of: client), let request = clients.request(of: client),
+            let command = Tested.Dialect.command(for: request, by: operation.path)
         else { return }
         recordRequest(client, node)
         contactedNodes.store.insertInOrder(node)
         recorder.metrics.proposals += 1
-        if operation.request.operation.isWrite || operation.path == .log {
+        if operation.isWrite || operation.path == .log {
             recorder.proposals.lastMade = simulation.now
         }
         _ = Tested.submit(command, to: node, in: &simulation, observing: &observers)

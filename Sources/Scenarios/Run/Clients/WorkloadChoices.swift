@@ -22,12 +22,14 @@ struct WorkloadKeys: Sendable {
         }
     }
 
+    @inline(__always)
     func key(chosenBy bits: UInt64) -> Bytes {
         if let fixed { return fixed }
         let number = number(chosenBy: bits)
         return number < names.count ? names[number] : Bytes("k\(number)")
     }
 
+    @inline(__always)
     private func number(chosenBy bits: UInt64) -> Int {
         guard let total = zipf.last else { return Random.index(below: count, from: bits) }
         let point = Random.number(below: total, from: bits)
@@ -50,7 +52,7 @@ extension Bytes {
         bytes.appendDigits(of: UInt64(workload))
         bytes.append(UInt8(ascii: "."))
         bytes.appendDigits(of: operation)
-        while bytes.count < size { bytes.append(UInt8(ascii: ".")) }
+        if bytes.count < size { bytes += repeatElement(UInt8(ascii: "."), count: size - bytes.count) }
         self.init(bytes)
     }
 }

@@ -61,7 +61,8 @@ struct AssertionTracker: Sendable {
 
     private mutating func count(_ note: Probe.Note) {
         let isFault = note.kind == .fault
-        if let index = marks.firstIndex(where: { $0.isFault == isFault && $0.name.equals(note.name) }) {
+        if let index = marks.indices.first(where: { marks[$0].isFault == isFault && marks[$0].name.equals(note.name) })
+        {
             if note.isTrue { marks[index].count += 1 }
         } else {
             marks.append(CodeMark(name: note.key, isFault: isFault, count: note.isTrue ? 1 : 0))

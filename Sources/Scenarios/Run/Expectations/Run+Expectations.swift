@@ -42,9 +42,33 @@ struct ExpectationMonitor: Sendable {
         var hasHeldThroughout: Bool
     }
 
+    /// Whether it waits for a condition throughout the run, and not only until its open deadlines.
+    let awaitsCondition: Bool
+    /// Whether a change of state concerns it even without an open deadline.
+    let readsState: Bool
+    /// Whether it refers to an event.
+    let readsEvents: Bool
+
     init(_ expectation: Scenario.Expectation) {
         self.expectation = expectation
+        switch expectation.claim {
+        case .within(_, let event, _):
+            awaitsCondition = event?.isCondition == true
+            (readsState, readsEvents) = (awaitsCondition, event != nil)
+        case .never(let event), .sometimes(let event):
+            let window: Scenario.Window? = expectation.claim.window
+            awaitsCondition = event.withoutWindow.isCondition || window?.after?.isCondition == true
+            let isNever: Bool = if case .never = expectation.claim { true } else { false }
+            (readsState, readsEvents) = (awaitsCondition || window != nil || isNever, true)
+        case .always, .atEnd, .compares, .failure, .digest:
+            (awaitsCondition, readsState, readsEvents) = (false, false, false)
+        }
     }
+}
+
+extension Scenario.Event {
+    /// Whether the event is a condition that becomes true.
+    var isCondition: Bool { if case .becameTrue = self { true } else { false } }
 }
 
 /// Measures the time until a condition is true.
@@ -105,7 +129,8 @@ extension BasicRun {
     mutating func expect(_ scenarioEvent: ScenarioEvent) {
         var scenarioEvent = scenarioEvent
         if case .leaderDeposed = scenarioEvent.kind { scenarioEvent.kind = .leaderLost }
-        for index in 0..<expectations.count where recovery == nil || expectations[index].result == nil {
+        for index in 0..<expectations.count where expectations[index].readsEvents {
+            guard recovery == nil || expectations[index].result == nil else { continue }
             if scenarioEvent.changesRunningNodes { noteObservers(index) }
             switch expectations[index].expectation.claim {
             case .never(let event), .sometimes(let event): expect(scenarioEvent, as: event, index)
@@ -144,8 +169,8 @@ extension BasicRun {
     }
 
     mutating func evaluateConditions() {
-        for index in 0..<expectations.count where recovery == nil || expectations[index].result == nil {
-            evaluateCondition(index)
+        for index in 0..<expectations.count where expectations[index].readsState || !expectations[index].open.isEmpty {
+            if recovery == nil || expectations[index].result == nil { evaluateCondition(index) }
         }
         for index in 0..<stopwatches.count where stopwatches[index].stopped == nil && firstAction != nil {
             if poll(stopwatches[index].condition, since: firstAction) { stopwatches[index].stopped = simulation.now }
@@ -155,7 +180,7 @@ extension BasicRun {
             convergenceStarts = []
         }
         pauseIfTrue()
-        for index in 0..<reactions.count {
+        for index in 0..<reactions.count where reactions[index].awaitsCondition {
             guard let reaction = reaction(index), case .becameTrue(let condition) = reaction.event else { continue }
             let holds = poll(condition.asEvent)
             let rises = holds && !reactions[index].wasTrue
@@ -209,19 +234,11 @@ extension BasicRun {
     mutating func updateWaiting() {
         var isWaiting =
             !convergenceStarts.isEmpty || pause.event != nil || stopwatches.contains { $0.stopped == nil }
-        for monitor in expectations {
-            switch monitor.expectation.claim {
-            case .within(_, .becameTrue?, _), .never(.becameTrue), .sometimes(.becameTrue): isWaiting = true
-            case .never(.during(let event, let window)), .sometimes(.during(let event, let window)):
-                if case .becameTrue = event { isWaiting = true }
-                if case .becameTrue? = window.after { isWaiting = true }
-            case .within: isWaiting = isWaiting || !monitor.open.isEmpty
-            case .never, .sometimes, .always, .atEnd, .compares, .failure, .digest: break
-            }
+        for index in 0..<expectations.count
+        where expectations[index].awaitsCondition || !expectations[index].open.isEmpty {
+            isWaiting = true
         }
-        for index in 0..<reactions.count {
-            if let reaction = reaction(index), case .becameTrue = reaction.event { isWaiting = true }
-        }
+        if reactions.contains(where: { $0.awaitsCondition }) { isWaiting = true }
         recorder.isWaiting = isWaiting
     }
 

@@ -106,7 +106,7 @@ extension BasicRun {
             }
             for (index, state) in workloads.enumerated() {
                 for client in state.firstClient..<state.firstClient + state.clientCount {
-                    guard let pending = clients.operation(of: client), pending.request.id == answer.request,
+                    guard let pending = clients.operation(of: client), pending.id == answer.request,
                         pending.node == context.node
                     else { continue }
                     let (node, time) = (nodeIndex(context.node), pending.startTime)

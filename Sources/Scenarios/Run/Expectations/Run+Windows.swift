@@ -84,17 +84,42 @@ extension BasicRun {
         }
         for case .becameTrue(let condition) in events { awaited.append(condition) }
         for case .answered in awaited { trackAnswers() }
-        if awaited.contains(where: { changesSilently($0) }) { agenda.add(.check(repeats: true), at: .zero) }
+        guard awaited.contains(where: { changesSilently($0) }) else { return }
+        agenda.add(.check(repeats: true), at: .zero)
+        // Processes change between events.
+        if !scenario.runsProcesses, recorded == nil, !awaited.contains(where: { dependsOnTime($0) }) {
+            workCountAtCheck = .max
+        }
     }
 
     /// Evaluates the awaited conditions; a repeating check runs every 10 ms, or 10,000 times in a long run.
+    ///
+    /// It evaluates nothing if no input of theirs can have changed. Its times stay fixed, because reactions to the
+    /// conditions, and so the digests, depend on them.
     mutating func performCheck(repeats: Bool) {
-        if recorder.isWaiting || !repeats { recorder.isDirty = true }
+        if !repeats {
+            recorder.isDirty = true
+        } else if recorder.isWaiting, workCountAtCheck != workCount {
+            recorder.isDirty = true
+            if workCountAtCheck != nil { workCountAtCheck = workCount }
+        }
         // The last check comes just before the end, at which nothing on the agenda runs.
         let last = Instant(nanoseconds: end.nanoseconds - 1)
         guard repeats, simulation.now < last else { return }
         let period = max(.milliseconds(10), (end - Instant.zero) / 10_000)
         agenda.add(.check(repeats: true), at: min(simulation.now + period, last))
+    }
+
+    /// Returns whether a condition may change without a step of a node or an action of the scenario.
+    private func dependsOnTime(_ condition: Scenario.Condition) -> Bool {
+        switch condition {
+        // Metrics also count losses and disk faults, which are not steps.
+        case .answered, .compares: return true
+        // A custom checker may read the clock.
+        case .converged: return scenario.cluster.custom != nil
+        case .among(let condition, let target): return target.isRandom || dependsOnTime(condition)
+        case _: return false
+        }
     }
 
     /// Returns whether a condition can change in a step that does not flag the conditions for evaluation.

@@ -9,11 +9,17 @@ package struct ControlledRun<Tested: Subject>: Sendable {
     /// The state of a run besides its nodes and messages that can influence a later step or its verdict.
     package struct Monitor: Sendable {
         /// The state is the only element, so that copies of the monitor share it.
-        fileprivate let storage: [(checker: Tested.PropertyChecker, dialect: Tested.Dialect, clients: Clients)]
+        fileprivate let storage: [MonitorState]
 
         package var withoutDialect: (checker: Tested.PropertyChecker, clients: Clients) {
             (storage[0].checker, storage[0].clients)
         }
+    }
+
+    fileprivate struct MonitorState: Sendable {
+        let checker: Tested.PropertyChecker
+        let dialect: Tested.Dialect
+        let clients: Clients
     }
 
     /// The pending requests of the clients, and their history.
@@ -45,7 +51,9 @@ package struct ControlledRun<Tested: Subject>: Sendable {
     @specialized(where Tested == MeshSubject)
     package func monitor() -> Monitor {
         let clients: Clients = Clients(tracker: run.clients, operationCount: run.workloads.first?.operationCount ?? 0)
-        return Monitor(storage: [(run.observers.propertyChecker, run.observers.checkers, clients)])
+        return Monitor(storage: [
+            MonitorState(checker: run.observers.propertyChecker, dialect: run.observers.checkers, clients: clients)
+        ])
     }
 
     /// Returns a copy with these nodes and this monitor, in which at most one message is in flight.
@@ -57,10 +65,11 @@ package struct ControlledRun<Tested: Subject>: Sendable {
         var fork: Self = self
         fork.run.simulation.restore(nodes)
         fork.run.simulation.setHeldMessages(message.map { [$0] } ?? [])
-        fork.run.observers.propertyChecker = monitor.storage[0].checker
-        fork.run.observers.checkers = monitor.storage[0].dialect
-        fork.run.clients = monitor.storage[0].clients.tracker
-        if !run.workloads.isEmpty { fork.run.workloads[0].operationCount = monitor.storage[0].clients.operationCount }
+        let state: MonitorState = monitor.storage[0]
+        fork.run.observers.propertyChecker = state.checker
+        fork.run.observers.checkers = state.dialect
+        fork.run.clients = state.clients.tracker
+        if !run.workloads.isEmpty { fork.run.workloads[0].operationCount = state.clients.operationCount }
         return fork
     }
 

@@ -98,7 +98,7 @@ extension BasicRun {
             guard let pending = clients.operation(of: client), pending.retries else {
                 return "the client has no request to retry"
             }
-            performRetry(0, client, pending.request.id)
+            performRetry(0, client, pending.id)
             return nil
         }
         guard isIdle else { return "the client is waiting for a response" }

@@ -62,11 +62,11 @@ extension BasicRun {
     @inline(__always)
     var eventBudget: UInt64 { UInt64(clamping: scenario.budget.events ?? Int64.max) }
 
-    /// Whether the run has exceeded a limit.
+    /// Returns whether the run has exceeded a limit.
     ///
-    /// Do not read it in a closure, such as the right operand of `||`: unspecialised code would copy the whole run.
-    @inline(__always)
-    var isExhausted: Bool {
+    /// It is mutating only because unspecialised callers would otherwise pass it a copy of the whole run.
+    @inline(never)
+    mutating func isExhausted() -> Bool {
         if workCount >= eventBudget { return true }
         if scenario.budget.events == nil, actionCounter.idleCount >= ActionCounter.idleLimit { return true }
         return isStuck ? true : observers.recorder.hostReport.abortReason != nil
@@ -80,7 +80,7 @@ extension BasicRun {
     ///
     /// - Returns: Whether the run was ended.
     mutating func finishIfExhausted() -> Bool {
-        guard isExhausted else { return false }
+        guard isExhausted() else { return false }
         let budget = eventBudget
         if let reason = recorder.hostReport.abortReason {
             unknownReason = reason

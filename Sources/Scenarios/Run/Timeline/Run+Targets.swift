@@ -29,7 +29,8 @@ extension BasicRun {
     }
 
     private func resolveWithoutNaming(_ target: Scenario.Target, _ scope: inout TargetScope) -> [NodeID] {
-        let all = simulation.nodes.filter { scope.includesUnstarted || simulation.status(of: $0) != .absent }
+        let includesUnstarted: Bool = scope.includesUnstarted
+        var all: [NodeID] { simulation.nodes.filter { includesUnstarted || simulation.status(of: $0) != .absent } }
         switch target {
         case .node(let id): return [id]
         case .nodes(let low, let high): return simulation.nodes.filter { low <= $0 && $0 <= high }

@@ -4,6 +4,8 @@ import Simulator
 /// The state of a timeline line that reacts to an event.
 struct ReactionState: Sendable {
     var statement: Int
+    /// Whether its event is a condition that becomes true.
+    let awaitsCondition: Bool
     var occurrences: UInt64 = 0
     /// Whether the condition of an event such as `commit >= 20` was true at the last check.
     var wasTrue = false
@@ -41,7 +43,8 @@ extension BasicRun {
                 let first = repetition.from?.value ?? interval(repetition.period, index, 0)
                 if let until = repetition.until?.value, first > until { return }
                 agenda.add(.statement(index, occurrence: 0), at: .zero + first)
-            case .when: reactions.append(ReactionState(statement: index))
+            case .when(let reaction):
+                reactions.append(ReactionState(statement: index, awaitsCondition: reaction.event.isCondition))
             }
         case .chaos(let chaos):
             let from = chaos.from?.value ?? .zero
@@ -85,7 +88,9 @@ extension BasicRun {
             if workCount == before, !item.isDeadline { actionCounter.idleCount += 1 }
             processEvents()
             if scenario.steps != nil { simulation.holdEvents() }
-            if isExhausted || isFinished || recorder.isViolated || actionCounter.idleCount >= idlePauseCount { return }
+            if isFinished || recorder.isViolated || isExhausted() || actionCounter.idleCount >= idlePauseCount {
+                return
+            }
         }
     }
 
@@ -142,7 +147,7 @@ extension BasicRun {
     }
 
     private mutating func note(_ action: Scenario.Action) {
-        guard recorder.trace != nil else { return }
+        guard recorder.hasTrace else { return }
         observers.recorder.trace?.note(
             "timeline: \(action.description)", event: simulation.eventCount,
             at: simulation.now, node: NodeID(0))
@@ -217,7 +222,7 @@ extension BasicRun {
     }
 
     private mutating func react(to scenarioEvent: ScenarioEvent) {
-        for index in 0..<reactions.count {
+        for index in 0..<reactions.count where !reactions[index].awaitsCondition {
             guard let reaction = reaction(index), matches(reaction.event, scenarioEvent) else { continue }
             trigger(index, reaction)
         }
