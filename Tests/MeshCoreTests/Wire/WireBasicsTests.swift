@@ -38,6 +38,16 @@ struct WireBasicsTests {
         #expect(reader.remaining == 0)
     }
 
+    @Test("A counting writer gives the length of a number's encoding, at every power of two")
+    func countedNumbers() {
+        for value in (0...64).flatMap({ [UInt64(1) << $0, UInt64(1) << $0 &- 1] }) {
+            var (writer, counter) = (WireWriter(), WireWriter.counting())
+            writer.number(value)
+            counter.number(value)
+            #expect(counter.count == writer.bytes.count && writer.count == writer.bytes.count)
+        }
+    }
+
     @Test("An overlong encoding of a number is rejected")
     func overlong() {
         var reader = WireReader([0x80, 0x00])

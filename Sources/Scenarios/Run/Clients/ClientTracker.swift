@@ -220,7 +220,7 @@ struct ClientTracker: Sendable {
     /// - Returns: The client whose request has ended, its key, and the time of its first attempt if it succeeded.
     mutating func accept(_ answer: Answer, _ context: EventContext) -> (client: Int, key: Bytes, asked: Instant?)? {
         guard let (client, operation) = pendingRequest(for: answer.request, at: context.node) else { return nil }
-        let key: Bytes = clients[client].request?.operation.clientKey ?? Bytes()
+        let key: Bytes = request(of: client)?.operation.clientKey ?? Bytes()
         guard let result = answer.result else {
             // The client may try again.
             guard !operation.retries else {

@@ -18,7 +18,7 @@ package struct ControlledRun<Tested: Subject>: Sendable {
 
     fileprivate struct MonitorState: Sendable {
         let checker: Tested.PropertyChecker
-        let dialect: Tested.Dialect
+        var dialect: Tested.Dialect
         let clients: Clients
     }
 
@@ -65,9 +65,9 @@ package struct ControlledRun<Tested: Subject>: Sendable {
         var fork: Self = self
         fork.run.simulation.restore(nodes)
         fork.run.simulation.setHeldMessages(message.map { [$0] } ?? [])
-        let state: MonitorState = monitor.storage[0]
+        var state: MonitorState = monitor.storage[0]
         fork.run.observers.propertyChecker = state.checker
-        fork.run.observers.checkers = state.dialect
+        swap(&fork.run.observers.checkers, &state.dialect)
         fork.run.clients = state.clients.tracker
         if !run.workloads.isEmpty { fork.run.workloads[0].operationCount = state.clients.operationCount }
         return fork
