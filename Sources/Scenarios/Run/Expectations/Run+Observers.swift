@@ -104,8 +104,9 @@ extension BasicRun {
             case nil, .refused?, .session?: continue
             case _: break
             }
-            for (index, state) in workloads.enumerated() {
-                for client in state.firstClient..<state.firstClient + state.clientCount {
+            // The workloads after these are the probes of the recovery phase, which no condition asks about.
+            for index in workloads.indices.prefix(recorder.metrics.answeredByWorkload.count) {
+                for client in workloads[index].clientRange {
                     guard let pending = clients.operation(of: client), pending.id == answer.request,
                         pending.node == context.node
                     else { continue }
