@@ -50,33 +50,7 @@ extension Raft {
     }
 }
 
-extension Raft {
-    /// The numbers of a ``CheckerView`` that suffice for most steps, and can be read without reference counting.
-    @usableFromInline
-    package struct CheckerSummary: Sendable {
-        package let snapshotIndex: LogIndex
-        package let appliedIndex: LogIndex
-        package let commitIndex: LogIndex
-        package let lastIndex: LogIndex
-        package let heartbeatInterval: Interval
-
-        @usableFromInline
-        init(snapshot: LogIndex, applied: LogIndex, commit: LogIndex, last: LogIndex, heartbeatInterval: Interval) {
-            (snapshotIndex, appliedIndex, commitIndex, lastIndex) = (snapshot, applied, commit, last)
-            self.heartbeatInterval = heartbeatInterval
-        }
-    }
-}
-
 extension Raft.Node {
-    @inlinable
-    @inline(__always)
-    package var checkerSummary: Raft.CheckerSummary {
-        Raft.CheckerSummary(
-            snapshot: log.snapshotIndex, applied: appliedIndex, commit: commitIndex, last: log.lastIndex,
-            heartbeatInterval: settings.heartbeatInterval)
-    }
-
     @inlinable
     public var checkerView: Raft.CheckerView {
         Raft.CheckerView(

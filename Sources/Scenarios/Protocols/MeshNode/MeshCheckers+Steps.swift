@@ -34,8 +34,8 @@ extension MeshCheckers {
     ) {
         let index = simulation.nodeTable.index(of: context.node)
         if etcdTrace != nil { didStepRaft(effects, at: context.node, simulation) }
-        if runsRaft, let summary = simulation[context.node].raft?.checkerSummary {
-            observe(summary, effects, context, index, simulation, &recorder)
+        if runsRaft, let node = simulation[context.node].raft?.checkerView {
+            observe(node, effects, context, index, simulation, &recorder)
         }
         if runsOtherProtocols { observeOtherProtocols(effects, context, index, simulation, &recorder) }
     }

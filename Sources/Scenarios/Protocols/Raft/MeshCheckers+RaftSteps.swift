@@ -3,34 +3,22 @@ import Simulator
 
 /// Feeds the steps of Raft nodes to the Raft checker, and derives events and metrics from them.
 extension MeshCheckers {
-    /// Checks a step; one that only sends messages needs no view of the node's log and members.
     mutating func observe(
-        _ summary: Raft.CheckerSummary, _ effects: borrowing Outbox<Effect<MeshNode>>, _ context: EventContext,
-        _ nodeIndex: Int, _ simulation: borrowing View, _ recorder: inout RunRecorder
+        _ node: Raft.CheckerView, _ effects: borrowing Outbox<Effect<MeshNode>>, _ context: EventContext,
+        _ nodeIndex: Int,
+        _ simulation: borrowing View, _ recorder: inout RunRecorder
     ) {
         var hasOutput = false
         effects.forEachInPlace { effect in
             switch effect {
-            case .persist(let record, _): observe(record, context, simulation)
-            case .send(let message, to: let peer): observe(message, to: peer, summary.heartbeatInterval, context)
+            case .persist(let record, _): observe(record, node, context, simulation)
+            case .send(let message, to: let peer): observe(message, to: peer, node, context)
             case .output: hasOutput = true
             case .setTimer, .cancelTimer: break
             }
         }
-        raft.checkOrder(
-            compacted: summary.snapshotIndex, applied: summary.appliedIndex, committed: summary.commitIndex,
-            last: summary.lastIndex, context)
+        raft.checkOrder(node, context)
         if isStarting { raft.leadership.noteStart(context) }
-        guard hasOutput || acknowledgingPeer != nil || summary.commitIndex != views[nodeIndex].commit else { return }
-        observeProgress(effects, hasOutput: hasOutput, context, nodeIndex, simulation, &recorder)
-    }
-
-    @inline(never)
-    private mutating func observeProgress(
-        _ effects: borrowing Outbox<Effect<MeshNode>>, hasOutput: Bool, _ context: EventContext, _ nodeIndex: Int,
-        _ simulation: borrowing View, _ recorder: inout RunRecorder
-    ) {
-        guard let node = simulation[context.node].raft?.checkerView else { return }
         if let peer = acknowledgingPeer {
             acknowledgingPeer = nil
             let diskTerm = simulation.stable(of: peer).raft.term
@@ -61,20 +49,21 @@ extension MeshCheckers {
 
     @inline(never)
     private mutating func observe(
-        _ record: MeshNode.Stable.Record, _ context: EventContext, _ simulation: borrowing View
+        _ record: MeshNode.Stable.Record, _ node: Raft.CheckerView, _ context: EventContext,
+        _ simulation: borrowing View
     ) {
-        guard case .raft(let record) = record, let node = simulation[context.node].raft?.checkerView else { return }
+        guard case .raft(let record) = record else { return }
         raft.checkRemoval(by: record, in: node.term, context) { Self.isDurable($0, $1, $2, simulation) }
         raft.wrote(record, node, context)
     }
 
     @inline(never)
     private mutating func observe(
-        _ message: MeshNode.Message, to peer: NodeID, _ heartbeat: Interval, _ context: EventContext
+        _ message: MeshNode.Message, to peer: NodeID, _ node: Raft.CheckerView, _ context: EventContext
     ) {
         // Unlike `if case`, a switch that names every case does not copy the message.
         switch message {
-        case .raft(let message): raft.sent(message, to: peer, heartbeatInterval: heartbeat, context)
+        case .raft(let message): raft.sent(message, to: peer, node, context)
         case .swim, .heartbeat, .gossip, .broadcast, .hyparview, .plumtree: break
         }
     }

@@ -181,12 +181,6 @@ extension RaftChecker {
     public mutating func sent(
         _ message: Raft.Message, to peer: NodeID, _ raft: Raft.CheckerView, _ context: EventContext
     ) {
-        sent(message, to: peer, heartbeatInterval: raft.heartbeatInterval, context)
-    }
-
-    package mutating func sent(
-        _ message: Raft.Message, to peer: NodeID, heartbeatInterval: Interval, _ context: EventContext
-    ) {
         let content: UInt64
         switch message {
         case .append(let append):
@@ -208,7 +202,7 @@ extension RaftChecker {
             return
         }
         // Twice the heartbeat rate leaves room for messages that repeat the commit index.
-        let refill = (context.time - link.time).nanoseconds / max(heartbeatInterval.nanoseconds / 2, 1)
+        let refill = (context.time - link.time).nanoseconds / max(raft.heartbeatInterval.nanoseconds / 2, 1)
         let credit = min(link.credit + refill, Link.burstLimit) - 1
         nodes[from].links[to].credit = credit
         if refill > 0 { nodes[from].links[to].time = context.time }
