@@ -55,7 +55,7 @@ extension Simulation {
         // A closure cannot consume what it captures, but it can empty an optional.
         var pending: Input<Machine>? = consume input
         outbox.probe(&probe) { outbox in
-            if let input = pending.take() { world.hosts[host].machine.step(consume input, at: local, into: &outbox) }
+            if let input = pending.take() { hosts[host].machine.step(consume input, at: local, into: &outbox) }
         }
         swap(&probe, &self.probe)
     }

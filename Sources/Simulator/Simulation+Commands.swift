@@ -10,7 +10,7 @@ extension Simulation {
         _ command: Machine.Command, at node: NodeID, observing observer: inout Watcher
     ) -> Bool where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == .running || world.hosts[host].status == .paused else { return false }
+        guard hosts[host].status == .running || hosts[host].status == .paused else { return false }
         if isReplay {
             controlRequests.append(.command(command, at: node))
             return true
@@ -25,8 +25,8 @@ extension Simulation {
     @inline(__always)
     mutating func submit<Watcher: Observer>(_ command: Machine.Command, to host: Int, _ observer: inout Watcher)
     where Watcher.Machine == Machine {
-        guard world.hosts[host].isFree(at: now.nanoseconds) else {
-            world.hosts[host].backlog.append(.command(command))
+        guard hosts[host].isFree(at: now.nanoseconds) else {
+            hosts[host].backlog.append(.command(command))
             return scheduleWake(host)
         }
         digestInput(DigestTag.command, host, 0, 0)

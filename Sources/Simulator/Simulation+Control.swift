@@ -49,51 +49,51 @@ extension Simulation {
 
     /// Undoes the effect that this much virtual time has had on all clocks and timers.
     package mutating func rewindClocks(by interval: Interval) {
-        for host in world.hosts.indices { moveClock(of: host, by: .zero - interval) }
+        for host in hosts.indices { moveClock(of: host, by: .zero - interval) }
     }
 
     @inlinable
     mutating func moveClock(of host: Int, by interval: Interval) {
-        world.hosts[host].clock.jump(by: interval, at: now)
-        for slot in world.hosts[host].timers.indices {
-            let deadline = Instant(nanoseconds: world.hosts[host].timers[slot].deadline)
-            world.hosts[host].timers[slot].deadline = (deadline - interval).nanoseconds
+        hosts[host].clock.jump(by: interval, at: now)
+        for slot in hosts[host].timers.indices {
+            let deadline = Instant(nanoseconds: hosts[host].timers[slot].deadline)
+            hosts[host].timers[slot].deadline = (deadline - interval).nanoseconds
         }
     }
 
     // MARK: State
 
     package func snapshot(of node: NodeID) -> NodeSnapshot {
-        NodeSnapshot(index: position(node), storage: [world.hosts[position(node)]])
+        NodeSnapshot(index: position(node), storage: [hosts[position(node)]])
     }
 
     /// Replaces nodes by their snapshots, which are in the order of the nodes.
     @inlinable
     package mutating func restore(_ snapshots: [NodeSnapshot]) {
         guard snapshots.count == nodeCount else {
-            for snapshot in snapshots { world.hosts[snapshot.index] = snapshot.storage[0] }
+            for snapshot in snapshots { hosts[snapshot.index] = snapshot.storage[0] }
             return
         }
         // Assigning to the shared array of a fork would first copy the nodes that are replaced.
-        world.hosts.storage = []
-        world.hosts.storage.reserveCapacity(snapshots.count)
-        for snapshot in snapshots { world.hosts.storage.append(contentsOf: snapshot.storage) }
+        hosts.storage = []
+        hosts.storage.reserveCapacity(snapshots.count)
+        for snapshot in snapshots { hosts.storage.append(contentsOf: snapshot.storage) }
     }
 
     package func state(of node: NodeID) -> NodeState {
         let host = position(node)
         return NodeState(
-            status: world.hosts[host].status, machine: world.hosts[host].machine,
-            restartCount: world.hosts[host].restartCount,
-            localTime: localTime(of: node), stable: world.hosts[host].log.stable, writes: pendingWrites(host))
+            status: hosts[host].status, machine: hosts[host].machine,
+            restartCount: hosts[host].restartCount,
+            localTime: localTime(of: node), stable: hosts[host].log.stable, writes: pendingWrites(host))
     }
 
     /// Completes the writes of a copy of a node's log.
     private func pendingWrites(_ host: Int) -> [PendingWrite] {
-        guard !world.hosts[host].log.isIdle else { return [] }
-        var log = world.hosts[host].log
-        var deferred = world.hosts[host].deferredEffects
-        var startedCount = world.hosts[host].lanes.count(0)
+        guard !hosts[host].log.isIdle else { return [] }
+        var log = hosts[host].log
+        var deferred = hosts[host].deferredEffects
+        var startedCount = hosts[host].lanes.count(0)
         var writes: [PendingWrite] = []
         while startedCount > 0 || log.nextOperation(in: .log) != nil {
             startedCount = max(startedCount - 1, 0)
@@ -109,7 +109,7 @@ extension Simulation {
     @inlinable
     package func pendingTimers(of node: NodeID) -> [(timer: Machine.Timer, remaining: Interval)] {
         var pending: [(timer: Machine.Timer, remaining: Interval)] = []
-        for state in world.hosts[position(node)].timers where state.isSet && state.deadline < 1 << 62 {
+        for state in hosts[position(node)].timers where state.isSet && state.deadline < 1 << 62 {
             pending.append((state.timer, max(Instant(nanoseconds: state.deadline) - now, .zero)))
         }
         return pending
@@ -117,7 +117,7 @@ extension Simulation {
 
     /// Whether the disk of a node has a write to complete.
     @inlinable
-    package func isWriting(_ node: NodeID) -> Bool { world.hosts[position(node)].lanes.isBusy(0) }
+    package func isWriting(_ node: NodeID) -> Bool { hosts[position(node)].lanes.isBusy(0) }
 
     /// The messages that wait for ``deliverHeldMessage(at:keepsCopy:observing:)``.
     @inlinable
@@ -149,8 +149,8 @@ extension Simulation {
         let delivery = keepsCopy ? clogged[index] : clogged.remove(at: index)
         guard let message = delivery.message else { return }
         let (from, to) = (id(Int(delivery.header.from)), Int(delivery.header.to))
-        world.sendingEvent = delivery.header.cause
-        links.counters.delivered &+= 1
+        sendingEvent = delivery.header.cause
+        network.counters.delivered &+= 1
         digestInput(DigestTag.receive, to, delivery.header.digest, from.rawValue)
         var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         perform(.receive(message, from: from), at: to, &outbox, &observer)
@@ -162,8 +162,8 @@ extension Simulation {
         _ timer: Machine.Timer, of node: NodeID, observing observer: inout Watcher
     ) where Watcher.Machine == Machine {
         let host = position(node)
-        let slot = world.hosts[host].slot(of: timer)
-        moveClock(of: host, by: max(Instant(nanoseconds: world.hosts[host].timers[slot].deadline) - now, .zero))
+        let slot = hosts[host].slot(of: timer)
+        moveClock(of: host, by: max(Instant(nanoseconds: hosts[host].timers[slot].deadline) - now, .zero))
         var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         fire(slot, at: host, &outbox, &observer)
     }
@@ -173,11 +173,11 @@ extension Simulation {
     package mutating func completeWrite<Watcher: Observer>(of node: NodeID, observing observer: inout Watcher)
     where Watcher.Machine == Machine {
         let host = position(node)
-        let durable = world.hosts[host].log.durableSequence
+        let durable = hosts[host].log.durableSequence
         var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
-        world.hosts[host].lanes.stalledUntil = .min
-        while isWriting(node), world.hosts[host].log.durableSequence == durable {
-            handleDisk(.init(.disk, host: host, slot: 0, generation: world.hosts[host].lanes.epoch), &outbox, &observer)
+        hosts[host].lanes.stalledUntil = .min
+        while isWriting(node), hosts[host].log.durableSequence == durable {
+            handleDisk(.init(.disk, host: host, slot: 0, generation: hosts[host].lanes.epoch), &outbox, &observer)
         }
     }
 }

@@ -18,7 +18,7 @@ extension Simulation {
                 else { return }
                 message = decoded
             }
-            if world.hosts[host].log.isIdle && world.hosts[host].deferredEffects.isEmpty {
+            if hosts[host].log.isIdle && hosts[host].deferredEffects.isEmpty {
                 release(consume message, to: peer, fingerprint.value, at: host, &observer)
             } else {
                 deferEffect(.send(consume message, to: peer), fingerprint.value, at: host)
@@ -26,7 +26,7 @@ extension Simulation {
         case .output(let output):
             runningDigest.mix(DigestTag.output)
             output.digest(into: &runningDigest)
-            if world.hosts[host].log.isIdle && world.hosts[host].deferredEffects.isEmpty {
+            if hosts[host].log.isIdle && hosts[host].deferredEffects.isEmpty {
                 observer.forwardRelease(of: consume output, at: id(host), in: self)
             } else {
                 deferEffect(.output(consume output), 0, at: host)
@@ -35,20 +35,20 @@ extension Simulation {
             runningDigest.mix(DigestTag.setTimer)
             timer.digest(into: &runningDigest)
             runningDigest.mix(instant)
-            setTimer(timer, in: world.hosts[host].clock.virtualLength(of: instant - local), at: host)
+            setTimer(timer, in: hosts[host].clock.virtualLength(of: instant - local), at: host)
         case .cancelTimer(let timer):
             runningDigest.mix(DigestTag.cancelTimer)
             timer.digest(into: &runningDigest)
-            let slot = world.hosts[host].slot(of: timer)
-            world.hosts[host].timers[slot].isSet = false
+            let slot = hosts[host].slot(of: timer)
+            hosts[host].timers[slot].isSet = false
         case .persist(var record, let ticket):
             runningDigest.mix(DigestTag.persist &+ ticket.rawValue << 8)
             record.digest(into: &runningDigest)
             if integrity.selects(IntegrityChecker.records, runningDigest.value) {
-                integrity.check(record: record, after: world.hosts[host].log.stable, eventContext(at: id(host)))
+                integrity.check(record: record, after: hosts[host].log.stable, eventContext(at: id(host)))
             }
             if Machine.Message.isAlwaysDecoded { record = integrity.decode(record: record, eventContext(at: id(host))) }
-            let byteCount = world.hosts[host].log.appendUnchecked(consume record, ticket).count
+            let byteCount = hosts[host].log.appendUnchecked(consume record, ticket).count
             if byteCount > Storage.Settings.recordByteLimit {
                 integrity.reportRecord(byteCount: byteCount, eventContext(at: id(host)))
             }
@@ -65,15 +65,15 @@ extension Simulation {
         if let decoded = integrity.decode(message: message, isSampled: isSampled, eventContext(at: id(host))) {
             return decoded
         }
-        world.sendingEvent = eventCount
+        sendingEvent = eventCount
         observer.didLose(.damaged, from: id(host), to: peer, in: self)
         return nil
     }
 
     @inlinable
     mutating func deferEffect(_ effect: consuming Effect<Machine>, _ fingerprint: UInt64, at host: Int) {
-        let barrier = world.hosts[host].log.appendedSequence
-        world.hosts[host].deferredEffects.append(effect, .init(fingerprint: fingerprint, barrier: barrier))
+        let barrier = hosts[host].log.appendedSequence
+        hosts[host].deferredEffects.append(effect, .init(fingerprint: fingerprint, barrier: barrier))
     }
 
     /// Releases a deferred send or output from the node.
@@ -113,11 +113,11 @@ extension Simulation {
         guard hasNode(peer) else { return }
         let to = position(peer)
         let kind = message.kind
-        let byteCount = links.needsByteCount ? message.byteCount : 0
-        let route = links.route(
+        let byteCount = network.needsByteCount ? message.byteCount : 0
+        let route = network.route(
             from: host, to: to, kind: kind, wire: message.wire, byteCount: byteCount, content: fingerprint, at: now)
         guard route.arrives else {
-            world.sendingEvent = eventCount
+            sendingEvent = eventCount
             observer.didLose(.network, from: id(host), to: peer, in: self)
             return
         }
@@ -131,7 +131,7 @@ extension Simulation {
             return
         }
         guard let damaged = message.damaged(by: damage) else {
-            world.sendingEvent = eventCount
+            sendingEvent = eventCount
             observer.didLose(.damaged, from: id(host), to: peer, in: self)
             return
         }
@@ -156,14 +156,14 @@ extension Simulation {
     /// timer, the common case, costs no heap operation.
     @inlinable
     mutating func setTimer(_ timer: Machine.Timer, in length: Interval, at host: Int) {
-        let slot = world.hosts[host].slot(of: timer)
+        let slot = hosts[host].slot(of: timer)
         invariant(slot < 1 << 10, "a machine names at most 1,024 timers")
         let deadline = (now + length).nanoseconds
         let sequence = queue.takeSequence()
-        let (needsEntry, leavesEntry) = world.hosts[host].timers[slot].set(deadline, sequence)
+        let (needsEntry, leavesEntry) = hosts[host].timers[slot].set(deadline, sequence)
         guard needsEntry else { return }
         if leavesEntry { staleTimerCount += 1 }
-        let generation = world.hosts[host].timers[slot].generation
+        let generation = hosts[host].timers[slot].generation
         queue.heap.insert(
             .init(
                 time: deadline, sequence: sequence,
@@ -176,7 +176,7 @@ extension Simulation {
     /// - Complexity: O(n log n), amortised over the n/4 timers that became stale since the last call.
     @usableFromInline
     mutating func dropStaleTimers() {
-        let hosts = world.hosts
+        let hosts = hosts
         queue.heap.filter { entry in
             guard entry.payload.kind == .timer else { return true }
             let timers = hosts[entry.payload.host].timers

@@ -29,10 +29,10 @@ extension Simulation {
     /// Makes something outside the machines a part of the digest.
     package mutating func mixIntoDigest(_ value: UInt64) { runningDigest.mix(value) }
 
-    package func clock(of node: NodeID) -> NodeClock { world.hosts[position(node)].clock }
+    package func clock(of node: NodeID) -> NodeClock { hosts[position(node)].clock }
 
     /// The time that a slow node takes for each input; zero for a node that is not slow.
-    package func stepLength(of node: NodeID) -> Interval { world.hosts[position(node)].stepLength }
+    package func stepLength(of node: NodeID) -> Interval { hosts[position(node)].stepLength }
 
     // MARK: Disk faults
 
@@ -71,21 +71,19 @@ extension Simulation {
     /// Returns when a sync that begins now ends, unless the disk stalls.
     package mutating func beginSync(at node: NodeID) -> Instant {
         let host = position(node)
-        world.hosts[host].lanes.runCount &+= 1
-        let key = world.hosts[host].lanes.runCount
+        hosts[host].lanes.runCount &+= 1
+        let key = hosts[host].lanes.runCount
         let bits = random.bits(.disk, UInt64(UInt(bitPattern: host)), UInt64(bitPattern: now.nanoseconds), key)
-        let sync = world.hosts[host].lanes.slowSync ?? disk.syncLatency
+        let sync = hosts[host].lanes.slowSync ?? disk.syncLatency
         return now + disk.writeLatency.sample(bits) + sync.sample(Random.further(bits, 1)) + delay(host, key)
     }
 
-    package func isDiskStalled(of node: NodeID) -> Bool {
-        world.hosts[position(node)].lanes.stalledUntil > now.nanoseconds
-    }
+    package func isDiskStalled(of node: NodeID) -> Bool { hosts[position(node)].lanes.stalledUntil > now.nanoseconds }
 
     /// Counts one side of the moment at which a sync takes effect, and crashes the node if a line says so.
     package mutating func passSync(at node: NodeID, isBefore: Bool, observing observer: inout some Observer<Machine>) {
         let host = position(node)
-        if !isBefore { world.hosts[host].lanes.syncCount += 1 }
+        if !isBefore { hosts[host].lanes.syncCount += 1 }
         if let crash = dueSyncCrash(host, isBefore: isBefore) { performCrash(for: crash, &observer) }
     }
 }

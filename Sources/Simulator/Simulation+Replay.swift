@@ -22,7 +22,7 @@ extension Simulation {
     /// - Parameter nodeTable: The ids of the external nodes.
     public mutating func attachReplay(to nodeTable: NodeTable = NodeTable()) {
         isReplay = true
-        world.table = nodeTable
+        self.nodeTable = nodeTable
     }
 
     /// Removes and returns the control requests made since the last call.
@@ -40,17 +40,17 @@ extension Simulation {
         _ node: NodeID, as machine: Machine, holding records: [Machine.Stable.Record], at time: Instant,
         observing observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        if world.hosts[position(node)].status != .absent { replayExit(node, at: time, observing: &observer) }
+        if hosts[position(node)].status != .absent { replayExit(node, at: time, observing: &observer) }
         advanceTime(to: time)
         let host = position(node)
-        world.hosts[host].disk = ByteDisk()
-        world.hosts[host].log = WriteAheadLog(settings: world.hosts[host].log.settings)
+        hosts[host].disk = ByteDisk()
+        hosts[host].log = WriteAheadLog(settings: hosts[host].log.settings)
         for (index, record) in records.enumerated() {
-            _ = world.hosts[host].log.appendUnchecked(record, Ticket(UInt64(UInt(bitPattern: index + 1))))
+            _ = hosts[host].log.appendUnchecked(record, Ticket(UInt64(UInt(bitPattern: index + 1))))
         }
         makeDurable(host)
-        world.hosts[host].machine = machine
-        world.hosts[host].status = .running
+        hosts[host].machine = machine
+        hosts[host].status = .running
         observer.didChange(.started, at: node, in: self)
     }
 
@@ -60,11 +60,11 @@ extension Simulation {
         _ node: NodeID, at time: Instant, observing observer: inout Watcher
     ) where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == .running || world.hosts[host].status == .paused else { return }
+        guard hosts[host].status == .running || hosts[host].status == .paused else { return }
         advanceTime(to: time)
         crashDisk(host, .losingUnsynced, nil)
-        world.hosts[host].deferredEffects.removeAll()
-        world.hosts[host].status = .crashed
+        hosts[host].deferredEffects.removeAll()
+        hosts[host].status = .crashed
         observer.didChange(.crashed(.losingUnsynced), at: node, in: self)
     }
 
@@ -74,9 +74,9 @@ extension Simulation {
         _ node: NodeID, isPaused: Bool, at time: Instant, observing observer: inout Watcher
     ) where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == (isPaused ? .running : .paused) else { return }
+        guard hosts[host].status == (isPaused ? .running : .paused) else { return }
         advanceTime(to: time)
-        world.hosts[host].status = isPaused ? .paused : .running
+        hosts[host].status = isPaused ? .paused : .running
         observer.didChange(isPaused ? .paused : .resumed, at: node, in: self)
     }
 
@@ -98,16 +98,16 @@ extension Simulation {
         if case .persisted = replayed {
             makeDurable(host)
             observer.didPersist(at: node, in: self)
-            let durable = world.hosts[host].log.durableSequence
-            while world.hosts[host].deferredEffects.release(upTo: durable) != nil {
-                let effect = world.hosts[host].deferredEffects.take()
+            let durable = hosts[host].log.durableSequence
+            while hosts[host].deferredEffects.release(upTo: durable) != nil {
+                let effect = hosts[host].deferredEffects.take()
                 observer.willRelease(effect, at: node, in: self)
             }
         }
-        world.stepCount &+= 1
+        stepCount &+= 1
         observer.willStep(replayed, at: node, in: self)
         var outbox = Outbox<Effect<Machine>>()
-        world.hosts[host].machine.step(input, at: local, into: &outbox)
+        hosts[host].machine.step(input, at: local, into: &outbox)
         digest.mix(outbox)
         runningDigest.mix(digest.value)
         observer.didStep(outbox, at: node, in: self)
@@ -115,7 +115,7 @@ extension Simulation {
     }
 
     @inlinable
-    mutating func advanceTime(to time: Instant) { if time > world.currentTime { world.currentTime = time } }
+    mutating func advanceTime(to time: Instant) { if time > currentTime { currentTime = time } }
 
     /// Tracks the records of a replayed node and the effects that wait for them, and ignores all other effects.
     @inlinable
@@ -124,7 +124,7 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         switch effect {
         case .setTimer, .cancelTimer: break
-        case .persist(let record, let ticket): _ = world.hosts[host].log.appendUnchecked(record, ticket)
+        case .persist(let record, let ticket): _ = hosts[host].log.appendUnchecked(record, ticket)
         case .send(let message, to: let peer): releaseOrDefer(.send(message, to: peer), at: host, &observer)
         case .output(let output): releaseOrDefer(.output(output), at: host, &observer)
         }
@@ -134,7 +134,7 @@ extension Simulation {
     mutating func releaseOrDefer<Watcher: Observer>(
         _ effect: consuming Effect<Machine>, at host: Int, _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        if world.hosts[host].log.isIdle && world.hosts[host].deferredEffects.isEmpty {
+        if hosts[host].log.isIdle && hosts[host].deferredEffects.isEmpty {
             observer.willRelease(effect, at: id(host), in: self)
         } else {
             deferEffect(effect, 0, at: host)
@@ -145,13 +145,13 @@ extension Simulation {
     @inlinable
     mutating func makeDurable(_ host: Int) {
         for lane in [Storage.Lane.log, .image] {
-            while let operation = world.hosts[host].log.nextOperation(in: lane) {
+            while let operation = hosts[host].log.nextOperation(in: lane) {
                 do {
-                    try world.hosts[host].disk.perform(operation, capacity: Int64.max)
+                    try hosts[host].disk.perform(operation, capacity: Int64.max)
                 } catch {
                     invariant(false, "a disk without limits and faults does what it is asked")
                 }
-                _ = world.hosts[host].log.completed(lane)
+                _ = hosts[host].log.completed(lane)
             }
         }
     }

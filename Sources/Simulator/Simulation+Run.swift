@@ -40,11 +40,11 @@ extension Simulation {
     where Watcher.Machine == Machine {
         var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         while !observer.wantsStop, let entry = queue.popFirst(before: end.nanoseconds) {
-            world.currentTime = Instant(nanoseconds: entry.time)
+            currentTime = Instant(nanoseconds: entry.time)
             handle(entry, &outbox, &observer)
         }
         if observer.wantsStop { return false }
-        if now < end { world.currentTime = end }
+        if now < end { currentTime = end }
         return true
     }
 
@@ -66,7 +66,7 @@ extension Simulation {
         let before = eventCount
         while eventCount == before {
             guard let entry = queue.popFirst(before: Int64.max) else { return false }
-            world.currentTime = Instant(nanoseconds: entry.time)
+            currentTime = Instant(nanoseconds: entry.time)
             handle(entry, &outbox, &observer)
         }
         return true
@@ -82,7 +82,7 @@ extension Simulation {
         case .disk: handleDisk(entry.payload, &outbox, &observer)
         case .wake where entry.payload.slot == Self.twinSlot: handleTwin(of: entry.payload.host, &observer)
         case .wake:
-            world.hosts[entry.payload.host].isWakeScheduled = false
+            hosts[entry.payload.host].isWakeScheduled = false
             drainBacklog(entry.payload.host, &outbox, &observer)
         }
     }
@@ -95,31 +95,31 @@ extension Simulation {
         guard let message = queue.takeMessage(slot) else { return }
         let from = Int(header.from)
         let to = Int(header.to)
-        if links.isDisturbed {
-            guard links.admits(from: from, to: to, wire: message.wire) else {
-                world.sendingEvent = header.cause
+        if network.isDisturbed {
+            guard network.admits(from: from, to: to, wire: message.wire) else {
+                sendingEvent = header.cause
                 observer.didLose(.cutInFlight, from: id(from), to: id(to), in: self)
                 return
             }
-            if links.holdsBack(from: from, to: to) {
+            if network.holdsBack(from: from, to: to) {
                 clogged.append(.init(message: message, header: header))
                 return
             }
         }
-        world.sendingEvent = header.cause
-        switch world.hosts[to].status {
+        sendingEvent = header.cause
+        switch hosts[to].status {
         case .absent, .crashed:
-            links.counters.missed &+= 1
+            network.counters.missed &+= 1
             let (node, time) = (id(to), now)
             external?.missed.append((message, node, time))
             observer.didLose(.receiverDown, from: id(from), to: node, in: self)
         case .running, .paused:
-            links.counters.delivered &+= 1
-            if world.hosts[to].isFree(at: now.nanoseconds) {
+            network.counters.delivered &+= 1
+            if hosts[to].isFree(at: now.nanoseconds) {
                 digestInput(DigestTag.receive, to, header.digest, UInt64(UInt(bitPattern: from + 1)))
                 perform(.receive(consume message, from: id(from)), at: to, &outbox, &observer)
             } else {
-                world.hosts[to].backlog.append(
+                hosts[to].backlog.append(
                     .message(consume message, from: id(from), digest: header.digest, cause: header.cause))
                 scheduleWake(to)
             }
@@ -132,21 +132,21 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         let host = entry.payload.host
         let slot = entry.payload.slot
-        guard slot < world.hosts[host].timers.count else {
+        guard slot < hosts[host].timers.count else {
             staleTimerCount -= 1
             return
         }
-        switch world.hosts[host].timers[slot].handleEntry(entry.time, entry.sequence, entry.payload.generation) {
+        switch hosts[host].timers[slot].handleEntry(entry.time, entry.sequence, entry.payload.generation) {
         case .stale: staleTimerCount -= 1
         case .cancelled: break
         case .postponed:
-            let timer = world.hosts[host].timers[slot]
+            let timer = hosts[host].timers[slot]
             queue.heap.insert(.init(time: timer.deadline, sequence: timer.sequence, payload: entry.payload))
         case .due:
-            if world.hosts[host].isFree(at: now.nanoseconds) {
+            if hosts[host].isFree(at: now.nanoseconds) {
                 fire(slot, at: host, &outbox, &observer)
             } else {
-                world.hosts[host].dueTimers.append(.init(slot: slot, sequence: world.hosts[host].timers[slot].sequence))
+                hosts[host].dueTimers.append(.init(slot: slot, sequence: hosts[host].timers[slot].sequence))
                 scheduleWake(host)
             }
         }
@@ -156,8 +156,8 @@ extension Simulation {
     mutating func fire<Watcher: Observer>(
         _ slot: Int, at host: Int, _ outbox: inout Outbox<Effect<Machine>>, _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        world.hosts[host].timers[slot].isSet = false
-        let timer = world.hosts[host].timers[slot].timer
+        hosts[host].timers[slot].isSet = false
+        let timer = hosts[host].timers[slot].timer
         digestInput(DigestTag.timer, host, 0, 0)
         timer.digest(into: &runningDigest)
         perform(.timer(timer), at: host, &outbox, &observer)
@@ -177,21 +177,21 @@ extension Simulation {
         _ input: consuming Input<Machine>, at host: Int, _ outbox: inout Outbox<Effect<Machine>>,
         _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        world.stepCount &+= 1
+        stepCount &+= 1
         let node = id(host)
         observer.willStep(input, at: node, in: self)
-        let local = world.hosts[host].clock.local(at: now)
+        let local = hosts[host].clock.local(at: now)
         if isProbing {
             stepProbed(input, at: host, local, &outbox)
         } else {
-            world.hosts[host].machine.step(input, at: local, into: &outbox)
+            hosts[host].machine.step(input, at: local, into: &outbox)
         }
         observer.didStep(outbox, at: node, in: self)
-        if world.hosts[host].stepLength > .zero {
-            world.hosts[host].busyUntil = (now + world.hosts[host].stepLength).nanoseconds
+        if hosts[host].stepLength > .zero {
+            hosts[host].busyUntil = (now + hosts[host].stepLength).nanoseconds
         }
         while !outbox.isEmpty { execute(outbox.take(), at: host, local, &observer) }
-        if !world.hosts[host].log.isIdle { startDisk(host, &observer) }
+        if !hosts[host].log.isIdle { startDisk(host, &observer) }
     }
 
     /// Delivers a node's queued inputs, timers first, without interruption, so that stopping and resuming a run does
@@ -200,16 +200,16 @@ extension Simulation {
     mutating func drainBacklog<Watcher: Observer>(
         _ host: Int, _ outbox: inout Outbox<Effect<Machine>>, _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        while world.hosts[host].status == .running, world.hosts[host].busyUntil <= now.nanoseconds {
-            if let due = world.hosts[host].dueTimers.popFirst() {
-                let timer = world.hosts[host].timers[due.slot]
+        while hosts[host].status == .running, hosts[host].busyUntil <= now.nanoseconds {
+            if let due = hosts[host].dueTimers.popFirst() {
+                let timer = hosts[host].timers[due.slot]
                 if timer.isSet && timer.sequence == due.sequence { fire(due.slot, at: host, &outbox, &observer) }
                 continue
             }
-            guard let pending = world.hosts[host].backlog.popFirst() else { break }
+            guard let pending = hosts[host].backlog.popFirst() else { break }
             switch pending {
             case .message(let message, let from, let messageDigest, let cause):
-                world.sendingEvent = cause
+                sendingEvent = cause
                 digestInput(DigestTag.receive, host, messageDigest, from.rawValue)
                 perform(.receive(message, from: from), at: host, &outbox, &observer)
             case .command(let command):
@@ -220,14 +220,14 @@ extension Simulation {
                 complete(ticket, durable, at: host, &outbox, &observer)
             }
         }
-        if world.hosts[host].status == .running && world.hosts[host].hasWaiting { scheduleWake(host) }
+        if hosts[host].status == .running && hosts[host].hasWaiting { scheduleWake(host) }
     }
 
     @inlinable
     mutating func scheduleWake(_ host: Int) {
-        guard world.hosts[host].status == .running, !world.hosts[host].isWakeScheduled else { return }
-        world.hosts[host].isWakeScheduled = true
-        let time = max(world.hosts[host].busyUntil, now.nanoseconds)
+        guard hosts[host].status == .running, !hosts[host].isWakeScheduled else { return }
+        hosts[host].isWakeScheduled = true
+        let time = max(hosts[host].busyUntil, now.nanoseconds)
         queue.push(.init(.wake, host: host, slot: 0, generation: 0), at: time)
     }
 }

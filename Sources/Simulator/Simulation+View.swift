@@ -3,31 +3,33 @@ public import MeshCore
 extension Simulation {
     /// The part of a simulation that observers read: the nodes and the time.
     ///
-    /// The simulation itself takes a kilobyte, which is copied for each function to which an observer passes it. It
-    /// stores its view, which observers therefore borrow without reference counting.
+    /// The simulation itself takes a kilobyte, which is copied for each function to which an observer passes it. A view
+    /// takes 56 bytes and is passed by borrowing.
     public struct View: Sendable {
-        @usableFromInline var hosts: HostTable<Machine> = HostTable()
-        @usableFromInline var table: NodeTable = NodeTable()
-        @usableFromInline var currentTime: Instant = .zero
-        @usableFromInline var stepCount: UInt64 = 0
-        @usableFromInline var sendingEvent: UInt64 = 0
-        @usableFromInline var blocked: LinkMatrix = LinkMatrix()
+        @usableFromInline let hosts: HostTable<Machine>
+        @usableFromInline let blocked: LinkMatrix
+        public let nodeTable: NodeTable
+        public let now: Instant
+        /// See ``Simulation/eventCount``.
+        public let eventCount: UInt64
+        /// The number of the event that sent the message which arrives or is lost.
+        public let cause: UInt64
+
+        @inlinable
+        init(_ simulation: borrowing Simulation) {
+            hosts = simulation.hosts
+            blocked = simulation.network.blocked
+            nodeTable = simulation.nodeTable
+            now = simulation.now
+            eventCount = simulation.eventCount
+            cause = simulation.cause
+        }
     }
 
-    @inlinable public var view: View { @inline(__always) get { world } }
+    @inlinable public var view: View { @inline(__always) get { View(self) } }
 }
 
 extension Simulation.View {
-    @inlinable public var nodeTable: NodeTable { table }
-
-    @inlinable public var now: Instant { currentTime }
-
-    /// See ``Simulation/eventCount``.
-    @inlinable public var eventCount: UInt64 { stepCount }
-
-    /// The number of the event that sent the message which arrives or is lost.
-    @inlinable public var cause: UInt64 { sendingEvent }
-
     /// The number of nodes.
     @inlinable public var nodeCount: Int { hosts.count }
 

@@ -33,23 +33,14 @@ extension Random.Purpose {
 /// - Complexity: An event costs O(log n) in the number of pending events. Memory is proportional to the pending events
 ///   and the links with a message in flight.
 public struct Simulation<Machine: StateMachine>: Sendable {
-    /// The storage of ``view``, which observers borrow at every event.
-    @usableFromInline package var world: View = View()
+    @usableFromInline var hosts: HostTable<Machine> = HostTable()
     @usableFromInline var queue = EventQueue<Machine.Message>()
     @usableFromInline var clogged: [EventQueue<Machine.Message>.Delivery] = []
     @usableFromInline var staleTimerCount = 0
     @usableFromInline var random: Random
 
     /// The network, whose conditions and faults may be changed between runs.
-    @inlinable public var network: Network {
-        @inline(__always) get { links }
-        _modify {
-            defer { world.blocked = links.blocked }
-            yield &links
-        }
-    }
-    /// The storage of ``network``, for routing; a change of cuts must go through that property.
-    @usableFromInline var links: Network
+    public var network: Network
 
     /// The settings of every disk; the layout of a node's log is that at the time of ``addNode(region:_:)``.
     public var disk = DiskSettings()
@@ -86,11 +77,14 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     /// Observers find a violation at the loss, the sync or the change of status that follows it.
     @usableFromInline package var integrity: IntegrityChecker = IntegrityChecker()
 
+    @usableFromInline var currentTime = Instant.zero
     @usableFromInline var runningDigest = Digest()
+    @usableFromInline var stepCount: UInt64 = 0
+    @usableFromInline var sendingEvent: UInt64 = 0
 
     /// Virtual time.
     @inlinable
-    public var now: Instant { world.currentTime }
+    public var now: Instant { currentTime }
 
     /// The fault injection points and assertions that the last step reached; see ``isProbing``.
     @inlinable
@@ -102,17 +96,17 @@ public struct Simulation<Machine: StateMachine>: Sendable {
 
     /// The number of inputs that machines have taken; it numbers the events of a run, from 1.
     @inlinable
-    public var eventCount: UInt64 { world.stepCount }
+    public var eventCount: UInt64 { stepCount }
 
     /// The number of the event that sent the message which an observer sees arrive or get lost.
     @inlinable
-    public var cause: UInt64 { world.sendingEvent }
+    public var cause: UInt64 { sendingEvent }
 
     /// The context of the current event at a node, for a checker's evidence.
     @inlinable
     @inline(__always)
     public func eventContext(at node: NodeID) -> EventContext {
-        EventContext(event: world.stepCount, time: world.currentTime, node: node)
+        EventContext(event: stepCount, time: currentTime, node: node)
     }
 
     /// Creates a simulation without nodes.
@@ -122,7 +116,7 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     ///   - conditions: The conditions of every link.
     public init(seed: UInt64, conditions: LinkConditions = LinkConditions()) {
         self.random = Random(seed: seed)
-        self.links = Network(base: conditions, random: Random(seed: seed).derived(.network, 0))
+        self.network = Network(base: conditions, random: Random(seed: seed).derived(.network, 0))
         self.runningDigest.mix(seed)
     }
 
@@ -175,25 +169,25 @@ public struct Simulation<Machine: StateMachine>: Sendable {
 
     /// The id and the generator of the node that is added next.
     private var nextNode: (NodeID, Random) {
-        let number = UInt64(UInt(bitPattern: world.hosts.count + 1))
+        let number = UInt64(UInt(bitPattern: hosts.count + 1))
         return (NodeID(number), random.derived(.machine, number))
     }
 
     private mutating func add(_ host: Host<Machine>, _ region: Int) {
-        world.hosts.append(host)
+        hosts.append(host)
         activeDiskFaults.append(ActiveDiskFaults())
         network.addNode(region: region)
     }
 
     /// The number of nodes.
     @inlinable
-    public var nodeCount: Int { world.hosts.count }
+    public var nodeCount: Int { hosts.count }
 
     /// The ids of the nodes, in ascending order.
     @inlinable
-    public var nodes: [NodeID] { nodeTable.nodes(count: world.hosts.count) }
+    public var nodes: [NodeID] { nodeTable.nodes(count: hosts.count) }
 
-    @inlinable public var nodeTable: NodeTable { world.table }
+    public internal(set) var nodeTable = NodeTable()
 
     /// The number of pending events, including stale timers, which make up at most a quarter of them.
     public var pendingCount: Int { queue.count }
@@ -203,7 +197,7 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     @inline(__always)
     public func hasNode(_ id: NodeID) -> Bool {
         guard nodeTable.ids.isEmpty else { return nodeTable.index(of: id) >= 0 }
-        return id.rawValue >= 1 && id.rawValue <= UInt64(UInt(bitPattern: world.hosts.count))
+        return id.rawValue >= 1 && id.rawValue <= UInt64(UInt(bitPattern: hosts.count))
     }
 
     /// The machine of a node; after a crash, its last state.
@@ -211,24 +205,24 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     /// Always inlined: a call would allocate a frame and copy the node for every access.
     @inlinable
     public subscript(id: NodeID) -> Machine {
-        @inline(__always) _read { yield world.hosts[position(id)].machine }
+        @inline(__always) _read { yield hosts[position(id)].machine }
     }
 
     /// Whether a node is absent, running, paused or crashed.
     @inlinable
     @inline(__always)
-    public func status(of id: NodeID) -> HostStatus { world.hosts[position(id)].status }
+    public func status(of id: NodeID) -> HostStatus { hosts[position(id)].status }
 
     /// The durable state of a node.
     @inlinable
     @inline(__always)
-    public func stable(of id: NodeID) -> Machine.Stable { world.hosts[position(id)].log.stable }
+    public func stable(of id: NodeID) -> Machine.Stable { hosts[position(id)].log.stable }
 
     /// A copy of a node's disk, byte for byte; changing it does not affect the simulation.
-    public func disk(of id: NodeID) -> ByteDisk { world.hosts[position(id)].disk }
+    public func disk(of id: NodeID) -> ByteDisk { hosts[position(id)].disk }
 
     /// The time on a node's own clock.
-    public func localTime(of id: NodeID) -> Instant { world.hosts[position(id)].clock.local(at: now) }
+    public func localTime(of id: NodeID) -> Instant { hosts[position(id)].clock.local(at: now) }
 
     /// The zero-based index of a node.
     @inlinable

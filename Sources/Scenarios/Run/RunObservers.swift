@@ -41,8 +41,8 @@ extension RunObservers {
         _ input: Input<Tested.Machine>, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willStep(input, at: node, in: simulation)
-        checkers.willStep(input, at: node, simulation.world)
-        if recorder.isRecording { recorder.willStep(input, at: node, simulation.world) }
+        checkers.willStep(input, at: node, simulation.view)
+        if recorder.isRecording { recorder.willStep(input, at: node, simulation.view) }
     }
 
     @inlinable
@@ -52,9 +52,9 @@ extension RunObservers {
         in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.didStep(effects, at: node, in: simulation)
-        if !simulation.notes.isEmpty, simulation.isProbing { note(simulation.notes, at: node, simulation.world) }
-        didStep(effects, at: node, simulation.world)
-        if simulation.isProbing, recorder.isRecording { recordLog(simulation.notes, at: node, simulation.world) }
+        if !simulation.notes.isEmpty, simulation.isProbing { note(simulation.notes, at: node, simulation.view) }
+        didStep(effects, at: node, simulation.view)
+        if simulation.isProbing, recorder.isRecording { recordLog(simulation.notes, at: node, simulation.view) }
     }
 
     @inlinable
@@ -76,7 +76,7 @@ extension RunObservers {
         in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willRelease(.send(message, to: peer), at: node, in: simulation)
-        if recorder.isRecording { recordSend(message, from: node, to: peer, simulation.world) }
+        if recorder.isRecording { recordSend(message, from: node, to: peer, simulation.view) }
         checkers.willSend(message, to: peer, simulation.eventContext(at: node), in: simulation, &recorder)
         checkForViolations()
     }
@@ -109,7 +109,7 @@ extension RunObservers {
         _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.didChange(change, at: node, in: simulation)
-        didChange(change, at: node, simulation.world)
+        didChange(change, at: node, simulation.view)
         if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
 
@@ -119,7 +119,7 @@ extension RunObservers {
         _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.didLose(reason, from: from, to: to, in: simulation)
-        if recorder.isRecording { recorder.didLose(reason, from: from, to: to, simulation.world) }
+        if recorder.isRecording { recorder.didLose(reason, from: from, to: to, simulation.view) }
         activity.formUnion(.loss)
         if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
     }
@@ -129,7 +129,7 @@ extension RunObservers {
         in simulation: borrowing Simulation<Tested.Machine>
     ) {
         propertyChecker.willInject(message, by: behavior, from: from, to: to, in: simulation)
-        if recorder.isRecording { recorder.willInject(message, behavior.label, from: from, to: to, simulation.world) }
+        if recorder.isRecording { recorder.willInject(message, behavior.label, from: from, to: to, simulation.view) }
     }
 
     public mutating func twinDidStep(
@@ -234,7 +234,7 @@ extension RunObservers {
     mutating func checkAtEnd(_ simulation: borrowing Simulation<Tested.Machine>) {
         // Otherwise a record that cannot be read back is reported only when it becomes durable.
         if let violation = simulation.integrity.violations.first { fail(violation) }
-        checkers.judgeEnd(simulation.world)
+        checkers.judgeEnd(simulation.view)
         checkForViolations()
     }
 

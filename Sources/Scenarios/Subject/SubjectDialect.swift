@@ -156,12 +156,12 @@ extension SubjectDialect {
     public mutating func willSend(
         _ message: Tested.Machine.Message, to peer: NodeID, _ context: EventContext,
         in simulation: borrowing Simulation<Tested.Machine>, _ recorder: inout RunRecorder
-    ) { willRelease(.send(message, to: peer), context, simulation.world, &recorder) }
+    ) { willRelease(.send(message, to: peer), context, simulation.view, &recorder) }
     @inlinable
     public mutating func willOutput(
         _ output: Tested.Machine.Output, _ context: EventContext, in simulation: borrowing Simulation<Tested.Machine>,
         _ recorder: inout RunRecorder
-    ) { willRelease(.output(output), context, simulation.world, &recorder) }
+    ) { willRelease(.output(output), context, simulation.view, &recorder) }
     public mutating func asked(_ request: UInt64, _ context: EventContext) {}
     public mutating func acknowledged(_ request: UInt64, _ result: KeyValueStore.Result, _ context: EventContext) {}
     public mutating func clockWasSet(of node: NodeID, at time: Instant) {}

@@ -63,7 +63,7 @@ extension Simulation {
         let isWithheld = behaviors.contains(.withholds) && withholds(fingerprint, on: link)
         if !isWithheld, behaviors.contains(.mutates) { mutation = mutate(message, fingerprint, on: link, index) }
         if isWithheld || mutation != nil {
-            world.sendingEvent = eventCount
+            sendingEvent = eventCount
             observer.didLose(.network, from: id(host), to: peer, in: self)
         } else {
             transmitToAllCopies(message, fingerprint, from: host, to: to, &observer)
@@ -114,7 +114,7 @@ extension Simulation {
         var bits = random.bits(.mutation, link >> 32, UInt64(bitPattern: now.nanoseconds), fingerprint)
         if bits & 1 == 0 { bits = Random.further(bits, link) }
         guard bits & 6 == 0, let mutation = message.mutated(by: Random.further(bits, 0)) else { return nil }
-        return byzantineNodes[index].sign?(mutation, world.hosts[byzantineNodes[index].host].machine) ?? mutation
+        return byzantineNodes[index].sign?(mutation, hosts[byzantineNodes[index].host].machine) ?? mutation
     }
 
     /// Offers a message to the node's sample, and returns an earlier one in half of the calls.

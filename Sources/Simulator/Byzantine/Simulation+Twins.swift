@@ -27,7 +27,7 @@ extension Simulation {
         let host = position(node)
         if toTwin {
             if let index = byzantineIndex(host) { schedule(.command(command), at: now.nanoseconds, index) }
-        } else if world.hosts[host].status == .running || world.hosts[host].status == .paused {
+        } else if hosts[host].status == .running || hosts[host].status == .paused {
             submit(command, to: host, &observer)
         }
     }
@@ -36,8 +36,8 @@ extension Simulation {
         let host = byzantineNodes[index].host
         byzantineNodes[index].twinCount += 1
         // No incarnation of the original has this number, so that the twin has random numbers of its own.
-        var twin = world.hosts[host].factory.makeMachine(id(host), restart: byzantineNodes[index].twinCount << 32)
-        twin.restore(world.hosts[host].log.stable)
+        var twin = hosts[host].factory.makeMachine(id(host), restart: byzantineNodes[index].twinCount << 32)
+        twin.restore(hosts[host].log.stable)
         byzantineNodes[index].twin = twin
         schedule(.restarted, at: now.nanoseconds, index)
     }
@@ -83,12 +83,12 @@ extension Simulation {
         case .persisted(let ticket): stepTwin(.persisted(ticket), index, &observer)
         case .receive(let message, from: let peer): stepTwin(.receive(message, from: id(peer)), index, &observer)
         case .deliver(let message, let to, let cause):
-            guard world.hosts[to].status == .running || world.hosts[to].status == .paused else {
-                world.sendingEvent = cause
+            guard hosts[to].status == .running || hosts[to].status == .paused else {
+                sendingEvent = cause
                 return observer.didLose(.receiverDown, from: id(host), to: id(to), in: self)
             }
             let digest = Self.fingerprint(of: message)
-            world.hosts[to].backlog.append(.message(message, from: id(host), digest: digest, cause: cause))
+            hosts[to].backlog.append(.message(message, from: id(host), digest: digest, cause: cause))
             scheduleWake(to)
         }
     }
@@ -97,7 +97,7 @@ extension Simulation {
     where Watcher.Machine == Machine {
         guard var twin = byzantineNodes[index].twin.take() else { return }
         let host = byzantineNodes[index].host
-        let local = world.hosts[host].clock.local(at: now)
+        let local = hosts[host].clock.local(at: now)
         var outbox = Outbox<Effect<Machine>>()
         var probe = Probe()
         probe.time = now
@@ -118,7 +118,7 @@ extension Simulation {
                 }
             case .setTimer(let timer, at: let instant):
                 cancelTwinTimer(timer, index)
-                let deadline = now + world.hosts[host].clock.virtualLength(of: instant - local)
+                let deadline = now + hosts[host].clock.virtualLength(of: instant - local)
                 schedule(.timer(timer), at: max(deadline.nanoseconds, soon), index)
             case .cancelTimer(let timer): cancelTwinTimer(timer, index)
             case .persist(_, let ticket): schedule(.persisted(ticket), at: soon, index)
@@ -158,9 +158,7 @@ extension Simulation {
     /// Whether a node's twin is on the other side of a partition.
     private func isDisplaced(_ host: Int) -> Bool {
         network.isDisturbed
-            && world.hosts.indices.contains {
-                network.isCut(from: host, to: $0) || network.isCut(from: $0, to: host)
-            }
+            && hosts.indices.contains { network.isCut(from: host, to: $0) || network.isCut(from: $0, to: host) }
     }
 
     /// Schedules the arrivals of a message under the conditions of its link; returns `false` if it is lost.

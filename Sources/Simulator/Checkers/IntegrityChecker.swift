@@ -141,7 +141,7 @@ extension Simulation {
     /// Checks why a node cannot read or write its disk.
     @usableFromInline
     mutating func checkIntegrity(after failure: Storage.Failure, _ host: Int) {
-        let (stable, context) = (world.hosts[host].log.stable, eventContext(at: id(host)))
+        let (stable, context) = (hosts[host].log.stable, eventContext(at: id(host)))
         integrity.check(failure, of: stable, wasDamaged: activeDiskFaults[host].wasDamaged, context)
     }
 

@@ -89,8 +89,8 @@ extension Simulation {
     /// The data that a crash of a node could lose: unsynced sectors and unsynced directory changes.
     public func unsynced(of node: NodeID) -> (sectors: Int, names: Int) {
         let host = position(node)
-        let sectors = world.hosts[host].disk.unsyncedSectorCount(sectorBytes: disk.log.sectorBytes)
-        return (sectors, world.hosts[host].disk.unsyncedNameCount)
+        let sectors = hosts[host].disk.unsyncedSectorCount(sectorBytes: disk.log.sectorBytes)
+        return (sectors, hosts[host].disk.unsyncedNameCount)
     }
 
     /// Starts the next operations of the log in every idle lane.
@@ -98,11 +98,10 @@ extension Simulation {
     mutating func startDisk<Watcher: Observer>(_ host: Int, _ observer: inout Watcher)
     where Watcher.Machine == Machine {
         for lane in 0..<2 {
-            guard !world.hosts[host].lanes.isBusy(lane), !world.hosts[host].log.hasNoWork(in: DiskLanes.lane(lane))
-            else {
+            guard !hosts[host].lanes.isBusy(lane), !hosts[host].log.hasNoWork(in: DiskLanes.lane(lane)) else {
                 continue
             }
-            if world.hosts[host].status != .crashed { startLane(lane, host, &observer) }
+            if hosts[host].status != .crashed { startLane(lane, host, &observer) }
         }
     }
 
@@ -113,42 +112,42 @@ extension Simulation {
     mutating func startLane<Watcher: Observer>(_ lane: Int, _ host: Int, _ observer: inout Watcher)
     where Watcher.Machine == Machine {
         var isSynced = false
-        let mayFail = world.hosts[host].lanes.mayFail
-        while !isSynced, let operation = world.hosts[host].log.nextOperation(in: DiskLanes.lane(lane)) {
+        let mayFail = hosts[host].lanes.mayFail
+        while !isSynced, let operation = hosts[host].log.nextOperation(in: DiskLanes.lane(lane)) {
             switch operation {
             case .sync, .syncDirectory:
                 isSynced = true
             case .create, .write, .rename, .delete:
                 do {
                     if mayFail {
-                        try performWithFaults(operation, in: lane, host, world.hosts[host].lanes.operationKey(lane))
+                        try performWithFaults(operation, in: lane, host, hosts[host].lanes.operationKey(lane))
                     } else {
-                        try world.hosts[host].disk.perform(operation, capacity: disk.capacity)
+                        try hosts[host].disk.perform(operation, capacity: disk.capacity)
                     }
                 } catch {
                     return stopLog(host, error, &observer)
                 }
             }
-            world.hosts[host].lanes.begin(operation, lane)
+            hosts[host].lanes.begin(operation, lane)
         }
-        if world.hosts[host].lanes.losesPower { return losePower(host, &observer) }
-        guard world.hosts[host].lanes.isBusy(lane) else { return }
-        world.hosts[host].lanes.runCount &+= 1
-        let key = world.hosts[host].lanes.runCount << 1 | UInt64(UInt(bitPattern: lane))
+        if hosts[host].lanes.losesPower { return losePower(host, &observer) }
+        guard hosts[host].lanes.isBusy(lane) else { return }
+        hosts[host].lanes.runCount &+= 1
+        let key = hosts[host].lanes.runCount << 1 | UInt64(UInt(bitPattern: lane))
         let bits = random.bits(.disk, UInt64(UInt(bitPattern: host)), UInt64(bitPattern: now.nanoseconds), key)
         var length = disk.writeLatency.sample(bits)
         if isSynced {
-            let sync = world.hosts[host].lanes.slowSync ?? disk.syncLatency
+            let sync = hosts[host].lanes.slowSync ?? disk.syncLatency
             length = length + sync.sample(Random.further(bits, 1))
-            if mayFail { length = length + delay(host, world.hosts[host].lanes.operationKey(lane)) }
+            if mayFail { length = length + delay(host, hosts[host].lanes.operationKey(lane)) }
         }
-        let start = Instant(nanoseconds: max(now.nanoseconds, world.hosts[host].lanes.stalledUntil))
+        let start = Instant(nanoseconds: max(now.nanoseconds, hosts[host].lanes.stalledUntil))
         pushDisk(host, lane, at: start + length)
     }
 
     @inlinable
     mutating func pushDisk(_ host: Int, _ lane: Int, at time: Instant) {
-        let generation = world.hosts[host].lanes.epoch & 0xfff_ffff
+        let generation = hosts[host].lanes.epoch & 0xfff_ffff
         queue.push(.init(.disk, host: host, slot: lane, generation: generation), at: time.nanoseconds)
     }
 
@@ -158,26 +157,26 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         let host = due.host
         guard due.slot < DiskLanes.restart else { return handleScheduledDiskEvent(due, &observer) }
-        guard world.hosts[host].lanes.epoch & 0xfff_ffff == due.generation else { return }
-        if world.hosts[host].lanes.stalledUntil > now.nanoseconds {
-            queue.push(due, at: world.hosts[host].lanes.stalledUntil)
+        guard hosts[host].lanes.epoch & 0xfff_ffff == due.generation else { return }
+        if hosts[host].lanes.stalledUntil > now.nanoseconds {
+            queue.push(due, at: hosts[host].lanes.stalledUntil)
             return
         }
-        let isSync = !syncCrashes.isEmpty && world.hosts[host].lanes.endsWithSync(due.slot)
+        let isSync = !syncCrashes.isEmpty && hosts[host].lanes.endsWithSync(due.slot)
         if isSync, let syncCrash = dueSyncCrash(host, isBefore: true) { return performCrash(for: syncCrash, &observer) }
         let ticket = finishLane(due.slot, host, &observer)
-        guard world.hosts[host].status != .crashed else { return }
+        guard hosts[host].status != .crashed else { return }
         if ticket != nil { observer.didPersist(at: id(host), in: self) }
         if isSync, let syncCrash = dueSyncCrash(host, isBefore: false) {
             return performCrash(for: syncCrash, &observer)
         }
-        let durable = world.hosts[host].log.durableSequence
+        let durable = hosts[host].log.durableSequence
         startDisk(host, &observer)
         guard let ticket else { return }
-        if world.hosts[host].isFree(at: now.nanoseconds) {
+        if hosts[host].isFree(at: now.nanoseconds) {
             complete(ticket, durable, at: host, &outbox, &observer)
         } else {
-            world.hosts[host].backlog.append(.persisted(ticket, durable: durable))
+            hosts[host].backlog.append(.persisted(ticket, durable: durable))
             scheduleWake(host)
         }
     }
@@ -188,15 +187,15 @@ extension Simulation {
     @inlinable
     mutating func finishLane<Watcher: Observer>(_ lane: Int, _ host: Int, _ observer: inout Watcher) -> Ticket?
     where Watcher.Machine == Machine {
-        let count = world.hosts[host].lanes.count(lane)
-        let operationKey = world.hosts[host].lanes.operationKey(lane)
-        if let sync = world.hosts[host].lanes.finish(lane) {
-            world.hosts[host].lanes.syncCount &+= 1
+        let count = hosts[host].lanes.count(lane)
+        let operationKey = hosts[host].lanes.operationKey(lane)
+        if let sync = hosts[host].lanes.finish(lane) {
+            hosts[host].lanes.syncCount &+= 1
             do {
-                if world.hosts[host].lanes.mayFail {
+                if hosts[host].lanes.mayFail {
                     try syncWithFaults(sync, in: lane, host, operationKey)
                 } else {
-                    try world.hosts[host].disk.perform(sync, capacity: disk.capacity)
+                    try hosts[host].disk.perform(sync, capacity: disk.capacity)
                 }
             } catch {
                 stopLog(host, error, &observer)
@@ -208,10 +207,10 @@ extension Simulation {
         for _ in 0..<count {
             // The operations complete together, so no crash could reveal this.
             if last != nil { reportEarlyCompletion(host) }
-            last = world.hosts[host].log.completed(DiskLanes.lane(lane), checksSnapshot: checksSnapshot) ?? last
+            last = hosts[host].log.completed(DiskLanes.lane(lane), checksSnapshot: checksSnapshot) ?? last
         }
         // The log has refused a record of its snapshot.
-        if checksSnapshot, lane == 1, let failure = world.hosts[host].log.failure { stopLog(host, failure, &observer) }
+        if checksSnapshot, lane == 1, let failure = hosts[host].log.failure { stopLog(host, failure, &observer) }
         return last
     }
 
@@ -221,8 +220,8 @@ extension Simulation {
         _ ticket: Ticket, _ durable: UInt64, at host: Int, _ outbox: inout Outbox<Effect<Machine>>,
         _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        while let fingerprint = world.hosts[host].deferredEffects.release(upTo: durable) {
-            release(world.hosts[host].deferredEffects.take(), fingerprint, at: host, &observer)
+        while let fingerprint = hosts[host].deferredEffects.release(upTo: durable) {
+            release(hosts[host].deferredEffects.take(), fingerprint, at: host, &observer)
         }
         digestInput(DigestTag.persisted, host, ticket.rawValue, 0)
         perform(.persisted(ticket), at: host, &outbox, &observer)
@@ -233,8 +232,8 @@ extension Simulation {
     mutating func stopLog<Watcher: Observer>(
         _ host: Int, _ failure: Storage.Failure, _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
-        world.hosts[host].log.failed(failure)
-        guard world.hosts[host].log.failure != nil else { return }
+        hosts[host].log.failed(failure)
+        guard hosts[host].log.failure != nil else { return }
         checkIntegrity(after: failure, host)
         observer.didChange(.storageFailed(failure), at: id(host), in: self)
         crash(id(host), .clean, observing: &observer)
@@ -245,7 +244,7 @@ extension Simulation {
     @inlinable
     mutating func losePower<Watcher: Observer>(_ host: Int, _ observer: inout Watcher)
     where Watcher.Machine == Machine {
-        world.hosts[host].lanes.losesPower = true
+        hosts[host].lanes.losesPower = true
         let downTime = takeTornWrite(host)
         crash(id(host), .losingUnsynced, observing: &observer)
         startLater(host, after: downTime)
@@ -264,7 +263,7 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         let host = due.host
         guard due.slot == DiskLanes.restart else { return injectRandomBitRot(host) }
-        guard world.hosts[host].lanes.epoch & 0xfff_ffff == due.generation else { return }
+        guard hosts[host].lanes.epoch & 0xfff_ffff == due.generation else { return }
         start(id(host), observing: &observer)
     }
 }
@@ -275,39 +274,39 @@ extension Simulation {
     /// Applies a crash to a disk, and reads it back.
     @usableFromInline
     mutating func crashDisk(_ host: Int, _ mode: CrashMode, _ survivingWrites: SurvivingWrites?) {
-        guard external == nil else { return world.hosts[host].lanes.reset() }
+        guard external == nil else { return hosts[host].lanes.reset() }
         switch (mode, survivingWrites) {
-        case (.clean, _): world.hosts[host].disk.flush()
-        case (.wiped, _): world.hosts[host].disk = ByteDisk()
+        case (.clean, _): hosts[host].disk.flush()
+        case (.wiped, _): hosts[host].disk = ByteDisk()
         case (.losingUnsynced, nil): losePower(host)
         case (.losingUnsynced, let survivingWrites?):
             let sectorBytes = disk.log.sectorBytes
-            world.hosts[host].disk.crash(keptNames: survivingWrites.names, sectorBytes: sectorBytes) { sector in
+            hosts[host].disk.crash(keptNames: survivingWrites.names, sectorBytes: sectorBytes) { sector in
                 survivingWrites.keeps(sector) ? .kept : .lost
             }
         }
-        world.hosts[host].lanes.reset()
+        hosts[host].lanes.reset()
         restoreProtectedRanges(host, isWiped: mode == .wiped)
         readDisk(host, isStarting: false)
     }
 
     private mutating func losePower(_ host: Int) {
         let sectorBytes = disk.log.sectorBytes
-        guard disk.tearsWrites || world.hosts[host].lanes.losesPower else {
-            return world.hosts[host].disk.crash(keptNames: 0, sectorBytes: sectorBytes) { _ in .lost }
+        guard disk.tearsWrites || hosts[host].lanes.losesPower else {
+            return hosts[host].disk.crash(keptNames: 0, sectorBytes: sectorBytes) { _ in .lost }
         }
         let node = id(host).rawValue
         let time = UInt64(bitPattern: now.nanoseconds)
         let random = self.random
-        let names = UInt64(UInt(bitPattern: world.hosts[host].disk.unsyncedNameCount + 1))
+        let names = UInt64(UInt(bitPattern: hosts[host].disk.unsyncedNameCount + 1))
         let kept = Random.number(below: names, from: random.bits(.tear, node, time, 0))
         // Half of the crashes keep or lose each sector separately, the others keep a prefix, as an ordered disk would.
         let shape = random.bits(.tear, node, time, 1)
-        let count = UInt64(UInt(bitPattern: world.hosts[host].disk.unsyncedSectorCount(sectorBytes: sectorBytes)))
+        let count = UInt64(UInt(bitPattern: hosts[host].disk.unsyncedSectorCount(sectorBytes: sectorBytes)))
         // A write interrupted by the power failure is never complete.
-        let ends = world.hosts[host].lanes.losesPower && count > 0 ? count : count + 1
+        let ends = hosts[host].lanes.losesPower && count > 0 ? count : count + 1
         let prefix = Random.number(below: ends, from: random.bits(.tear, node, time, 2))
-        world.hosts[host].disk.crash(keptNames: Int(truncatingIfNeeded: kept), sectorBytes: sectorBytes) { sector in
+        hosts[host].disk.crash(keptNames: Int(truncatingIfNeeded: kept), sectorBytes: sectorBytes) { sector in
             let index = UInt64(UInt(bitPattern: sector))
             if shape & 1 == 0 { return index < prefix ? .kept : .lost }
             switch random.bits(.tear, node, time, index &+ 3) & 7 {
@@ -325,21 +324,21 @@ extension Simulation {
     /// the disk after a crash.
     @usableFromInline
     mutating func readDisk(_ host: Int, isStarting: Bool) {
-        let settings = world.hosts[host].log.settings
-        world.hosts[host].refusal = nil
-        if world.hosts[host].disk.isEmpty {
-            world.hosts[host].log = WriteAheadLog(settings: settings)
+        let settings = hosts[host].log.settings
+        hosts[host].refusal = nil
+        if hosts[host].disk.isEmpty {
+            hosts[host].log = WriteAheadLog(settings: settings)
             return
         }
         do {
-            if isStarting && world.hosts[host].lanes.mayFail {
-                world.hosts[host].log = try readWithFaults(host, settings)
+            if isStarting && hosts[host].lanes.mayFail {
+                hosts[host].log = try readWithFaults(host, settings)
             } else {
-                world.hosts[host].log = try WriteAheadLog.recover(from: world.hosts[host].disk, settings: settings).log
+                hosts[host].log = try WriteAheadLog.recover(from: hosts[host].disk, settings: settings).log
             }
         } catch {
-            world.hosts[host].log.failed(error)
-            world.hosts[host].refusal = error
+            hosts[host].log.failed(error)
+            hosts[host].refusal = error
         }
     }
 
@@ -349,27 +348,27 @@ extension Simulation {
     @usableFromInline
     mutating func openDisk(_ host: Int) {
         guard external == nil else { return }
-        world.hosts[host].lanes.mayFail = disk.expectsFaults || activeDiskFaults[host].isArmed || !disk.faults.isQuiet
-        if world.hosts[host].refusal != nil || world.hosts[host].lanes.mayFail { readDisk(host, isStarting: true) }
-        guard world.hosts[host].refusal == nil else { return }
+        hosts[host].lanes.mayFail = disk.expectsFaults || activeDiskFaults[host].isArmed || !disk.faults.isQuiet
+        if hosts[host].refusal != nil || hosts[host].lanes.mayFail { readDisk(host, isStarting: true) }
+        guard hosts[host].refusal == nil else { return }
         initializeLog(host)
     }
 
     /// Performs the operations of a log before its node starts; they take no time.
     mutating func initializeLog(_ host: Int) {
-        let mayFail = world.hosts[host].lanes.mayFail
-        while !world.hosts[host].log.isReady, let operation = world.hosts[host].log.nextOperation(in: .log) {
+        let mayFail = hosts[host].lanes.mayFail
+        while !hosts[host].log.isReady, let operation = hosts[host].log.nextOperation(in: .log) {
             do {
                 if mayFail {
                     try initializeWithFaults(operation, host)
                 } else {
-                    try world.hosts[host].disk.perform(operation, capacity: disk.capacity)
+                    try hosts[host].disk.perform(operation, capacity: disk.capacity)
                 }
             } catch {
-                world.hosts[host].refusal = error
+                hosts[host].refusal = error
                 return
             }
-            _ = world.hosts[host].log.completed(.log)
+            _ = hosts[host].log.completed(.log)
         }
     }
 }

@@ -16,7 +16,7 @@ extension Simulation {
         case .flippedWrite, .flippedRead, .misdirectedWrite, .misdirectedRead, .failedWrite, .failedSync, .failedRead,
             .lyingSync:
             activeDiskFaults[host].arm(fault)
-            world.hosts[host].lanes.mayFail = true
+            hosts[host].lanes.mayFail = true
         }
     }
 
@@ -27,7 +27,7 @@ extension Simulation {
     }
 
     /// The number of operation batches that a node's disk has started, across restarts.
-    package func diskRunCount(of node: NodeID) -> UInt64 { world.hosts[position(node)].lanes.runCount }
+    package func diskRunCount(of node: NodeID) -> UInt64 { hosts[position(node)].lanes.runCount }
 
     /// Flips a bit of the newest batch on a node's disk, where it looks like a torn write of unreported data.
     ///
@@ -45,7 +45,7 @@ extension Simulation {
         digestInput(DigestTag.diskFault, host, UInt64(fault.rawValue), 2)
         if fault == .full { diskFaultCounts[.full] += 1 }
         activeDiskFaults[host].begin(fault)
-        world.hosts[host].lanes.mayFail = true
+        hosts[host].lanes.mayFail = true
     }
 
     /// Ends a persistent fault, once every ``beginDiskFault(_:of:)`` for it has been balanced by a call.
@@ -70,7 +70,7 @@ extension Simulation {
         of node: NodeID, downTime: Interval?, observing observer: inout Watcher
     ) where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == .running || world.hosts[host].status == .paused else { return }
+        guard hosts[host].status == .running || hosts[host].status == .paused else { return }
         armTornWrite(host, downTime)
         if unsynced(of: node).sectors > 0 { losePower(host, &observer) }
     }
@@ -79,7 +79,7 @@ extension Simulation {
     mutating func armTornWrite(_ host: Int, _ downTime: Interval?) {
         digestInput(DigestTag.diskFault, host, UInt64(DiskFault.tornWrite.rawValue), 0)
         activeDiskFaults[host].tornWrite = ActiveDiskFaults.TornWrite(downTime: downTime)
-        world.hosts[host].lanes.mayFail = true
+        hosts[host].lanes.mayFail = true
     }
 
     /// Stops counting a disk against the fault budget, because its node has been repaired.
@@ -88,7 +88,7 @@ extension Simulation {
     }
 
     /// The nodes whose disks may have lost data that they reported as durable.
-    public var damagedNodes: [NodeID] { (0..<world.hosts.count).filter { damagedDisks.contains($0) }.map { id($0) } }
+    public var damagedNodes: [NodeID] { (0..<hosts.count).filter { damagedDisks.contains($0) }.map { id($0) } }
 }
 
 // MARK: - Random faults and the budget
@@ -149,13 +149,13 @@ extension Simulation {
         case .delete, .sync, .syncDirectory: break
         }
         guard case .write(let file, at: let offset, let bytes) = operation else {
-            return try world.hosts[host].disk.perform(operation, capacity: disk.capacity)
+            return try hosts[host].disk.perform(operation, capacity: disk.capacity)
         }
         if lane == 0 {
             activeDiskFaults[host].pendingProtectedRanges.append(.init(file: file, offset: offset, bytes: bytes))
         }
         try write(bytes, to: file, at: offset, host, operationKey)
-        if activeDiskFaults[host].tornWrite != nil { world.hosts[host].lanes.losesPower = true }
+        if activeDiskFaults[host].tornWrite != nil { hosts[host].lanes.losesPower = true }
     }
 
     /// Writes sector by sector; the intended location of a misdirected sector keeps its old content.
@@ -188,16 +188,16 @@ extension Simulation {
         _ bytes: [UInt8], in file: Storage.File, at offset: Int64, _ host: Int
     ) throws(Storage.Failure) {
         guard !bytes.isEmpty else { return }
-        try world.hosts[host].disk.perform(.write(file, at: offset, bytes), capacity: disk.capacity)
+        try hosts[host].disk.perform(.write(file, at: offset, bytes), capacity: disk.capacity)
     }
 
     /// Writes a sector over another durable one.
     private mutating func misdirect(_ bytes: [UInt8], _ host: Int, _ bits: UInt64) {
-        let count = UInt64(bitPattern: world.hosts[host].disk.durableByteCount)
+        let count = UInt64(bitPattern: hosts[host].disk.durableByteCount)
         let number = Random.number(below: count, from: Random.further(bits, 1))
-        guard let location = world.hosts[host].disk.location(ofDurableByte: Int64(bitPattern: number)) else { return }
+        guard let location = hosts[host].disk.location(ofDurableByte: Int64(bitPattern: number)) else { return }
         let sector = Int64(disk.log.sectorBytes)
-        world.hosts[host].disk.overwriteDurable(bytes, in: location.file, at: location.offset / sector * sector)
+        hosts[host].disk.overwriteDurable(bytes, in: location.file, at: location.offset / sector * sector)
     }
 
     /// Performs a sync, perhaps with faults.
@@ -207,11 +207,11 @@ extension Simulation {
     ) throws(Storage.Failure) {
         if affects(.failedSync, host, operationKey) {
             diskFaultCounts[.failedSync] += 1
-            if case .sync(let file) = sync { world.hosts[host].disk.dropUnsynced(of: file) }
+            if case .sync(let file) = sync { hosts[host].disk.dropUnsynced(of: file) }
             throw .device
         }
         if affects(.lyingSync, host, operationKey), admits(.lyingSync, host) { return }
-        try world.hosts[host].disk.perform(sync, capacity: disk.capacity)
+        try hosts[host].disk.perform(sync, capacity: disk.capacity)
         // A segment whose name is not durable yet may be lost with its header, so the newest data before it stays
         // protected as well.
         if lane == 0 { activeDiskFaults[host].commitProtectedRanges() }
@@ -226,7 +226,7 @@ extension Simulation {
             let bits = random.bits(.diskFault, subject | 0xfe, time, operationKey)
             if Random.isHit(disk.faults.stalls, from: bits) {
                 let end = now + disk.faults.stallLength.sample(Random.further(bits, 1))
-                world.hosts[host].lanes.stalledUntil = max(world.hosts[host].lanes.stalledUntil, end.nanoseconds)
+                hosts[host].lanes.stalledUntil = max(hosts[host].lanes.stalledUntil, end.nanoseconds)
             }
         }
         guard disk.faults.spikes > .zero else { return .zero }
@@ -285,19 +285,17 @@ extension Simulation {
         }
         guard admits(.bitRot, host) else { return }
         let bits = random.bits(.bitRot, UInt64(UInt(bitPattern: host)), operationKey, 2)
-        world.hosts[host].disk.flipBit(Int(bits & 7), ofByteAt: location, in: file)
+        hosts[host].disk.flipBit(Int(bits & 7), ofByteAt: location, in: file)
         if !sparesNewest { activeDiskFaults[host].protectedRanges.removeAll() }
     }
 
     private func bitRotLocation(_ host: Int, _ operationKey: UInt64, _ sparesNewest: Bool) -> (Storage.File, Int64)? {
         let bits = random.bits(.bitRot, UInt64(UInt(bitPattern: host)), operationKey, 1)
         guard !sparesNewest, let newest = activeDiskFaults[host].protectedRanges.last else {
-            let count = UInt64(bitPattern: world.hosts[host].disk.durableByteCount)
+            let count = UInt64(bitPattern: hosts[host].disk.durableByteCount)
             guard count > 0 else { return nil }
             let number = Random.number(below: count, from: bits)
-            return world.hosts[host].disk.location(ofDurableByte: Int64(bitPattern: number)).map {
-                ($0.file, $0.offset)
-            }
+            return hosts[host].disk.location(ofDurableByte: Int64(bitPattern: number)).map { ($0.file, $0.offset) }
         }
         // The header of the first frame: without it the whole batch is lost.
         return (newest.file, newest.offset + Int64(Random.number(below: 24, from: bits)))
@@ -309,7 +307,7 @@ extension Simulation {
         activeDiskFaults[host].pendingProtectedRanges.removeAll()
         if isWiped { return activeDiskFaults[host].protectedRanges.removeAll() }
         for kept in activeDiskFaults[host].protectedRanges
-        where world.hosts[host].disk.overwriteDurable(kept.bytes, in: kept.file, at: kept.offset) {
+        where hosts[host].disk.overwriteDurable(kept.bytes, in: kept.file, at: kept.offset) {
             diskFaultCounts.withheld += 1
         }
     }
@@ -322,7 +320,7 @@ extension Simulation {
         _ host: Int, _ settings: Storage.Settings
     ) throws(Storage.Failure) -> WriteAheadLog<Machine.Stable> {
         let reader = FaultyDiskReader(
-            disk: world.hosts[host].disk, faults: disk.faults, activeFaults: activeDiskFaults[host], random: random,
+            disk: hosts[host].disk, faults: disk.faults, activeFaults: activeDiskFaults[host], random: random,
             host: host, time: now,
             sectorBytes: disk.log.sectorBytes, target: readTarget(host))
         let flips = activeDiskFaults[host].take(.flippedRead) || activeDiskFaults[host].isPersistent(.flippedRead)
@@ -335,8 +333,7 @@ extension Simulation {
             diskFaultCounts[.failedRead] += 1
             throw .device
         } catch {
-            let cleanLog = try WriteAheadLog<Machine.Stable>.recover(from: world.hosts[host].disk, settings: settings)
-                .log
+            let cleanLog = try WriteAheadLog<Machine.Stable>.recover(from: hosts[host].disk, settings: settings).log
             // The disk is undamaged, so the read was at fault.
             let wasMisdirected = isMisdirected || (!flips && disk.faults.misdirectedReads > .zero)
             guard admits(wasMisdirected ? .misdirectedRead : .flippedRead, host) else { return cleanLog }
@@ -349,10 +346,10 @@ extension Simulation {
         guard activeDiskFaults[host].isActive(.flippedRead) || activeDiskFaults[host].isActive(.misdirectedRead) else {
             return nil
         }
-        let count = UInt64(bitPattern: world.hosts[host].disk.durableByteCount)
+        let count = UInt64(bitPattern: hosts[host].disk.durableByteCount)
         for attempt: UInt64 in 0..<8 {
             let bits = bits(.flippedRead, host, attempt)
-            let location = world.hosts[host].disk.location(
+            let location = hosts[host].disk.location(
                 ofDurableByte: Int64(bitPattern: Random.number(below: count, from: bits)))
             guard let location else { return nil }
             if !activeDiskFaults[host].protectsAny(of: location.offset..<location.offset + 1, in: location.file) {
@@ -381,7 +378,7 @@ extension Simulation {
         case .rename(let file, to: let other): activeDiskFaults[host].rename(file, to: other)
         case .delete: break
         }
-        try world.hosts[host].disk.perform(operation, capacity: disk.capacity)
+        try hosts[host].disk.perform(operation, capacity: disk.capacity)
         if case .syncDirectory = operation {
             // The header of the new segment confirms everything before it.
             activeDiskFaults[host].protectedRanges.removeFirst(max(0, activeDiskFaults[host].protectedRanges.count - 1))

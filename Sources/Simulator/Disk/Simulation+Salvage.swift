@@ -6,25 +6,23 @@ extension Simulation {
     @inlinable
     mutating func salvageDisk<Watcher: Observer>(_ host: Int, _ observer: inout Watcher)
     where Watcher.Machine == Machine {
-        guard disk.salvages, case .damaged? = world.hosts[host].refusal else { return }
+        guard disk.salvages, case .damaged? = hosts[host].refusal else { return }
         guard let report = salvageDisk(host) else { return }
         observer.didChange(.salvaged(report), at: id(host), in: self)
     }
 
     @usableFromInline
     mutating func salvageDisk(_ host: Int) -> Storage.SalvageReport? {
-        let settings = world.hosts[host].log.settings
+        let settings = hosts[host].log.settings
         do throws(Storage.Failure) {
-            guard
-                let salvaged = try WriteAheadLog<Machine.Stable>.salvage(
-                    from: world.hosts[host].disk, settings: settings)
+            guard let salvaged = try WriteAheadLog<Machine.Stable>.salvage(from: hosts[host].disk, settings: settings)
             else { return nil }
-            world.hosts[host].log = salvaged.log
-            world.hosts[host].refusal = nil
+            hosts[host].log = salvaged.log
+            hosts[host].refusal = nil
             initializeLog(host)
             return salvaged.report
         } catch {
-            world.hosts[host].refusal = error
+            hosts[host].refusal = error
             return nil
         }
     }
@@ -36,23 +34,23 @@ extension Simulation {
     public mutating func flipBit(_ bit: Int, ofByteAt offset: Int64, in file: Storage.File, of node: NodeID) -> Bool {
         let host = position(node)
         digestInput(DigestTag.stall, host, UInt64(bitPattern: offset), 2)
-        let isFlipped = world.hosts[host].disk.flipBit(bit, ofByteAt: offset, in: file)
+        let isFlipped = hosts[host].disk.flipBit(bit, ofByteAt: offset, in: file)
         if isFlipped { activeDiskFaults[host].wasDamaged = true }
-        if isFlipped && world.hosts[host].status == .crashed { readDisk(host, isStarting: false) }
+        if isFlipped && hosts[host].status == .crashed { readDisk(host, isStarting: false) }
         return isFlipped
     }
 
     /// The number of durable records in a node's log; for a node that is down, as they were read back.
-    public func durableSequence(of node: NodeID) -> UInt64 { world.hosts[position(node)].log.durableSequence }
+    public func durableSequence(of node: NodeID) -> UInt64 { hosts[position(node)].log.durableSequence }
 
     /// The reason why a node cannot start from its disk; `nil` if it can.
-    public func refusal(of node: NodeID) -> Storage.Failure? { world.hosts[position(node)].refusal }
+    public func refusal(of node: NodeID) -> Storage.Failure? { hosts[position(node)].refusal }
 
     /// The files on a node's disk, in ascending order.
-    public func files(of node: NodeID) -> [Storage.File] { (try? world.hosts[position(node)].disk.files()) ?? [] }
+    public func files(of node: NodeID) -> [Storage.File] { (try? hosts[position(node)].disk.files()) ?? [] }
 
     /// The size of a file in bytes; 0 if it does not exist.
     public func byteCount(of file: Storage.File, at node: NodeID) -> Int64 {
-        (try? world.hosts[position(node)].disk.byteCount(of: file)) ?? 0
+        (try? hosts[position(node)].disk.byteCount(of: file)) ?? 0
     }
 }

@@ -46,7 +46,7 @@ extension Simulation {
     public mutating func disarmCrashes() { syncCrashes.removeAll() }
 
     /// The number of syncs of a node's disk that have taken effect, of the log and of snapshots.
-    public func syncCount(of node: NodeID) -> UInt64 { world.hosts[position(node)].lanes.syncCount }
+    public func syncCount(of node: NodeID) -> UInt64 { hosts[position(node)].lanes.syncCount }
 
     /// Counts a sync of a node's disk for the scheduled crashes.
     ///

@@ -6,27 +6,26 @@ extension Simulation {
     public mutating func start<Watcher: Observer>(_ node: NodeID, observing observer: inout Watcher)
     where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == .absent || world.hosts[host].status == .crashed else { return }
+        guard hosts[host].status == .absent || hosts[host].status == .crashed else { return }
         if isReplay { return controlRequests.append(.start(node)) }
         openDisk(host)
-        if let refusal = world.hosts[host].refusal { checkIntegrity(after: refusal, host) }
+        if let refusal = hosts[host].refusal { checkIntegrity(after: refusal, host) }
         salvageDisk(host, &observer)
-        if let refusal = world.hosts[host].refusal {
+        if let refusal = hosts[host].refusal {
             observer.didChange(.refused(refusal), at: node, in: self)
             switch refusal {
             case .full, .device: return startLater(host, after: disk.restartDelay)
             case .missing, .damaged: return
             }
         }
-        if world.hosts[host].status == .absent {
+        if hosts[host].status == .absent {
             scheduleBitRot(host)
         } else {
-            world.hosts[host].restartCount += 1
-            world.hosts[host].machine = world.hosts[host].factory.makeMachine(
-                node, restart: world.hosts[host].restartCount)
+            hosts[host].restartCount += 1
+            hosts[host].machine = hosts[host].factory.makeMachine(node, restart: hosts[host].restartCount)
         }
-        world.hosts[host].machine.restore(world.hosts[host].log.stable)
-        world.hosts[host].status = .running
+        hosts[host].machine.restore(hosts[host].log.stable)
+        hosts[host].status = .running
         observer.didChange(.started, at: node, in: self)
         digestInput(DigestTag.restarted, host, 0, 0)
         var outbox = Outbox<Effect<Machine>>()
@@ -51,7 +50,7 @@ extension Simulation {
     }
 
     /// Whether a node waits for its disk, and so holds back messages and outputs.
-    package func hasPendingWrites(_ node: NodeID) -> Bool { !world.hosts[position(node)].log.isIdle }
+    package func hasPendingWrites(_ node: NodeID) -> Bool { !hosts[position(node)].log.isIdle }
 
     /// The wire version of the build on a node, see `WireVersion`.
     public func wire(of node: NodeID) -> UInt64 { network.wire(of: position(node)) }
@@ -85,18 +84,18 @@ extension Simulation {
         _ node: NodeID, _ mode: CrashMode, leaving survivingWrites: SurvivingWrites?, observing observer: inout Watcher
     ) where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == .running || world.hosts[host].status == .paused else { return }
+        guard hosts[host].status == .running || hosts[host].status == .paused else { return }
         if isReplay { return controlRequests.append(.crash(node, mode)) }
         let mode = mode == .wiped && !admits(.wipe, host) ? CrashMode.losingUnsynced : mode
         digestInput(DigestTag.crash, host, mode == .clean ? 1 : (mode == .losingUnsynced ? 2 : 3), 0)
         crashDisk(host, mode, survivingWrites)
-        world.hosts[host].status = .crashed
-        world.hosts[host].deferredEffects.removeAll()
-        world.hosts[host].backlog.removeAll()
-        world.hosts[host].dueTimers.removeAll()
-        world.hosts[host].busyUntil = Int64.min
-        for slot in 0..<world.hosts[host].timers.count {
-            world.hosts[host].timers[slot].isSet = false
+        hosts[host].status = .crashed
+        hosts[host].deferredEffects.removeAll()
+        hosts[host].backlog.removeAll()
+        hosts[host].dueTimers.removeAll()
+        hosts[host].busyUntil = Int64.min
+        for slot in 0..<hosts[host].timers.count {
+            hosts[host].timers[slot].isSet = false
         }
         observer.didChange(.crashed(mode), at: node, in: self)
     }
@@ -113,10 +112,10 @@ extension Simulation {
     public mutating func pause<Watcher: Observer>(_ node: NodeID, observing observer: inout Watcher)
     where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == .running else { return }
+        guard hosts[host].status == .running else { return }
         if isReplay { return controlRequests.append(.pause(node)) }
         digestInput(DigestTag.pause, host, 0, 0)
-        world.hosts[host].status = .paused
+        hosts[host].status = .paused
         observer.didChange(.paused, at: node, in: self)
     }
 
@@ -125,53 +124,51 @@ extension Simulation {
     public mutating func resume<Watcher: Observer>(_ node: NodeID, observing observer: inout Watcher)
     where Watcher.Machine == Machine {
         let host = position(node)
-        guard world.hosts[host].status == .paused else { return }
+        guard hosts[host].status == .paused else { return }
         if isReplay { return controlRequests.append(.resume(node)) }
         digestInput(DigestTag.resume, host, 0, 0)
-        world.hosts[host].status = .running
+        hosts[host].status = .running
         observer.didChange(.resumed, at: node, in: self)
-        if world.hosts[host].hasWaiting { scheduleWake(host) }
+        if hosts[host].hasWaiting { scheduleWake(host) }
     }
 
     /// Makes a node take this long for each input; zero restores its normal speed.
     public mutating func slow(_ node: NodeID, stepLength: Interval) {
         let host = position(node)
         digestInput(DigestTag.slow, host, UInt64(bitPattern: stepLength.nanoseconds), 0)
-        world.hosts[host].stepLength = stepLength
-        if stepLength <= .zero, world.hosts[host].status == .running, world.hosts[host].hasWaiting {
-            scheduleWake(host)
-        }
+        hosts[host].stepLength = stepLength
+        if stepLength <= .zero, hosts[host].status == .running, hosts[host].hasWaiting { scheduleWake(host) }
     }
 
     /// Changes a node's clock; running timers keep their remaining time.
     public mutating func jumpClock(of node: NodeID, by offset: Interval) {
         let host = position(node)
         digestInput(DigestTag.clock, host, UInt64(bitPattern: offset.nanoseconds), 0)
-        world.hosts[host].clock.jump(by: offset, at: now)
+        hosts[host].clock.jump(by: offset, at: now)
     }
 
     /// Changes the rate of a node's clock, and of the timers that it sets from here on.
     public mutating func driftClock(of node: NodeID, partsPerMillion: Int64) {
         let host = position(node)
         digestInput(DigestTag.clock, host, UInt64(bitPattern: partsPerMillion), 1)
-        world.hosts[host].clock.drift(by: partsPerMillion, at: now)
+        hosts[host].clock.drift(by: partsPerMillion, at: now)
     }
 
     /// Stalls a disk until this time; a time in the past ends a stall.
     public mutating func stallDisk(of node: NodeID, until time: Instant) {
         let host = position(node)
         digestInput(DigestTag.stall, host, UInt64(bitPattern: time.nanoseconds), 0)
-        world.hosts[host].lanes.stalledUntil = time.nanoseconds
+        hosts[host].lanes.stalledUntil = time.nanoseconds
         // In-flight operations complete when the stall ends, not at their originally scheduled time.
-        world.hosts[host].lanes.epoch &+= 1
-        for lane in 0..<2 where world.hosts[host].lanes.isBusy(lane) { pushDisk(host, lane, at: max(now, time)) }
+        hosts[host].lanes.epoch &+= 1
+        for lane in 0..<2 where hosts[host].lanes.isBusy(lane) { pushDisk(host, lane, at: max(now, time)) }
     }
 
     /// Replaces the sync latency of one disk; `nil` restores that of the settings.
     public mutating func slowDisk(of node: NodeID, to latency: Latency?) {
         let host = position(node)
         digestInput(DigestTag.stall, host, latency == nil ? 0 : 1, 1)
-        world.hosts[host].lanes.slowSync = latency
+        hosts[host].lanes.slowSync = latency
     }
 }
 

@@ -14,16 +14,16 @@ extension Simulation {
         runningDigest.mix(seed)
         random = Random(seed: seed)
         network.reseed(random.derived(.network, 0))
-        for host in 0..<world.hosts.count {
+        for host in 0..<hosts.count {
             let generator = random.derived(.machine, id(host).rawValue)
-            change(&world.hosts[host].machine, generator)
-            if case .reseededFunction(let make, _) = world.hosts[host].factory {
-                world.hosts[host].factory = .reseededFunction(make, generator)
+            change(&hosts[host].machine, generator)
+            if case .reseededFunction(let make, _) = hosts[host].factory {
+                hosts[host].factory = .reseededFunction(make, generator)
                 continue
             }
-            var machine = world.hosts[host].factory.makeMachine(id(host), restart: 0)
+            var machine = hosts[host].factory.makeMachine(id(host), restart: 0)
             change(&machine, generator)
-            world.hosts[host].factory = .machine(machine)
+            hosts[host].factory = .machine(machine)
         }
     }
 }

@@ -211,7 +211,7 @@ extension BasicRun {
         }
         rolesBeforeEvent.leader = recorder.leader
         rolesBeforeEvent.previousLeader = recorder.previousLeader
-        if observers.recorder.states.isDue { observers.noteState(simulation.world) }
+        if observers.recorder.states.isDue { observers.noteState(simulation.view) }
         if recorder.isDirty {
             recorder.isDirty = false
             evaluateConditions()
