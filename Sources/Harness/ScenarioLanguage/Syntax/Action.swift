@@ -94,7 +94,7 @@ extension Scenario {
     package enum ActionKind: UInt8, CaseIterable, Sendable {
         case partition, isolate, cut, uncut, heal, healEverything, degrade, clog, unclog, crash, crashAtSync, restart
         case start, pause, resume, slow, clock, reseed, stallDisk, slowDisk, diskFault, set, delete, subscribe,
-            offerCompletions
+            propose
         case transfer, leave, describe, members, trip, byzantineFault, upgrade, downgrade, hostCommand, hostRestart
     }
 }
@@ -242,7 +242,7 @@ extension Scenario.ActionKind {
             ActionInfo(
                 "subscribe", .subscribe, .preparation, of: .protocols, needs: [.gossip],
                 (.subscribe(pattern: "cursor:*", on: n3), "subscribes to matching keys"))
-        case .offerCompletions:
+        case .propose:
             ActionInfo(
                 "propose", .propose, .change, of: .protocols, needs: [.raft],
                 (.propose("text", on: .leader), "proposes a Raft command"))
@@ -409,7 +409,7 @@ extension Scenario.Action {
         case .set: .set
         case .delete: .delete
         case .subscribe: .subscribe
-        case .propose: .offerCompletions
+        case .propose: .propose
         case .transfer: .transfer
         case .leave: .leave
         case .describe: .describe
