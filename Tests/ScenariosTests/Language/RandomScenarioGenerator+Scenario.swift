@@ -151,7 +151,7 @@ extension RandomScenarioGenerator {
         return network
     }
 
-    private mutating func workload() -> Scenario.Workload {
+    mutating func workload() -> Scenario.Workload {
         var workload = Scenario.Workload(pick(Scenario.WorkloadKind.allCases.filter { $0 != .own }))
         workload.clients = maybe { $0.count() }
         workload.rate = maybe { $0.setting(below: 100_000_000) }
@@ -175,7 +175,7 @@ extension RandomScenarioGenerator {
         return workload
     }
 
-    private mutating func statement() -> Scenario.TimelineStatement {
+    mutating func statement() -> Scenario.TimelineStatement {
         if isOne(in: 5) { return .chaos(chaos()) }
         let action = action()
         let lasting = action.canBeUndone ? maybe { $0.pace() } : nil
@@ -277,7 +277,7 @@ extension RandomScenarioGenerator {
         }
     }
 
-    private mutating func claim() -> Scenario.Claim {
+    mutating func claim() -> Scenario.Claim {
         switch number(8) {
         case 0: return .always(pick(Scenario.Vocabulary.standard.checkers).name)
         case 1: return .never(windowedEvent())

@@ -4,9 +4,16 @@ import Scenarios
 /// Generates valid random scenarios, so that everything the language can express is written and read back.
 struct RandomScenarioGenerator {
     private var state: UInt64
+    /// The bounds of generated times.
+    var shortestTime = Interval.zero
+    var horizon = Interval.seconds(100)
+    /// Every metric generated so far.
+    private(set) var metrics: [Scenario.Metric] = []
 
     init(seed: UInt64) {
-        state = seed &* 0x9e37_79b9_7f4a_7c15 &+ 0x1234_5678
+        // Mixing keeps the sequences of neighbouring seeds apart.
+        state = seed
+        state = bits()
     }
 
     /// The next 64 bits, by splitmix64.
@@ -57,7 +64,11 @@ extension RandomScenarioGenerator {
             ? .drawn(from: first, to: second) : .drawn(from: second, to: first)
     }
 
-    mutating func time() -> Scenario.Setting<Interval> { setting(below: 100_000_000_000) }
+    mutating func time() -> Scenario.Setting<Interval> {
+        let time: Scenario.Setting<Interval> = setting(below: horizon.nanoseconds)
+        return time.value < shortestTime ? .fixed(shortestTime) : time
+    }
+
     mutating func share() -> Scenario.Setting<Ratio> { setting(below: 1_000_001) }
     mutating func count() -> Scenario.Setting<Int64> { setting(below: 1_000) }
     mutating func size() -> Scenario.Setting<Scenario.Size> { setting(below: 1 << 32) }
@@ -78,7 +89,7 @@ extension RandomScenarioGenerator {
     /// A window of which the end lies after the beginning.
     mutating func window() -> (from: Scenario.Setting<Interval>?, until: Scenario.Setting<Interval>?) {
         let from = maybe { $0.time() }
-        let later = (from?.highest ?? .zero) + value(below: 1_000_000_000_000)
+        let later = (from?.highest ?? .zero) + value(below: horizon.nanoseconds * 10)
         return (from, maybe { _ in .fixed(later) })
     }
 
@@ -214,10 +225,11 @@ extension RandomScenarioGenerator {
 
     mutating func comparison(depth: Int = 0) -> Scenario.Comparison {
         let (metric, unit) = metric(depth: depth)
+        metrics.append(metric)
         let bound: Scenario.Quantity
         switch unit {
         case .count: bound = .count(value(below: 1_000_000))
-        case .time: bound = .time(value(below: 1_000_000_000_000))
+        case .time: bound = .time(value(below: horizon.nanoseconds * 10))
         case .size: bound = .size(value(below: 1 << 40))
         case .share: bound = .share(value(below: 1_000_000))
         }

@@ -99,6 +99,7 @@ extension MeshCheckers {
         case .becameFollower, .becamePreCandidate, .becameCandidate:
             recorder.isDirty = true
             recorder.states.isDue = true
+            recorder.metrics.term = max(recorder.metrics.term, Int64(clamping: node.term.rawValue))
             if views[nodeIndex].isLeader, recorder.leader != context.node {
                 recorder.emit(.leaderDeposed, context.node, context.time)
             }

@@ -100,24 +100,9 @@ extension BasicRun {
         return metrics
     }
 
-    /// Returns whether a `measure` line or an expectation refers to a metric.
+    /// Returns whether any line refers to a metric.
     func asks(for name: Bytes) -> Bool {
-        for measure in scenario.measures where Self.names(measure.metric, name) { return true }
-        for expectation in scenario.expectations {
-            switch expectation.claim {
-            case .compares(let comparison), .atEnd(.compares(let comparison)), .within(_, _, .compares(let comparison)):
-                if Self.names(comparison.metric, name) { return true }
-            case .never(let event), .sometimes(let event):
-                guard case .becameTrue(.compares(let comparison)) = event.withoutWindow else { break }
-                if Self.names(comparison.metric, name) { return true }
-            case .always, .within, .atEnd, .failure, .digest: break
-            }
-        }
-        return false
-    }
-
-    private static func names(_ metric: Scenario.Metric, _ name: Bytes) -> Bool {
-        if case .named(let known, _, _) = metric { known == name } else { false }
+        scenario.referencedMetrics.contains { if case .named(name, _, _) = $0 { true } else { false } }
     }
 
     /// Returns the value of a metric in its smallest unit, or `nil` if it has none.

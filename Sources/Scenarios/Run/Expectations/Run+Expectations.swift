@@ -92,13 +92,8 @@ extension BasicRun {
             case .never, .sometimes, .within, .atEnd, .compares, .digest: break
             }
         }
-        for measure in scenario.measures {
-            if case .timeUntil(let condition) = measure.metric { stopwatches.append(Stopwatch(condition: condition)) }
-        }
-        for expectation in scenario.expectations {
-            if case .compares(let comparison) = expectation.claim, case .timeUntil(let condition) = comparison.metric {
-                stopwatches.append(Stopwatch(condition: condition))
-            }
+        for case .timeUntil(let condition) in scenario.referencedMetrics {
+            stopwatches.append(Stopwatch(condition: condition))
         }
         for index in 0..<expectations.count {
             if case .within(_, nil, _) = expectations[index].expectation.claim { arm(index) }
@@ -280,8 +275,10 @@ extension BasicRun {
             expectations[index].hadObserver = true
             if deadline.hasHeldThroughout || expectations[index].result != nil { continue }
             let end = EventContext(event: simulation.eventCount, time: simulation.now, node: NodeID(0))
+            let start: Instant = .zero + (deadline.time - Instant.zero - length.value)
+            let cause: String = start == deadline.armed ? "" : "the later fault at "
             decide(
-                index, brokenBy: "it did not become true within \(length.value) after \(deadline.armed)",
+                index, brokenBy: "it did not become true within \(length.value) after \(cause)\(start)",
                 [
                     Evidence(event: deadline.event, time: deadline.armed, node: NodeID(0), "the time begins"),
                     end.evidence("the time is over"),

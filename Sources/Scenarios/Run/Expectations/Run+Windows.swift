@@ -65,24 +65,11 @@ extension BasicRun {
 
     /// Schedules the evaluations that no event would cause: at the start of each window, and periodic ones.
     mutating func prepareChecks() {
-        var awaited = stopwatches.map { $0.condition }
-        var events: [Scenario.Event] = []
         for expectation in scenario.expectations {
             if let from = expectation.claim.window?.from { agenda.add(.check(repeats: false), at: .zero + from.value) }
-            if let start = expectation.claim.window?.after { events.append(start) }
-            switch expectation.claim {
-            case .never(let event), .sometimes(let event): events.append(event.withoutWindow)
-            case .within(_, let event, let condition):
-                awaited.append(condition)
-                if let event { events.append(event) }
-            case .atEnd(let condition): if case .answered = condition { trackAnswers() }
-            case .always, .compares, .failure, .digest: break
-            }
+            if case .atEnd(.answered) = expectation.claim { trackAnswers() }
         }
-        for case .event(let line) in scenario.timeline {
-            if case .when(let reaction) = line.trigger { events.append(reaction.event) }
-        }
-        for case .becameTrue(let condition) in events { awaited.append(condition) }
+        let awaited: [Scenario.Condition] = stopwatches.map { $0.condition } + scenario.awaitedConditions
         for case .answered in awaited { trackAnswers() }
         guard awaited.contains(where: { changesSilently($0) }) else { return }
         agenda.add(.check(repeats: true), at: .zero)

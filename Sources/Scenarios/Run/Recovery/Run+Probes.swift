@@ -78,7 +78,7 @@ extension BasicRun {
         agenda.add(.probe(number), at: simulation.now + probe.interval)
         let index = probe.workload
         guard !waitsForReads(index) else { return }
-        let nodes = runningNodes(servingWorkload: index)
+        let nodes: [NodeID] = nodesToProbe(for: index)
         probe.interval = min(probe.interval + probe.interval / 8, RecoveryPhase.longestInterval)
         probe.nodeCursor += 1
         // The random choices may have missed a rare kind.
@@ -95,6 +95,14 @@ extension BasicRun {
             recovery?.probes[number].unmade.removeAll { $0 == name }
         }
         beginOperation(index, client, nodes[probe.nodeCursor % nodes.count])
+    }
+
+    /// Returns the nodes that a workload asks, or all if its target, such as `paused`, is empty in a healthy cluster.
+    private func nodesToProbe(for workload: Int) -> [NodeID] {
+        let nodes: [NodeID] = runningNodes(servingWorkload: workload)
+        guard nodes.isEmpty, upNodes.count == simulation.nodeCount else { return nodes }
+        let awaitsLeader: Bool = workloads[workload].workload.target?.needsLeader == true && currentLeader() == nil
+        return awaitsLeader ? [] : upNodes
     }
 
     /// Whether writes wait so that they do not hide a lost value; only briefly, since a read may need a write first.
@@ -115,6 +123,18 @@ extension BasicRun {
         probe.missing.removeAll { $0 == kind || $0 == OperationKind(name: kind.name) }
         if workloads[index].awaitsAnswers { probe.nodeCursor = max(probe.nodeCursor - 1, 0) }
         recovery?.probes[number] = probe
+    }
+}
+
+extension Scenario.Target {
+    /// Whether the nodes of the target depend on the current leader.
+    fileprivate var needsLeader: Bool {
+        switch self {
+        case .leader, .followers: true
+        case .random(_, let inner), .share(_, let inner), .allBut(let inner): inner.needsLeader
+        case .list(let parts): parts.contains { $0.needsLeader }
+        case _: false
+        }
     }
 }
 
