@@ -37,8 +37,8 @@ extension RunObservers {
     /// Whether a trace is being written for programs to compare, rather than for people to read.
     package var tracesDetails: Bool { recorder.hasTrace && recorder.trace?.format == .jsonLines }
 
-    /// Whether the timeline has no active fault and no stopped node.
-    package var isFaultFree: Bool { recorder.isFaultFree }
+    /// When the latest fault began; `nil` if the timeline has no active fault and no stopped node.
+    package var faultStart: Instant? { recorder.latestFault?.start }
 
     /// Adds a line to the trace; node 0 stands for the clients.
     package mutating func trace(_ text: @autoclosure () -> String, _ context: EventContext) {

@@ -52,7 +52,8 @@ public struct RunRecorder: Sendable {
     @usableFromInline var assertions = AssertionTracker()
 
     var hostReport: HostReport = HostReport()
-    var isFaultFree: Bool = true
+    /// How many faults have begun, and when the latest did; `nil` while none is active and no node is stopped.
+    var latestFault: (number: UInt64, start: Instant)?
 
     var leader: NodeID?
     var leaderTerm = Raft.Term.zero

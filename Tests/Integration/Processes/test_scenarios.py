@@ -278,8 +278,10 @@ class VerdictTests(MeshTest):
     def test_no_pass_if_the_history_misses_what_happened(self):
         hang = "import time; time.time() > 1600000005 and time.sleep(9999)"
         for client in (CLIENT, CLIENT.replace("peer.settimeout(0.3)", "pass")):
-            self.store(sync=hang, client=client)
-            self.assertIn("no operation succeeded after", self.mesh("replay", "test.mesh", status=3))
+            for timeline in ("", "timeline\n  at 1s clock n1 skew +1ms"):
+                self.store(sync=hang, client=client, timeline=timeline)
+                self.assertIn("no operation succeeded after", self.mesh("replay", "test.mesh", status=3))
+        self.assertIn("--output", self.mesh("trace", "test.mesh", "--format", "jepsen", status=2))
         self.store(timeline="  until 4s\ntimeline\n  at 5s crash n1 wiped for 1s")
         self.assertIn("no read succeeded after n1 stopped", self.mesh("replay", "test.mesh", status=3))
         for line in ('INFO {"type": "ok", "f": "read"}', '{"type": "OK", "f": "read"}', '{"type": "ok", "f": "re'):

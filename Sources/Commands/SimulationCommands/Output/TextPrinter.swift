@@ -270,6 +270,7 @@ extension TextPrinter {
         _ = run.takeTrace()
         _ = run.advance(events: last - min(last, run.eventCount))
         var lines = String(decoding: run.shortNames.short(run.takeTrace()), as: UTF8.self).split(separator: "\n")
+        guard !lines.isEmpty else { return }
         if lines.count > 30 { lines.removeFirst(lines.count - 30) }
         Terminal.print("  the last events (number, time, node, event and its effects):")
         for line in lines { Terminal.print("  " + line) }

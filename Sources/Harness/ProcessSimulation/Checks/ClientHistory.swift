@@ -10,7 +10,7 @@ struct ClientHistory: Sendable {
         var host: Int
         var name: String
         var command: Int
-        var isFaultFree: Bool
+        var faultStart: Instant?
     }
 
     /// What a line was.
@@ -63,7 +63,7 @@ struct ClientHistory: Sendable {
     /// When the last operation succeeded, and the longest time that there was between two successes.
     private var lastCompletion: Instant = .zero
     private var longestPause: Interval = .zero
-    private var wasFaultFree: Bool = true
+    private var wasExcused: Bool = false
     private(set) var totals: OperationTotals = OperationTotals()
     private(set) var hasLinesOfNodes: Bool = false
 
@@ -93,9 +93,9 @@ struct ClientHistory: Sendable {
             Self.types.contains(type), let function = json["f"]?.string
         else { return resemblesEvent(line, from: origin, context) ? .malformed : .other }
         guard json["process"]?.string != "nemesis" else { return .other }
-        if origin.isFaultFree != wasFaultFree {
-            wasFaultFree = origin.isFaultFree
-            append(["process": "nemesis", "type": "info", "f": wasFaultFree ? "stop" : "start"], "", context)
+        if isExcused(byFaultAt: origin.faultStart) != wasExcused {
+            wasExcused.toggle()
+            append(["process": "nemesis", "type": "info", "f": wasExcused ? "start" : "stop"], "", context)
         }
         let key = Bytes(Array("\(origin.host) \(origin.command) ".utf8) + (json["process"]?.encoded(.minimal) ?? []))
         let process = processes[key] ?? processes.count
@@ -172,11 +172,17 @@ struct ClientHistory: Sendable {
         }
     }
 
+    /// Whether a fault may explain missing answers, because the system has not yet worked in spite of it.
+    private func isExcused(byFaultAt start: Instant?) -> Bool {
+        start.map { kindWithoutSuccess(since: $0 + StallDetector.faultDelay) != nil } ?? false
+    }
+
     /// Why a history without anomalies shows too little: nothing has looked at the system since it was interrupted, or
     /// it has fallen silent.
     ///
-    /// - Parameter silenceEnd: Until when the clients could have got answers; `nil` during a fault.
-    func gap(silenceEnd: Instant?) -> String? {
+    /// - Parameter silenceEnd: Until when the clients could have got answers.
+    /// - Parameter faultStart: The start of the latest fault, if any is active.
+    func gap(silenceEnd: Instant?, faultStart: Instant?) -> String? {
         if let (text, time) = interruption {
             let reads = [kinds["read"], kinds["get"]].compactMap { $0 }
             let witnesses = reads.isEmpty ? Array(kinds.values) : reads
@@ -184,7 +190,7 @@ struct ClientHistory: Sendable {
                 return "no \(reads.isEmpty ? "operation" : "read") succeeded after \(text)"
             }
         }
-        guard let silenceEnd, let start = entries.first?.context.time,
+        guard !isExcused(byFaultAt: faultStart), let silenceEnd, let start = entries.first?.context.time,
             !open.isEmpty || entries.last?.context.time ?? .zero > lastCompletion
         else { return nil }
         // As for any history, ten successes must be missing; so must a tenth of the time, and more than ever before.

@@ -99,7 +99,7 @@ struct HostEffects {
         } else {
             outputs.append(.line(text))
         }
-        let source = ClientHistory.Source(host: host, name: name, command: command, isFaultFree: observers.isFaultFree)
+        let source = ClientHistory.Source(host: host, name: name, command: command, faultStart: observers.faultStart)
         switch stream == .output ? observers.cluster.history.add(line, from: source, context) : .other {
         case .other: if context.node == NodeID(0) { observers.draw(.deed("\(name): \(text)"), at: context.time) }
         case .answer(let record): observers.draw(record, at: context.time)

@@ -29,7 +29,7 @@ extension ProcessCluster {
                 observers.cluster.hosts[index].dueBitRot += simulation.takeBitRot(of: node)
                 observers.cluster.askedFaults.formUnion(transferFaults(of: node, simulation))
             }
-            observers.cluster.isFaultFree = observers.isFaultFree
+            observers.cluster.faultStart = observers.faultStart
             observers.hostReport.openReason = observers.cluster.openReason
             observers.hostReport.operations = observers.cluster.history.totals
         }

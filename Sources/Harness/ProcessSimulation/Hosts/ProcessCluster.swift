@@ -44,8 +44,8 @@ struct ProcessCluster: Sendable {
     var askedFaults: Set<TransferFault> = []
     var effectiveFaults: Set<TransferFault> = []
     var lastClientExit: Instant?
-    /// Whether no fault was active when the hosts last ran.
-    var isFaultFree: Bool = true
+    /// The start of the latest fault, if any was active when the hosts last ran.
+    var faultStart: Instant?
     /// How often each node has stopped.
     var incarnations: [Int]
     let random: Random

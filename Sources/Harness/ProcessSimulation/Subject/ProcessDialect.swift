@@ -90,7 +90,7 @@ struct ProcessDialect: SubjectDialect {
             switch cluster.history.check(property) {
             case .holds:
                 let end = cluster.hasRunningClient ? simulation.now : cluster.lastClientExit
-                undecided[property] = cluster.history.gap(silenceEnd: cluster.isFaultFree ? end : nil).map {
+                undecided[property] = cluster.history.gap(silenceEnd: end, faultStart: cluster.faultStart).map {
                     UntestedReason(reason: $0, advice: "let the clients run on, or expect \"always cluster-recovers\"")
                 }
             case .broken(let violation): cluster.violations.append(violation)

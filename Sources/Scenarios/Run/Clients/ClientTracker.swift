@@ -58,6 +58,7 @@ struct ClientTracker: Sendable {
     /// Whether a fault was active during an operation that has ended, or when one was due.
     var hasMetFault: Bool = false
     var outage: ClientOutage = ClientOutage()
+    var stall: StallDetector = StallDetector()
 
     private var clients: [Client] = []
     /// The requests so far, of which those without an outcome count as unanswered.
@@ -240,6 +241,7 @@ struct ClientTracker: Sendable {
         } else {
             totals.succeeded += 1
             outage.didSucceed(isWrite: operation.isWrite)
+            stall.didSucceed(isWrite: operation.isWrite, madeAt: operation.startTime, at: context.time)
         }
         switch result {
         case .session(let session):

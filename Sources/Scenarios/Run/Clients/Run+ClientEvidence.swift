@@ -33,9 +33,13 @@ extension BasicRun {
                 : "let the nodes answer them; in Swift, with Subject.answer(in:)")
     }
 
-    /// Why the history would be linearizable even for a store that keeps nothing; `nil` if it would not.
+    /// Why the history would be linearizable even for a store that keeps nothing or stops; `nil` if it would not.
     var untestedHistoryReason: UntestedReason? {
-        if clients.history?.entries.contains(where: { $0.operation.action.observesValue }) == true { return nil }
+        if clients.history?.entries.contains(where: { $0.operation.action.observesValue }) == true {
+            return clients.stall.description.map {
+                UntestedReason("\($0), although the clients kept asking", "look for the cause with \"mesh trace\"")
+            }
+        }
         return untestedWritesReason
             ?? UntestedReason(
                 "no read returned a written value", "let a \"workload kv\" both put and get, with few \"keys\"")

@@ -89,6 +89,7 @@ extension BasicRun {
         guard let client = idleClient(index) else {
             workloads[index].all.skipped += 1
             workloads[index].steady.skipped += steady
+            if workloads[index].awaitsAnswers { clients.stall.didSkip(at: now, isExcused: excusesStall) }
             if workloads[index].proposes { recorder.proposals.lastSkipped = simulation.now }
             return
         }
@@ -115,6 +116,10 @@ extension BasicRun {
     private var isSteady: Bool {
         wasClear && simulation.now - lastDisturbance >= (faultCount == 0 ? .seconds(1) : ClientTracker.requestTimeout)
     }
+
+    /// Whether a fault may explain missing responses.
+    @inline(__always)
+    private var excusesStall: Bool { isSteady ? false : !clients.stall.hasWorked(sinceFaultAt: lastDisturbance) }
 
     /// Returns the next client, in round-robin order, that has no pending request.
     mutating func idleClient(_ index: Int) -> Int? {
@@ -195,6 +200,7 @@ extension BasicRun {
         let request = KeyValueStore.Request(id: number, operation, in: stamp)
         let context = EventContext(event: simulation.eventCount + 1, time: simulation.now, node: node)
         clients.didRequest(request, path, retries: retry != nil, faultCount: faultCount, isSteady: isSteady, context)
+        clients.stall.didRequest(isWrite: request.operation.isWrite, at: context.time, isExcused: excusesStall)
         observers.checkers.asked(number, context)
         submit(client, node)
         if let retry { agenda.add(.retry(index, client: client, request: number), at: simulation.now + retry) }

@@ -69,7 +69,8 @@ extension BasicRun {
     mutating func isExhausted() -> Bool {
         if workCount >= eventBudget { return true }
         if scenario.budget.events == nil, actionCounter.idleCount >= ActionCounter.idleLimit { return true }
-        return isStuck ? true : observers.recorder.hostReport.abortReason != nil
+        if isStuck { return true }
+        return observers.recorder.hostReport.abortReason != nil
     }
 
     /// Whether the timeline keeps acting without virtual time advancing.

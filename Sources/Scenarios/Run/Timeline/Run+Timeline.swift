@@ -162,7 +162,12 @@ extension BasicRun {
             recorder.emit(.allClear, NodeID(0), simulation.now)
         }
         if !isClear { lastDisturbance = simulation.now }
-        (wasClear, recorder.isFaultFree) = (isClear, isClear)
+        wasClear = isClear
+        if isClear {
+            recorder.latestFault = nil
+        } else if recorder.latestFault?.number != faultCount {
+            recorder.latestFault = (faultCount, simulation.now)
+        }
     }
 
     /// Whether no fault is active and no node is down or paused.

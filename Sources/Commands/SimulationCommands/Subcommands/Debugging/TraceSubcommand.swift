@@ -66,6 +66,10 @@ enum TraceSubcommand {
     }
 
     private static func history(of file: ScenarioFile, _ seed: UInt64?, until: Instant?) throws -> [UInt8] {
+        guard !file.scenario.runsProcesses else {
+            throw UsageError(
+                "the clients of \(file.path) print their own history", hint: "\"mesh replay --output\" shows its lines")
+        }
         var run = file.scenario.run(seed: seed ?? file.scenario.seeds[0], until: until)
         _ = run.advance()
         guard let history = run.jepsenHistory else {
