@@ -43,6 +43,7 @@ struct RandomScenarioTests {
         arguments: [
             ("at 2s crash leader", "at end: time until one leader < 5s", "held"),
             ("at 2s crash majority", "never time until no leader < 5s", "broken"),
+            ("at 1s crash follower", "never time until term >= 9 > 2s", "broken"),
             ("when bytes > 1KiB crash majority", "at end: one leader", "broken"),
             ("at 2s crash leader", "never leader changes after bytes > 100B", "broken"),
             ("at 1s isolate follower", "never term > 3", "broken"),

@@ -58,6 +58,19 @@ struct StalledStoreTests {
         #expect(try verdict(stoppingAt: 1_000) == "held", "\(clients), \(fault)")
     }
 
+    @Test("Faults that recur do not excuse the time between them", arguments: ["ignores", "refuses"], [3, 4, 7])
+    func recurring(manner: String, period: Int) throws {
+        let text = try verdictAndReasons(
+            """
+            duration 200s
+            cluster nodes 2 run stalling "\(manner) all 5"
+            workload kv keys 1 on n1
+            timeline every \(period)s pause n2 for 10ms
+            expect always linearizable
+            """, of: Stalling.self)
+        #expect(text.hasPrefix("unknown: no operation succeeded after"))
+    }
+
     @Test(
         "A lasting fault that can explain the outage leaves the verdict alone",
         arguments: ["crash majority", "isolate leader", "isolate n1", "pause n1", "loss 30%", "stall disk on all"],

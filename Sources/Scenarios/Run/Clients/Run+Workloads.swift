@@ -200,7 +200,10 @@ extension BasicRun {
         let request = KeyValueStore.Request(id: number, operation, in: stamp)
         let context = EventContext(event: simulation.eventCount + 1, time: simulation.now, node: node)
         clients.didRequest(request, path, retries: retry != nil, faultCount: faultCount, isSteady: isSteady, context)
-        clients.stall.didRequest(isWrite: request.operation.isWrite, at: context.time, isExcused: excusesStall)
+        // Unlike one that is already waiting, a new request cannot have been lost to a fault that is over.
+        let isCalm: Bool = wasClear ? context.time - lastDisturbance >= StallDetector.faultDelay : false
+        clients.stall.didRequest(
+            isWrite: request.operation.isWrite, at: context.time, isExcused: isCalm ? false : excusesStall)
         observers.checkers.asked(number, context)
         submit(client, node)
         if let retry { agenda.add(.retry(index, client: client, request: number), at: simulation.now + retry) }

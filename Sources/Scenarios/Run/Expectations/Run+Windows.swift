@@ -116,7 +116,7 @@ extension BasicRun {
         case .converged: return !scenario.cluster.protocols.gossip
         case .among(let condition, _): return changesSilently(condition)
         case .compares(let comparison):
-            guard case .named(let name, _, let divisor) = comparison.metric else { return false }
+            guard case .named(let name, _, let divisor) = comparison.metric else { return true }
             let flagged: [Bytes] = ["commit", "term", "elections", "leader changes", "crashes", "restarts"]
             return divisor == .second || !flagged.contains(name)
         case _: return false
