@@ -84,6 +84,22 @@ struct EncodingTests {
         }
     }
 
+    /// Its tag is stored in the spare bits of its payloads.
+    private enum Packed: Pair {
+        case flags([Int], Bool), text(label: String), unit(Void), plain(Plain)
+        static var pair: (Packed, Packed) { (.flags([1], true), .flags([1], false)) }
+    }
+
+    private enum Generic<Value: Pair>: Pair {
+        case number(Int8), value(inner: Value), none
+        static var pair: (Self, Self) { (.value(inner: Value.pair.0), .value(inner: Value.pair.1)) }
+    }
+
+    private enum Existential: Pair {
+        case value(any Sendable), none
+        static var pair: (Self, Self) { (.value(Int(1)), .value(UInt(1))) }
+    }
+
     private struct Boundaries: Pair {
         var lists: [[UInt8]]
         static var pair: (Self, Self) { (Self(lists: [[1], []]), Self(lists: [[], [1]])) }
@@ -118,6 +134,15 @@ struct EncodingTests {
         #expect(try differs(Boundaries.self))
         #expect(try differs(Nested.self))
         #expect(try differs(Maps.self))
+    }
+
+    @Test("The payloads of enumerations are compared, however they are stored")
+    func payloads() throws {
+        #expect(try differs(Packed.self))
+        #expect(try differs(Existential.self))
+        #expect(try differs(Generic<Generic<Packed>>.self))
+        #expect(try differs(Generic<Tree>.self))
+        #expect(try !differs(Generic<Representations>.self))
     }
 
     @Test("Equal contents are one state, however they are stored")

@@ -96,10 +96,11 @@ enum ModuleGraph {
         "GuidedFuzzing": ["MeshCore", "Simulator", "Scenarios", "CCoverage"],
         "CCoverage": [],
         "SourceAudit": ["Scenarios"],
+        "RuntimeMetadata": [],
         // The standard library is imported by name for its reflection of stored fields.
-        "ModelChecking": ["MeshCore", "Simulator", "Scenarios", "Swift"],
+        "ModelChecking": ["MeshCore", "Simulator", "Scenarios", "RuntimeMetadata", "Swift"],
         "mesh": ["MeshCommand"],
-        "MeshCodable": ["MeshCore", "CPresentRun", "Swift"],
+        "MeshCodable": ["MeshCore", "CPresentRun", "RuntimeMetadata", "Swift"],
         "ProtocolKit": ["MeshCore", "MeshCodable", "Simulator", "Scenarios"],
         // Tests that use this module already depend on Swift Testing.
         "MeshTesting": [

@@ -1,4 +1,5 @@
 import MeshCore
+import RuntimeMetadata
 
 extension CodedTree {
     /// The tree that the encoders and containers of one value share; they may fill their nodes in any order.

@@ -1,4 +1,5 @@
 import MeshCore
+import RuntimeMetadata
 
 /// The cases of an enumeration, read from the runtime's metadata, because `Mirror` needs a value of each.
 struct EnumerationCases<Value> {

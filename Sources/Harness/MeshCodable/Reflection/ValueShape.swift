@@ -1,4 +1,5 @@
 import MeshCore
+import RuntimeMetadata
 @_spi(Reflection) import Swift
 
 /// Where the values of a type keep their contents, read once from the runtime's metadata.
@@ -60,7 +61,7 @@ final class ValueShape {
             for field in fields { add(field.type, at: offset + field.offset, within: outer) }
         case .enumeration, .optional:
             append(.cases(metadata, payloads: metadata.payloadTypes.map { ValueShape($0, within: outer) }))
-        case nil: append(.opaque)
+        case .builtin, nil: append(.opaque)
         }
     }
 

@@ -1,4 +1,5 @@
 import MeshCore
+import RuntimeMetadata
 
 /// Encodes every stored field of any value, so that two values of a type are interchangeable if their encodings are
 /// equal.
@@ -22,15 +23,16 @@ struct StateEncoder {
     private var fields: [Field] = []
     private var paths: [String] = []
     private var layouts: [ObjectIdentifier: Range<Int>] = [:]
+    /// The fields of each payload of the enumerations so far; `nil` for one that is indirect or can have any type.
+    private var payloads: [Range<Int>?] = []
 
     /// A field of a ``TypeLayout`` with what is known about it, so that encoding it needs no lookup and no retain.
     private struct Field {
         let offset: Int
         let kind: TypeLayout.Kind
-        /// The fields of an array's element or an optional's value, once there has been one.
+        /// The fields of an array's element or an optional's value, or the payloads of an enumeration's cases, once
+        /// they have been needed.
         var nested: Range<Int>?
-        /// A bit for each of the first 64 tags of an enumeration that is known to have no payload.
-        var plainTags: UInt64 = 0
     }
 
     /// Returns the encoding of a value, padded to whole words.
@@ -120,6 +122,15 @@ struct StateEncoder {
         return nested
     }
 
+    private mutating func addPayloads(of type: Any.Type, nestedIn index: Int) -> Range<Int> {
+        let start: Int = payloads.count
+        for payload in TypeMetadata(type).payloadTypes {
+            payloads.append(payload.flatMap { TypeMetadata($0).kind == nil ? nil : layout(of: $0) })
+        }
+        fields[index].nested = start..<payloads.count
+        return start..<payloads.count
+    }
+
     private mutating func encode(at value: UnsafeRawPointer, _ layout: Range<Int>) throws(OpaqueField) {
         for index in layout {
             do {
@@ -146,10 +157,10 @@ struct StateEncoder {
             // The only payload of an enumeration is stored unchanged at its start.
             if isPresent { try unsafe encode(at: field, layout(of: wrapped, nestedIn: index)) }
         case .enumeration(let type):
-            let tag: UInt32 = unsafe TypeMetadata(type).tag(at: field)
+            let tag: Int = unsafe TypeMetadata(type).tag(at: field)
             append(number: UInt64(tag))
-            guard fields[index].plainTags >> tag & 1 == 0 else { return }
-            if try unsafe !encodePayload(at: field, of: type) { fields[index].plainTags |= 1 << tag }
+            let cases: Range<Int> = fields[index].nested ?? addPayloads(of: type, nestedIn: index)
+            if tag < cases.count { try unsafe encodePayload(at: field, of: type, payloads[cases.lowerBound + tag]) }
         case .array(let element):
             guard unsafe TypeMetadata.count(ofArrayAt: field) > 0 else { return bytes.append(0) }
             // A list of nodes counts as a set when they are renamed; otherwise no list of peers would be symmetric.
@@ -162,16 +173,23 @@ struct StateEncoder {
         }
     }
 
-    /// Encodes the payload of an enumeration's case, and returns whether it has one.
+    /// Encodes the payload of an enumeration's case; without a layout, it uses `Mirror`, which is much slower.
     @inline(never)
-    private mutating func encodePayload(at field: UnsafeRawPointer, of type: Any.Type) throws(OpaqueField) -> Bool {
+    private mutating func encodePayload(
+        at field: UnsafeRawPointer, of type: Any.Type, _ layout: Range<Int>?
+    ) throws(OpaqueField) {
+        if let layout {
+            return try unsafe TypeMetadata(type).withPayload(at: field) { payload in
+                Result { () throws(OpaqueField) in try unsafe encode(at: payload, layout) }
+            }.get()
+        }
         func reflect<Value>(_: Value.Type) -> Mirror { Mirror(reflecting: unsafe field.load(as: Value.self)) }
         let mirror = _openExistential(type, do: reflect)
-        guard mirror.displayStyle == .enum else { throw OpaqueField(type: "\(type)", path: "") }
-        guard let payload = mirror.children.first?.value else { return false }
+        guard mirror.displayStyle == .enum, let payload = mirror.children.first?.value else {
+            throw OpaqueField(type: "\(type)", path: "")
+        }
         // A payload that is declared as a protocol can have any type.
         append(number: UInt64(UInt(bitPattern: ObjectIdentifier(Swift.type(of: payload)))))
         try encode(payload)
-        return true
     }
 }

@@ -1,4 +1,5 @@
 import MeshCore
+import RuntimeMetadata
 @_spi(Reflection) import Swift
 import Synchronization
 
@@ -67,7 +68,7 @@ struct TypeLayout: Sendable {
                 let kind = Kind.scalar(size: min(metadata.size - start, 8))
                 fields.append(Field(offset: offset + start, kind: kind, path: path))
             }
-        case .builtin, nil: append(.opaque(type))
+        case .builtin, .optional, nil: append(.opaque(type))
         }
     }
 
@@ -84,55 +85,6 @@ struct TypeLayout: Sendable {
     private static func isNumeric(builtin name: String) -> Bool {
         let element = name.split { $0 == "." || $0 == "x" }.last ?? ""
         return element.hasPrefix("Int") || element.hasPrefix("FPIEEE") || element == "Word"
-    }
-}
-
-/// The runtime's description of a type.
-///
-/// Source: the stable ABI of Swift, `docs/ABI/TypeMetadata.rst` and `include/swift/ABI/ValueWitness.def`.
-struct TypeMetadata {
-    enum Kind: Int {
-        case structure = 0x200
-        case enumeration = 0x201
-        case builtin = 0x300
-        case tuple = 0x301
-    }
-
-    private let type: Any.Type
-
-    init(_ type: Any.Type) { self.type = type }
-
-    private var address: UnsafeRawPointer { unsafe unsafeBitCast(type, to: UnsafeRawPointer.self) }
-    private var valueWitnesses: UnsafeRawPointer { unsafe (address - Self.word).load(as: UnsafeRawPointer.self) }
-    private static var word: Int { MemoryLayout<Int>.size }
-
-    var kind: Kind? { Kind(rawValue: unsafe address.load(as: Int.self)) }
-
-    /// The size in bytes, which follows the eight witnesses that every type has.
-    var size: Int { unsafe valueWitnesses.load(fromByteOffset: 8 * Self.word, as: Int.self) }
-
-    /// The distance between the elements of an array, which follows the size.
-    var stride: Int { unsafe valueWitnesses.load(fromByteOffset: 9 * Self.word, as: Int.self) }
-
-    /// Returns the elements of an array of this type, which must outlive their use.
-    ///
-    /// An array refers to an object with a header of two words, its count and capacity, and then its elements.
-    /// Asking the array itself would look up generic metadata several times.
-    func elements(ofArrayAt array: UnsafeRawPointer) -> (start: UnsafeRawPointer, count: Int) {
-        let storage: UnsafeRawPointer = unsafe array.load(as: UnsafeRawPointer.self)
-        let alignmentMask: Int = Int(unsafe valueWitnesses.load(fromByteOffset: 10 * Self.word, as: UInt32.self) & 0xff)
-        let start: Int = (4 * Self.word + alignmentMask) & ~alignmentMask
-        return unsafe (storage + start, Self.count(ofArrayAt: array))
-    }
-
-    static func count(ofArrayAt array: UnsafeRawPointer) -> Int {
-        unsafe array.load(as: UnsafeRawPointer.self).load(fromByteOffset: 2 * word, as: Int.self)
-    }
-
-    /// The number of the case of an enumeration or an optional, for which 0 means that it has a value.
-    func tag(at value: UnsafeRawPointer) -> UInt32 {
-        typealias GetEnumTag = @convention(c) (UnsafeRawPointer, UnsafeRawPointer) -> UInt32
-        return unsafe valueWitnesses.load(fromByteOffset: 10 * Self.word + 8, as: GetEnumTag.self)(value, address)
     }
 }
 

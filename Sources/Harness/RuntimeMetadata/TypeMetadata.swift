@@ -1,46 +1,75 @@
 /// The runtime's description of a type.
 ///
+/// What is read for each value is inlinable, because it takes fewer instructions than a call.
+///
 /// Source: the stable ABI of Swift, `docs/ABI/TypeMetadata.rst`, `include/swift/ABI/ValueWitness.def` and
 /// `include/swift/RemoteInspection/Records.h`.
 @safe
-struct TypeMetadata {
-    enum Kind: Int {
+@usableFromInline
+package struct TypeMetadata {
+    @usableFromInline
+    package enum Kind: Int {
         case structure = 0x200
         case enumeration = 0x201
         case optional = 0x202
+        case builtin = 0x300
         case tuple = 0x301
     }
 
-    private let address: UnsafeRawPointer
+    @usableFromInline let address: UnsafeRawPointer
 
-    private static var word: Int { MemoryLayout<Int>.size }
+    @inlinable static var word: Int { MemoryLayout<Int>.size }
 
-    init(_ type: Any.Type) { unsafe address = unsafeBitCast(type, to: UnsafeRawPointer.self) }
+    @inlinable
+    package init(_ type: Any.Type) { unsafe address = unsafeBitCast(type, to: UnsafeRawPointer.self) }
 
-    var kind: Kind? { Kind(rawValue: unsafe address.load(as: Int.self)) }
+    /// `nil` for a class, a function, an existential and other types whose values do not contain their state.
+    @usableFromInline package var kind: Kind? { Kind(rawValue: unsafe address.load(as: Int.self)) }
 
     /// The size of a value in bytes, which follows the eight witnesses that every type has.
-    var size: Int { unsafe witnesses.load(fromByteOffset: 8 * Self.word, as: Int.self) }
+    @inlinable package var size: Int { unsafe witnesses.load(fromByteOffset: 8 * Self.word, as: Int.self) }
 
-    private var witnesses: UnsafeRawPointer { unsafe (address - Self.word).load(as: UnsafeRawPointer.self) }
+    /// The distance between the elements of an array, which follows the size.
+    @inlinable package var stride: Int { unsafe witnesses.load(fromByteOffset: 9 * Self.word, as: Int.self) }
+
+    @inlinable var witnesses: UnsafeRawPointer { unsafe (address - Self.word).load(as: UnsafeRawPointer.self) }
 
     /// What all specialisations of a structure or an enumeration share.
     private var descriptor: UnsafeRawPointer {
         unsafe address.load(fromByteOffset: Self.word, as: UnsafeRawPointer.self)
     }
 
+    /// Follows a relative pointer.
+    private static func target(of pointer: UnsafeRawPointer) -> UnsafeRawPointer? {
+        let offset = unsafe pointer.load(as: Int32.self)
+        return unsafe offset == 0 ? nil : pointer + Int(offset)
+    }
+
+    // MARK: - Collections
+
     /// The number of values that a `Set` or a `Dictionary`, whose order differs between processes, encodes for each
     /// element; `nil` for any other type.
-    var unorderedEntryWidth: Int? {
+    package var unorderedEntryWidth: Int? {
         guard kind == .structure else { return nil }
         if unsafe descriptor == TypeMetadata(Set<Int>.self).descriptor { return 1 }
         return unsafe descriptor == TypeMetadata([Int: Int].self).descriptor ? 2 : nil
     }
 
-    /// Follows a relative pointer.
-    private static func target(of pointer: UnsafeRawPointer) -> UnsafeRawPointer? {
-        let offset = unsafe pointer.load(as: Int32.self)
-        return unsafe offset == 0 ? nil : pointer + Int(offset)
+    /// Returns the elements of an array of this type, which must outlive their use.
+    ///
+    /// An array refers to an object with a header of two words, its count and capacity, and then its elements.
+    /// Asking the array itself would look up generic metadata several times.
+    @inlinable
+    package func elements(ofArrayAt array: UnsafeRawPointer) -> (start: UnsafeRawPointer, count: Int) {
+        let storage: UnsafeRawPointer = unsafe array.load(as: UnsafeRawPointer.self)
+        let alignmentMask: Int = Int(unsafe witnesses.load(fromByteOffset: 10 * Self.word, as: UInt32.self) & 0xff)
+        let start: Int = (4 * Self.word + alignmentMask) & ~alignmentMask
+        return unsafe (storage + start, Self.count(ofArrayAt: array))
+    }
+
+    @inlinable
+    package static func count(ofArrayAt array: UnsafeRawPointer) -> Int {
+        unsafe array.load(as: UnsafeRawPointer.self).load(fromByteOffset: 2 * word, as: Int.self)
     }
 
     // MARK: - Enumerations
@@ -53,7 +82,7 @@ struct TypeMetadata {
     private var payloadCaseCount: Int { Int(unsafe descriptor.load(fromByteOffset: 20, as: UInt32.self) & 0xff_ffff) }
 
     /// The names of the cases in the order of their tags, first of those with payloads; `nil` without the metadata.
-    var caseNames: [StaticString]? {
+    package var caseNames: [StaticString]? {
         var names: [StaticString] = []
         for tag in 0..<payloadCaseCount + Int(unsafe descriptor.load(fromByteOffset: 24, as: UInt32.self)) {
             guard let record = unsafe record(tag), let name = unsafe Self.target(of: record + 8) else { return nil }
@@ -66,7 +95,7 @@ struct TypeMetadata {
     }
 
     /// The types of the payloads by tag; `nil` for one that is indirect or unknown.
-    var payloadTypes: [Any.Type?] {
+    package var payloadTypes: [Any.Type?] {
         (0..<payloadCaseCount).map { tag in
             guard let record = unsafe record(tag), unsafe record.load(as: UInt32.self) & 1 == 0,
                 let name = unsafe Self.target(of: record + 4)?.assumingMemoryBound(to: UInt8.self)
@@ -81,21 +110,25 @@ struct TypeMetadata {
         }
     }
 
-    /// The tag of a value's case.
-    func tag(at value: UnsafeRawPointer) -> Int {
+    /// The tag of a value's case; for an optional, 0 means that it has a value.
+    @inlinable
+    package func tag(at value: UnsafeRawPointer) -> Int {
         typealias GetEnumTag = @convention(c) (UnsafeRawPointer, UnsafeRawPointer) -> UInt32
         return Int(unsafe witnesses.load(fromByteOffset: 10 * Self.word + 8, as: GetEnumTag.self)(value, address))
     }
 
     /// Lends the payload of a value that has one.
-    func withPayload(at value: UnsafeRawPointer, _ body: (UnsafeRawPointer) -> Bool) -> Bool {
+    @inlinable
+    package func withPayload<Result>(at value: UnsafeRawPointer, _ body: (UnsafeRawPointer) -> Result) -> Result {
         // The only payload of an optional is stored unchanged at its start.
         if kind == .optional { return unsafe body(value) }
         typealias ProjectEnumData = @convention(c) (UnsafeMutableRawPointer, UnsafeRawPointer) -> Void
         let project = unsafe witnesses.load(fromByteOffset: 11 * Self.word + 8, as: ProjectEnumData.self)
         // Projecting clears the tag in spare bits, so it is done to a bitwise copy, which owns nothing.
         return unsafe withUnsafeTemporaryAllocation(byteCount: max(size, 1), alignment: 16) { copy in
-            guard let payload = copy.baseAddress else { return false }
+            guard let payload = copy.baseAddress else {
+                fatalError("an allocation of at least one byte has an address")
+            }
             unsafe payload.copyMemory(from: value, byteCount: size)
             unsafe project(payload, address)
             return unsafe body(payload)
