@@ -4,9 +4,11 @@ import Simulator
 import Testing
 
 /// Runs a scenario with one seed, and returns its verdict followed by the reasons for an unknown one.
-func verdictAndReasons<Tested: Subject>(_ body: String, of _: Tested.Type = MeshSubject.self) throws -> String {
+func verdictAndReasons<Tested: Subject>(
+    _ body: String, of _: Tested.Type = MeshSubject.self, seed: UInt64 = 1
+) throws -> String {
     let scenario = try read("scenario \"t\"\nformat 2\n" + body + "\n", knowing: Tested.vocabulary)
-    var run = BasicRun<Tested>(scenario, seed: 1)
+    var run = BasicRun<Tested>(scenario, seed: seed)
     _ = run.advance()
     var sweep = Sweep(scenario)
     sweep.add(run.report)

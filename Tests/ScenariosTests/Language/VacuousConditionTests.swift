@@ -34,6 +34,23 @@ struct VacuousConditionTests {
     }
 
     @Test(
+        "A choice of nodes that cannot be counted is untested, whichever nodes the seed picks",
+        arguments: ["at end:", "within 1s after set:"], ["minority", "all but random 3"])
+    func uncountable(claim: String, target: String) throws {
+        for seed: UInt64 in 1...6 {
+            let text = try verdictAndReasons("\(split) \(claim) \(target) know \"three\"", seed: seed)
+            #expect(text.hasPrefix("unknown") && text.contains("is a random choice"), "seed \(seed)")
+        }
+    }
+
+    @Test("The suspicion timeout holds only in the clusters in which it is checked", arguments: [3, 10, 11, 30])
+    func suspicionTimeout(nodes: Int) throws {
+        let scenario = "duration 30s\ncluster nodes \(nodes) run swim\ntimeline at 5s crash n2\n"
+        let expected = nodes <= 10 ? "held" : "unknown: the timeout is not checked"
+        #expect(try verdictAndReasons(scenario + "expect always swim-patience").hasPrefix(expected))
+    }
+
+    @Test(
         "A gossip workload excuses only the keys that it uses",
         arguments: [("k2", "broken"), ("k3", "unknown: no line sets"), ("k02", "unknown: no line"), ("kye", "unknown")])
     func workloadKeys(key: String, expected: String) throws {

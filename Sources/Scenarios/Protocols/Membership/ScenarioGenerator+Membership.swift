@@ -1,4 +1,5 @@
 import MeshCore
+import Simulator
 
 /// Generates scenarios for the failure detectors.
 extension ScenarioGenerator {
@@ -23,8 +24,9 @@ extension ScenarioGenerator {
         expect += [
             "always membership-safety", "sometimes any suspected", "sometimes any dead", "sometimes any refuted",
         ]
-        // `swim-patience` is checked only in clusters too small for the suspicion timeout to scale with their size.
-        if isSwim && nodes <= 10 { expect += ["always swim-copies", "always swim-patience"] }
+        if isSwim && nodes <= RumorChecker.suspicionNodeLimit {
+            expect += ["always swim-copies", "always swim-patience"]
+        }
         if isSwim && chooser.chance(30, "metadata") {
             for region in ["eu", "asia"] {
                 timeline.append("every \(faultInterval(region)) \(window)  describe random 1 region \"\(region)\"")

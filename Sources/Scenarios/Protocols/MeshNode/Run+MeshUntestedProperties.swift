@@ -106,6 +106,10 @@ extension Run {
         {
             return UntestedReason("heartbeats spread no rumors", "run swim")
         }
+        let limit: Int = RumorChecker.suspicionNodeLimit
+        if property == MembershipProperties.suspicionTimeout, simulation.nodeCount > limit {
+            return UntestedReason("the timeout is not checked with more than \(limit) nodes", "use fewer nodes")
+        }
         let metrics = recorder.metrics
         let advice = "crash or isolate a node for longer"
         if property == MembershipProperties.noResurrection, metrics.deaths == 0, !hasAction({ $0.verb == .leave }) {

@@ -271,7 +271,9 @@ extension BasicRun {
         updateDeadlines(index, length.value, condition)
         for deadline in expectations[index].open where deadline.time <= simulation.now {
             expectations[index].decided += 1
-            guard hasObserver(for: condition, since: deadline.armed), !lacksNodes(for: condition) else { continue }
+            guard hasObserver(for: condition, since: deadline.armed), !lacksNodes(for: condition),
+                condition.uncountableTarget == nil
+            else { continue }
             expectations[index].hadObserver = true
             if deadline.hasHeldThroughout || expectations[index].result != nil { continue }
             let end = EventContext(event: simulation.eventCount, time: simulation.now, node: NodeID(0))

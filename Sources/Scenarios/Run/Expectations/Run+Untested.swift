@@ -34,7 +34,8 @@ extension BasicRun {
         // A condition is false if the nodes or clients that it asks are not there.
         var isUnobserved = false
         if case .atEnd(let condition) = monitor.expectation.claim { isUnobserved = !hasObserver(for: condition) }
-        if case .broken = monitor.result, !isUnobserved { return }
+        // A failure is no evidence either if it depends on a random choice of nodes.
+        if case .broken = monitor.result, !isUnobserved, monitor.expectation.claim.uncountableTarget == nil { return }
         guard let untestedReason = untestedReason(for: monitor) else { return }
         expectations[index].result = .unknown(untestedReason.reason)
         expectations[index].untested = UntestedLine(

@@ -23,6 +23,9 @@ public struct RumorChecker: Sendable {
     /// The first violation of each property.
     public private(set) var violations: [Violation] = []
 
+    /// The largest group whose suspicion timeout is checked: its factor, the decimal logarithm of the size, is still 1.
+    package static var suspicionNodeLimit: Int { 10 }
+
     private let nodeCount: Int
     private var copies = SortedMap<Rumor, Int>()
     private var accusers = SortedMap<Suspect, [NodeID]>()
@@ -124,9 +127,9 @@ public struct RumorChecker: Sendable {
         let accused = Suspect(subject: subject, incarnation: incarnation)
         guard dead[accused] == nil else { return }
         dead[accused] = true
-        guard nodeCount <= 10, let start = suspicions[Pair(observer: context.node, subject: subject)] else {
-            return
-        }
+        guard nodeCount <= Self.suspicionNodeLimit,
+            let start = suspicions[Pair(observer: context.node, subject: subject)]
+        else { return }
         recordAccuser(context.node, accuses: accused)
         let confirmations = max(0, (accusers[accused]?.count ?? 1) - 1)
         let timeout = node.settings.suspicionTimeout(liveCount: node.liveCount, confirmations: confirmations)
