@@ -37,7 +37,7 @@ extension RunObservers {
     /// Whether a trace is being written for programs to compare, rather than for people to read.
     package var tracesDetails: Bool { recorder.hasTrace && recorder.trace?.format == .jsonLines }
 
-    /// When the latest fault began; `nil` if the timeline has no active fault and no stopped node.
+    /// When the latest fault began; `nil` if no node is stopped and at most clocks are faulty.
     package var faultStart: Instant? { recorder.latestFault?.start }
 
     /// Adds a line to the trace; node 0 stands for the clients.

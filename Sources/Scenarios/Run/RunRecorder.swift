@@ -52,7 +52,7 @@ public struct RunRecorder: Sendable {
     @usableFromInline var assertions = AssertionTracker()
 
     var hostReport: HostReport = HostReport()
-    /// How many faults have begun, and when the latest did; `nil` while none is active and no node is stopped.
+    /// How many faults have begun, and when the latest did; `nil` while all nodes run and at most clocks are faulty.
     var latestFault: (number: UInt64, start: Instant)?
 
     var leader: NodeID?

@@ -58,6 +58,22 @@ struct StalledStoreTests {
         #expect(try verdict(stoppingAt: 1_000) == "held", "\(clients), \(fault)")
     }
 
+    @Test(
+        "A wrong clock excuses no stop, even one that coincides with it",
+        arguments: ["ignores all", "refuses all", "ignores reads", "refuses writes"],
+        ["at 4.5s clock n1 drift +1ppm", "at 5s clock all skew +1ms", "at 20s clock n2 skew -1s"])
+    func wrongClock(manner: String, fault: String) throws {
+        let text = try verdictAndReasons(
+            """
+            duration 120s
+            cluster nodes 2 run stalling "\(manner) 5"
+            workload kv keys 1 on n1
+            timeline \(fault)
+            expect always linearizable
+            """, of: Stalling.self)
+        #expect(text.hasPrefix("unknown") && text.contains("succeeded after"))
+    }
+
     @Test("Faults that recur do not excuse the time between them", arguments: ["ignores", "refuses"], [3, 4, 7])
     func recurring(manner: String, period: Int) throws {
         let text = try verdictAndReasons(

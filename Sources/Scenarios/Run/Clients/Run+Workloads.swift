@@ -113,13 +113,23 @@ extension BasicRun {
     /// Whether clients can expect responses: the cluster has had time to start, and no client can still be waiting for
     /// a request that a fault has lost.
     @inline(__always)
-    private var isSteady: Bool {
-        wasClear && simulation.now - lastDisturbance >= (faultCount == 0 ? .seconds(1) : ClientTracker.requestTimeout)
+    private var isSteady: Bool { wasClear ? hasSettled : false }
+
+    @inline(__always)
+    private var hasSettled: Bool {
+        simulation.now - lastDisturbance >= (faultCount == 0 ? .seconds(1) : ClientTracker.requestTimeout)
     }
+
+    /// Whether no active fault can keep an answer from a client; a wrong clock alone cannot.
+    @inline(__always)
+    private var isUnobstructed: Bool { observers.recorder.latestFault == nil }
 
     /// Whether a fault may explain missing responses.
     @inline(__always)
-    private var excusesStall: Bool { isSteady ? false : !clients.stall.hasWorked(sinceFaultAt: lastDisturbance) }
+    private var excusesStall: Bool {
+        if isUnobstructed, hasSettled { return false }
+        return !clients.stall.hasWorked(sinceFaultAt: lastDisturbance)
+    }
 
     /// Returns the next client, in round-robin order, that has no pending request.
     mutating func idleClient(_ index: Int) -> Int? {
@@ -201,7 +211,7 @@ extension BasicRun {
         let context = EventContext(event: simulation.eventCount + 1, time: simulation.now, node: node)
         clients.didRequest(request, path, retries: retry != nil, faultCount: faultCount, isSteady: isSteady, context)
         // Unlike one that is already waiting, a new request cannot have been lost to a fault that is over.
-        let isCalm: Bool = wasClear ? context.time - lastDisturbance >= StallDetector.faultDelay : false
+        let isCalm: Bool = isUnobstructed ? context.time - lastDisturbance >= StallDetector.faultDelay : false
         clients.stall.didRequest(
             isWrite: request.operation.isWrite, at: context.time, isExcused: isCalm ? false : excusesStall)
         observers.checkers.asked(number, context)

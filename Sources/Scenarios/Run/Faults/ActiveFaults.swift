@@ -60,6 +60,11 @@ struct ActiveFaults: Sendable {
 
     /// Whether links, disks, clocks and the speed of nodes are undisturbed; crashes and pauses do not count.
     var isClear: Bool { !entries.contains { $0.fault.isDisturbing } }
+
+    /// Whether nothing but clocks is disturbed, so that every message and write still completes as usual.
+    var onlyAffectClocks: Bool {
+        entries.allSatisfy { !$0.fault.isDisturbing || $0.fault.kind == .drift || $0.fault.kind == .skew }
+    }
 }
 
 extension Fault.Kind {

@@ -163,7 +163,7 @@ extension BasicRun {
         }
         if !isClear { lastDisturbance = simulation.now }
         wasClear = isClear
-        if isClear {
+        if isClear || faults.onlyAffectClocks && !hasUnavailableNode {
             recorder.latestFault = nil
         } else if recorder.latestFault?.number != faultCount {
             recorder.latestFault = (faultCount, simulation.now)
@@ -171,13 +171,14 @@ extension BasicRun {
     }
 
     /// Whether no fault is active and no node is down or paused.
-    var isFaultFree: Bool {
-        guard faults.isClear else { return false }
+    var isFaultFree: Bool { faults.isClear ? !hasUnavailableNode : false }
+
+    private var hasUnavailableNode: Bool {
         for node in simulation.nodes {
             let status = simulation.status(of: node)
-            if status == .crashed || status == .paused { return false }
+            if status == .crashed || status == .paused { return true }
         }
-        return true
+        return false
     }
 }
 
