@@ -62,10 +62,17 @@ extension Simulation {
     @discardableResult
     public mutating func runNext<Watcher: Observer>(observing observer: inout Watcher) -> Bool
     where Watcher.Machine == Machine {
+        runNext(before: Instant(nanoseconds: Int64.max), observing: &observer)
+    }
+
+    /// Runs the next event if it is due before `end`, and returns whether it was.
+    @inlinable
+    package mutating func runNext<Watcher: Observer>(before end: Instant, observing observer: inout Watcher) -> Bool
+    where Watcher.Machine == Machine {
         var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         let before = eventCount
         while eventCount == before {
-            guard let entry = queue.popFirst(before: Int64.max) else { return false }
+            guard let entry = queue.popFirst(before: end.nanoseconds) else { return false }
             currentTime = Instant(nanoseconds: entry.time)
             handle(entry, &outbox, &observer)
         }

@@ -71,12 +71,14 @@ struct ProgramProcess: Sendable {
         // Use a new process group, so that the program's children are killed with it.
         unsafe posix_spawnattr_init(&attributes)
         defer { unsafe posix_spawnattr_destroy(&attributes) }
-        // This process ignores SIGPIPE, but the program should get the default action.
+        // This process ignores SIGPIPE and its threads block signals, but the program should inherit neither.
         var signals = sigset_t()
         unsafe sigemptyset(&signals)
+        unsafe posix_spawnattr_setsigmask(&attributes, &signals)
         unsafe sigaddset(&signals, SIGPIPE)
         unsafe posix_spawnattr_setsigdefault(&attributes, &signals)
-        unsafe posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF))
+        let flags: Int32 = POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK
+        unsafe posix_spawnattr_setflags(&attributes, Int16(flags))
         // Without this, Python iterates over sets of strings in a different order in each process.
         let variables = ProcessInfo.processInfo.environment.merging(["PYTHONHASHSEED": "0"]) { own, _ in own }
             .merging(added) { _, new in new }
@@ -134,7 +136,7 @@ extension ProgramProcess {
         if stepCount % 10_000 == 0, lseek(errors, 0, SEEK_END) > 16 << 20 { clearErrors() }
         let lines: [ArraySlice<UInt8>]
         var isLast: ((ArraySlice<UInt8>) -> Bool)?
-        if stepCount == 1 { isLast = { Self.isMessage($0) || Self.isEcho($0) } }
+        if stepCount == 1 { isLast = Self.isMessage }
         do {
             lines = try pipes.exchange(line, timeout: timeout, isLast: isLast)
         } catch {
@@ -151,10 +153,8 @@ extension ProgramProcess {
         ContractViolation(.notAnObject(line), timeout: .zero)
     }
 
-    /// Whether a line is a Maelstrom program's reply to `init`.
-    static func isMessage(_ line: ArraySlice<UInt8>) -> Bool {
-        MaelstromMessage(Data(line))?.body["in_reply_to"] as? Int == 1
-    }
+    /// Whether a line is in Maelstrom's format; a program may call a service before it replies to `init`.
+    static func isMessage(_ line: ArraySlice<UInt8>) -> Bool { MaelstromMessage(Data(line)) != nil }
 
     private static func isEcho(_ line: ArraySlice<UInt8>) -> Bool { MaelstromMessage(Data(line))?.kind == "init" }
 

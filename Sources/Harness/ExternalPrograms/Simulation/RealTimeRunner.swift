@@ -88,8 +88,10 @@ enum RealTimeRunner {
             } else if next >= end {
                 return simulation.run(until: end, observing: &observer)
             } else {
-                // Events at an instant run only when the simulation advances past it.
-                _ = simulation.run(until: next + .nanoseconds(1), observing: &observer)
+                // One event at a time, so that the replies which it causes do not depend on where the caller pauses.
+                let after: Instant = next + .nanoseconds(1)
+                if simulation.runNext(before: after, observing: &observer) { continue }
+                _ = simulation.run(until: after, observing: &observer)
             }
         }
         return false
