@@ -30,7 +30,7 @@ steps=(
     "released-library|integration|turn|the JavaScript programs and the tabs' storage of each released commit still work"
     "deploy|integration|turn|the files under deploy/ parse and agree with each other"
     "wasm|integration|beside|the pure targets compile as Embedded Swift, for the playground and for the JavaScript library"
-    "embedded|integration|beside|every scenario has the same digests under wasm32"
+    "embedded|integration|beside|the scenarios of MeshNode's protocols have the same digests under wasm32"
     "processes|integration|beside|unmodified programs get the same results on virtual hosts as on real ones, and etcd, Redis Sentinel and SQLite get their verdicts"
     "real-nodes|integration|beside|real nodes on virtual hosts lose no write to a careful operator, and report every loss to a careless one"
     "maintenance|integration|beside|attached databases equal plain SQLite through generated schemas, migrations and commands of an operator"
