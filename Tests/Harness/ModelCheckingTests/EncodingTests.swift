@@ -139,7 +139,6 @@ struct EncodingTests {
     @Test("The payloads of enumerations are compared, however they are stored")
     func payloads() throws {
         #expect(try differs(Packed.self))
-        #expect(try differs(Existential.self))
         #expect(try differs(Generic<Generic<Packed>>.self))
         #expect(try differs(Generic<Tree>.self))
         #expect(try !differs(Generic<Representations>.self))
@@ -160,10 +159,11 @@ struct EncodingTests {
         static var pair: (Self, Self) { (Self(action: {}), Self(action: {})) }
     }
 
-    @Test("A class or a closure in a state is refused by the name of its field")
+    @Test("A class, a closure or an existential in a state is refused by the name of its field")
     func opaqueFields() {
         let text = Holder<NumberedSender>.scenario(nodes: 2)
         #expect(Holder<Last<Reference>>.refusal(text).contains("node.machine.value.value holds a value of type Box"))
+        #expect(Holder<Last<Existential>>.refusal(text).contains("node.machine.value.value holds a value of type Any"))
         #expect(Holder<Last<Function>>.refusal(text).contains("node.machine.value.value.action holds"))
     }
 }

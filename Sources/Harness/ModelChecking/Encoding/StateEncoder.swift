@@ -23,7 +23,7 @@ struct StateEncoder {
     private var fields: [Field] = []
     private var paths: [String] = []
     private var layouts: [ObjectIdentifier: Range<Int>] = [:]
-    /// The fields of each payload of the enumerations so far; `nil` for one that is indirect or can have any type.
+    /// The fields of each payload of the enumerations so far; `nil` for one that is indirect.
     private var payloads: [Range<Int>?] = []
 
     /// A field of a ``TypeLayout`` with what is known about it, so that encoding it needs no lookup and no retain.
@@ -124,9 +124,7 @@ struct StateEncoder {
 
     private mutating func addPayloads(of type: Any.Type, nestedIn index: Int) -> Range<Int> {
         let start: Int = payloads.count
-        for payload in TypeMetadata(type).payloadTypes {
-            payloads.append(payload.flatMap { TypeMetadata($0).kind == nil ? nil : layout(of: $0) })
-        }
+        for payload in TypeMetadata(type).payloadTypes { payloads.append(payload.map { layout(of: $0) }) }
         fields[index].nested = start..<payloads.count
         return start..<payloads.count
     }
@@ -188,8 +186,6 @@ struct StateEncoder {
         guard mirror.displayStyle == .enum, let payload = mirror.children.first?.value else {
             throw OpaqueField(type: "\(type)", path: "")
         }
-        // A payload that is declared as a protocol can have any type.
-        append(number: UInt64(UInt(bitPattern: ObjectIdentifier(Swift.type(of: payload)))))
         try encode(payload)
     }
 }
