@@ -73,12 +73,10 @@ struct FuzzCampaign {
 
     init(_ options: FuzzOptions) throws {
         self.options = options
-        // The regressions of the built-in protocols are irrelevant to an external program.
-        let corpus =
-            ScenarioProfile.isProgram(options.profile.name) ? RegressionCorpus(folder: nil) : RegressionCorpus()
+        let corpus = RegressionCorpus()
         problems = corpus.problems
         guide = try options.makeGuide()
-        let known = corpus.files + (guide?.files ?? [])
+        let known = corpus.files(for: options.profile) + (guide?.files ?? [])
         regressions = Phase(FuzzPlan(regressions: known), isRegression: true)
         main = Phase(FuzzPlan(options), isRegression: false)
         plan = CampaignRecord.Plan(options, base: known)
@@ -414,12 +412,13 @@ struct FuzzCampaign {
 
 /// The scenarios of past bugs in `scenarios/regressions`, if the current folder has them.
 struct RegressionCorpus {
-    private(set) var files: [ScenarioFile] = []
+    private var files: [ScenarioFile] = []
     /// Descriptions of the files that could not be read.
     private(set) var problems: [String] = []
 
-    init(folder: String? = "scenarios/regressions") {
-        guard let folder, FileManager.default.fileExists(atPath: folder) else { return }
+    init() {
+        let folder: String = "scenarios/regressions"
+        guard FileManager.default.fileExists(atPath: folder) else { return }
         do { _ = try FileManager.default.contentsOfDirectory(atPath: folder) } catch {
             problems.append(
                 "the regression corpus \(folder) cannot be read and was not replayed: \(Files.reason(error))")
@@ -433,6 +432,12 @@ struct RegressionCorpus {
                 problems.append("a regression scenario was not replayed: \(text)")
             }
         }
+    }
+
+    /// Returns the files that a campaign replays; those of Swift protocols are irrelevant to an external program.
+    func files(for profile: ScenarioProfile) -> [ScenarioFile] {
+        guard ScenarioProfile.isProgram(profile.name) else { return files }
+        return files.filter { $0.scenario.cluster.custom?.name == "program" || $0.scenario.runsProcesses }
     }
 }
 
