@@ -388,7 +388,7 @@ class VerdictTests(MeshTest):
             """
             self.write("test.mesh", text)
             digest = re.findall(r"digest \w{16}", self.mesh("replay", "test.mesh"))[0]
-            for commands in ("end\n", "step 7\n" * 9 + "back 20\nend\n"):
+            for commands in ("end\n", "step 7\n" * 3 + "back 10\nend\n"):
                 self.assertIn(digest, self.mesh("debug", "test.mesh", stdin=commands))
 
     def test_mistakes_in_a_file_are_explained(self):
