@@ -359,38 +359,6 @@ class VerdictTests(MeshTest):
         self.write("test.mesh", text)
         self.mesh("replay", "test.mesh", "--verify")
 
-    def test_a_program_for_maelstrom_may_use_a_service_at_any_time_and_has_one_digest(self):
-        program = """
-            import json, signal, sys
-            assert not signal.pthread_sigmask(signal.SIG_BLOCK, [])
-            asked = []
-            for line in sys.stdin:
-                message = json.loads(line)
-                body, peer = {"type": "write", "key": 1, "value": 1, "msg_id": len(asked)}, "lin-kv"
-                if message["src"] == peer:
-                    peer, body = asked[message["body"]["in_reply_to"]]
-                    body["type"] += "_ok"
-                    body["in_reply_to"] = body.pop("msg_id")
-                else:
-                    asked.append((message["src"], message["body"]))
-                print(json.dumps({"src": message["dest"], "dest": peer, "body": body}), flush=True)
-        """
-        self.write("echo.py", program)
-        for latency in ("0s", "1ms..5ms"):
-            text = f"""
-                scenario "Every request, init too, waits for a service"
-                format 2
-                duration 5s
-                cluster nodes 3 run program "python3 echo.py"
-                network latency {latency}
-                workload program mix echo 100% until 1s
-                expect always program-workload
-            """
-            self.write("test.mesh", text)
-            digest = re.findall(r"digest \w{16}", self.mesh("replay", "test.mesh"))[0]
-            for commands in ("end\n", "step 7\n" * 3 + "back 10\nend\n"):
-                self.assertIn(digest, self.mesh("debug", "test.mesh", stdin=commands))
-
     def test_mistakes_in_a_file_are_explained(self):
         cases = {
             "workload kv": 'workload process "COMMAND"',

@@ -42,18 +42,24 @@ struct StalledStoreTests {
         var random = RandomScenarioGenerator(seed: seed)
         let manner = "\(random.pick(["ignores", "refuses"])) \(random.pick(["reads", "writes", "all"]))"
         let clients = "clients \(random.pick([1, 3, 20])) \(random.pick(["", "retry 1s"]))"
-        let fault = random.pick(["heal everything", "pause n1 for 500ms", "clock n1 skew +1ms", "crash n2"])
+        let stop = 5 + random.number(30)
+        // A fault that cannot withhold an answer may begin at any time, also as the store stops.
+        let time = stop - 1 + random.number(3)
+        let fault = random.pick([
+            "at 1s heal everything", "at 1s pause n1 for 500ms", "at 1s clock n1 skew +1ms", "at 1s crash n2",
+            "at \(time)s clock n1 skew -1s", "at \(time)s clock all drift +1ppm", "at \(time)s pause n2 for 10ms",
+        ])
         func verdict(stoppingAt seconds: Int) throws -> String {
             try verdictAndReasons(
                 """
                 duration 120s
                 cluster nodes 2 run stalling "\(manner) \(seconds)"
                 workload kv keys 1 \(clients) on n1
-                timeline at 1s \(fault)
+                timeline \(fault)
                 expect always linearizable
                 """, of: Stalling.self)
         }
-        let stopped = try verdict(stoppingAt: 5 + random.number(30))
+        let stopped = try verdict(stoppingAt: stop)
         #expect(stopped.hasPrefix("unknown") && stopped.contains("succeeded after"), "\(manner), \(clients), \(fault)")
         #expect(try verdict(stoppingAt: 1_000) == "held", "\(clients), \(fault)")
     }
