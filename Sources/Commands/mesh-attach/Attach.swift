@@ -2,12 +2,11 @@ import FoundationEssentials
 import Glibc
 import MeshCore
 import MeshTables
+import UsageErrors
 
 /// The part of `mesh attach` that needs SQLite.
 @main
 enum Attach {
-    private typealias UsageError = AttachOptions.UsageError
-
     /// The usage text is minimal, because `mesh attach` validates and documents the options.
     private static let usage = "mesh-attach does the work of \"mesh attach\", see \"mesh attach --help\""
 
@@ -26,7 +25,7 @@ enum Attach {
             }
             exit(try run(options) ? 0 : 1)
         } catch let error as UsageError {
-            fail("\(error.reason)\n\"mesh attach --help\" lists the options.")
+            fail("\(error.message)\n\"mesh attach --help\" lists the options.")
         } catch {
             fail("\(path): \(error)")
         }
@@ -78,7 +77,7 @@ enum Attach {
             _ = (try options.group(remembered: copy.group), try options.verifyInterval)
             try share(tables, in: copy)
         } catch {
-            Console.print((error as? UsageError)?.reason ?? "\(error)")
+            Console.print((error as? UsageError)?.message ?? "\(error)")
             return false
         }
         Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")

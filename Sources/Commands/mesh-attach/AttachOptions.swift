@@ -1,27 +1,14 @@
+import CommandArguments
 import FoundationEssentials
 import MeshTables
+import UsageErrors
 
 /// The command line of `mesh-attach`.
 struct AttachOptions {
-    /// An invalid command line.
-    struct UsageError: Error {
-        let reason: String
-
-        init(_ reason: String) { self.reason = reason }
-    }
-
     /// The options that replace the default action, which is to sync until stopped.
     private static let actions: [String] = [
         "--dry-run", "--status", "--metrics", "--verify", "--conflicts", "--restore", "--dismiss", "--unshare",
         "--merge-duplicates", "--revert-to",
-    ]
-
-    /// The options, and whether each takes a value.
-    private static let known: [String: Bool] = [
-        "--tables": true, "--counters": true, "--sets": true, "--merges": true, "--append-only": true, "--name": true,
-        "--verify-interval": true, "--dry-run": false, "--status": false, "--json": false, "--metrics": false,
-        "--verify": false, "--conflicts": false, "--restore": true, "--dismiss": true, "--unshare": true,
-        "--strict": false, "--merge-duplicates": true, "--revert-to": true,
     ]
 
     /// The folder of the node.
@@ -30,47 +17,35 @@ struct AttachOptions {
     let path: String
     /// One of ``actions``, or `nil` for the default action.
     let action: String?
-    private let values: [String: String]
+    private let arguments: Arguments
 
-    init(_ arguments: some Collection<String>) throws(UsageError) {
-        var operands: [String] = []
-        var values: [String: String] = [:]
-        var rest = Array(arguments)[...]
-        while let next = rest.popFirst() {
-            guard next.hasPrefix("--") else {
-                operands.append(next)
-                continue
-            }
-            guard let hasValue = Self.known[next], let value = hasValue ? rest.popFirst() : "" else {
-                throw UsageError("\(next) is not an option, or its value is missing")
-            }
-            values[next] = value
-        }
-        guard operands.count == 2 else { throw UsageError("expected the folder of a node and a database") }
-        let actions = Self.actions.filter { values[$0] != nil }
+    init(_ words: some Collection<String>) throws(UsageError) {
+        let arguments = try Arguments(words, of: "mesh attach", options: Option.attach, .lenient)
+        guard arguments.operands.count == 2 else { throw UsageError("expected the folder of a node and a database") }
+        let actions = Self.actions.filter(arguments.has)
         guard actions.count <= 1 else { throw UsageError("\(actions[0]) and \(actions[1]) cannot be combined") }
-        guard values["--json"] == nil || actions == ["--status"] else { throw UsageError("--json needs --status") }
-        self.folder = operands[0]
-        self.path = operands[1]
+        guard !arguments.has("--json") || actions == ["--status"] else { throw UsageError("--json needs --status") }
+        self.folder = arguments.operands[0]
+        self.path = arguments.operands[1]
         self.action = actions.first
-        self.values = values
+        self.arguments = arguments
     }
 
-    subscript(option: String) -> String? { values[option] }
+    subscript(option: String) -> String? { arguments.value(option) }
 
-    func list(_ option: String) -> [String] { values[option]?.split(separator: ",").map { String($0) } ?? [] }
+    func list(_ option: String) -> [String] { self[option]?.split(separator: ",").map { String($0) } ?? [] }
 
     /// Returns the group that the database is to be in, given the one that it remembers.
     func group(remembered: DatabaseGroup?) throws(UsageError) -> DatabaseGroup {
         let fileName = URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
-        if let remembered, values["--name"] == nil {
+        if let remembered, self["--name"] == nil {
             guard remembered.fileName != fileName else { return remembered }
             // A copy may be meant as another machine's replica, or as a test database.
             throw UsageError(
                 "\(path) is a copy of a database that syncs as \"\(remembered.name)\", or was renamed: "
                     + "add --name \(remembered.name) to sync with the same databases, or another name to keep it apart")
         }
-        let (name, limit) = (values["--name"] ?? fileName, SyncChannel.nameLimit)
+        let (name, limit) = (self["--name"] ?? fileName, SyncChannel.nameLimit)
         guard (1...limit).contains(name.utf8.count) else {
             throw UsageError("a database name must be 1 to \(limit) bytes long: choose one with --name")
         }
@@ -80,7 +55,7 @@ struct AttachOptions {
     /// The seconds between periodic comparisons with the peers; zero turns them off.
     var verifyInterval: Double {
         get throws(UsageError) {
-            guard let text = values["--verify-interval"] else { return 600 }
+            guard let text = self["--verify-interval"] else { return 600 }
             guard let seconds = UInt32(text) else {
                 throw UsageError("--verify-interval needs a whole number of seconds, not \(text)")
             }
@@ -91,7 +66,7 @@ struct AttachOptions {
     /// The parts of `--merges`, which are separated by the semicolons outside the quotation marks of their SQL.
     private var mergeRules: [Substring] {
         var (isInSQL, quote): (Bool, Character?) = (false, nil)
-        return (values["--merges"] ?? "").split { character in
+        return (self["--merges"] ?? "").split { character in
             if character == quote {
                 quote = nil
             } else if quote == nil, character == ";" {

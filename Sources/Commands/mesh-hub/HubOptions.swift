@@ -1,3 +1,4 @@
+import CommandArguments
 import Glibc
 import MeshCore
 import MeshHTTP
@@ -31,18 +32,15 @@ struct HubOptions {
     var settings: Hub.Settings = Hub.Settings()
 
     init(_ words: [String]) throws(SocketError) {
-        var (rest, hasAddress) = (words[...], false)
-        while let name = rest.popFirst() {
-            if name == "--events" {
-                printsEvents = true
-                continue
-            }
-            guard name.hasPrefix("--") else { throw Self.unknown(name) }
-            guard let value = rest.popFirst(), !value.isEmpty else { throw SocketError("\(name) needs a value") }
-            hasAddress = hasAddress || name == "--listen"
-            try set(name, to: value)
+        let arguments = try Arguments(words, options: Option.hub)
+        if let word = arguments.operands.first { throw Self.unknown(word) }
+        printsEvents = arguments.has("--events")
+        for option in Option.hub where option.value != nil {
+            guard let value = arguments.value(option.name) else { continue }
+            guard !value.isEmpty else { throw SocketError("\(option.name) needs a value") }
+            try set(option.name, to: value)
         }
-        if !hasAddress {
+        if !arguments.has("--listen") {
             host = System.environment("HOST") ?? host
             if let text = System.environment("PORT") { port = UInt16(try Self.number(text, "PORT", in: 0...65_535)) }
         }

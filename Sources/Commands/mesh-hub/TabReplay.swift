@@ -1,3 +1,4 @@
+import CommandArguments
 import Glibc
 import MeshCore
 import MeshPages
@@ -9,14 +10,14 @@ import Simulator
 /// The work of `mesh replay` and `mesh view` for the recordings of tabs.
 struct TabReplay {
     private let paths: [String]
-    private let options: [String: String]
+    private let arguments: Arguments
     private var recordings: [TabRecording] = []
 
     /// Takes `FILE... [--trace OUT]`, and returns the exit status of `mesh replay`.
     static func replay(_ words: [String]) throws(SocketError) -> Int32 {
         let command = try TabReplay(words, options: ["--trace"])
         var replay = try command.makeReplay()
-        let tracePath = command.options["--trace"]
+        let tracePath = command.arguments.value("--trace")
         let trace = try tracePath.map { path throws(SocketError) in try OutputFile(path) }
         if trace != nil { replay.beginTrace() }
         while replay.step() { try trace?.write(replay.takeTrace()) }
@@ -29,7 +30,7 @@ struct TabReplay {
     static func view(_ words: [String]) throws(SocketError) {
         let command = try TabReplay(words, options: ["-o", "--from", "--to"])
         var replay = try command.makeReplay(until: try command.instant("--to"))
-        let path = command.options["-o"] ?? "run.html"
+        let path = command.arguments.value("-o") ?? "run.html"
         let (records, count) = replay.diagram(
             title: command.paths.joined(separator: " "), from: try command.instant("--from"),
             eventLimit: Int(ViewPage.eventLimit))
@@ -44,17 +45,14 @@ struct TabReplay {
 
     /// Parses a command line, and reads its recordings.
     private init(_ words: [String], options allowed: [String]) throws(SocketError) {
-        var (paths, options, rest) = ([String](), [String: String](), words[...])
-        while let word = rest.popFirst() {
-            if allowed.contains(word), let value = rest.popFirst() { options[word] = value } else { paths.append(word) }
-        }
-        (self.paths, self.options) = (paths, options)
+        arguments = try Arguments(words, options: allowed.map { Option(name: $0, value: "VALUE", summary: "") })
+        paths = arguments.operands
         guard !paths.isEmpty else { throw SocketError("write \"mesh replay FILE.recording\"") }
         for path in paths { recordings.append(try Self.read(path)) }
     }
 
     private func instant(_ option: String) throws(SocketError) -> Instant? {
-        guard let text = options[option] else { return nil }
+        guard let text = arguments.value(option) else { return nil }
         guard let number = Int64(text) else { throw SocketError("\(option) takes nanoseconds; use \"mesh view\"") }
         return Instant(nanoseconds: number)
     }

@@ -1,11 +1,12 @@
 import ProtocolCommands
 import SimulationCommands
 
-/// `mesh` without real nodes, which `scripts/run` builds for the subcommands that only simulate.
+/// `mesh` without real nodes, for users who only simulate.
 @main
 enum Main {
     static func main() {
-        let nodes = NodeSupport.missing("real nodes", hint: "mesh-sim only simulates: use mesh.")
+        let nodes = NodeSupport.missing(
+            "real nodes", hint: "This build only simulates: swift build -c release --product mesh")
         CommandLineTool.withBuiltInProtocols(customSubjects: [], nodes: nodes).main()
     }
 }

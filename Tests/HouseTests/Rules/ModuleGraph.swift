@@ -11,6 +11,7 @@ enum ModuleGraph {
     /// The folders under `Sources` that hold targets without being one.
     static let groups: [String] = [
         "Harness", "Protocols", "Node", "Commands", "System", "Overlay", "DHT", "Vault", "BFT", "Rooms", "Signalling",
+        "Campaigns", "Programs", "Swift",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
@@ -50,7 +51,7 @@ enum ModuleGraph {
         "MeshHub": ["MeshCore", "MeshCryptography", "MeshSignalling"],
         "mesh-hub": [
             "MeshCore", "MeshCryptography", "MeshSignalling", "MeshHub", "MeshHTTP", "MeshWebSocket", "CLinux",
-            "COpenSSL", "RoomReplay", "Simulator", "Scenarios", "MeshPages",
+            "COpenSSL", "RoomReplay", "Simulator", "Scenarios", "MeshPages", "CommandArguments", "UsageErrors",
         ],
         "RoomReplay": [
             "MeshCore", "MeshCryptography", "MeshSignalling", "MeshRoom", "MeshTab", "Simulator", "Scenarios",
@@ -64,20 +65,35 @@ enum ModuleGraph {
             "MeshSignalling", "MeshRoom", "MeshHub", "MeshTab",
         ],
         "MeshWebSocket": ["MeshCore", "MeshSignalling", "MeshHTTP", "CLinux", "COpenSSL"],
-        "ExternalPrograms": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "VirtualHosts"],
+        "UsageErrors": [],
+        "CommandSupport": ["MeshCore", "UsageErrors"],
+        "CommandArguments": ["MeshCore", "UsageErrors"],
+        // The engine knows no kind of subject but state machines; the others depend on it.
+        "CampaignEngine": [
+            "MeshCore", "Simulator", "Scenarios", "GuidedFuzzing", "SourceAudit", "MeshPages", "CommandSupport",
+            "UsageErrors", "CPages", "CPresentRun",
+        ],
+        "ExternalPrograms": [
+            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "VirtualHosts", "CampaignEngine", "CommandSupport",
+            "UsageErrors",
+        ],
         "CTracer": [],
         "VirtualHosts": ["MeshCore", "CTracer"],
-        "ProcessSimulation": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "VirtualHosts"],
+        "ProcessSimulation": [
+            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "VirtualHosts", "CampaignEngine", "UsageErrors",
+        ],
         "MeshRuntime": [
             "MeshCore", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault", "MeshDriver", "MeshHTTP", "CLinux",
             "COpenSSL", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshWebSocket", "MeshWebRTC", "MeshBFT",
         ],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
-        "mesh-attach": ["MeshCore", "MeshRuntime", "MeshTables"],
+        "mesh-attach": ["MeshCore", "MeshRuntime", "MeshTables", "CommandArguments", "UsageErrors"],
         "SimulationCommands": [
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshPages", "CPages", "CPresentRun",
-            "ExternalPrograms", "ModelChecking", "GuidedFuzzing", "VirtualHosts", "ProcessSimulation", "SourceAudit",
+            "ExternalPrograms", "ModelChecking", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
+            "CommandArguments",
+            "CommandSupport", "UsageErrors",
         ],
         "ProtocolCommands": [
             "SimulationCommands", "MeshOverlay", "MeshDHT", "MeshVault", "MeshBFT", "OverlaySimulation",
@@ -146,7 +162,8 @@ enum ModuleGraph {
         "SimulationCommands", "NodeCommands", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime",
         "MeshTables",
         "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub", "ModelChecking", "MeshCodable",
-        "GuidedFuzzing", "RoomReplay", "SourceAudit", "VirtualHosts", "ProcessSimulation",
+        "GuidedFuzzing", "RoomReplay", "SourceAudit", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
+        "CommandSupport",
     ]
 
     /// The modules that a file imports, with their line numbers.

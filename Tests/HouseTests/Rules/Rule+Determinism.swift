@@ -52,7 +52,8 @@ extension Rule {
     static let outputGoesThroughTerminal = Rule(
         "output goes through Terminal",
         in: Scope { file in
-            ["SimulationCommands", "NodeCommands", "MeshRuntime"].contains(file.target)
+            ["SimulationCommands", "NodeCommands", "CampaignEngine", "CommandSupport", "MeshRuntime"].contains(
+                file.target)
                 && !file.path.hasSuffix("/Output/Terminal.swift")
         },
         advice: "use Terminal, which escapes control characters in names, keys and values",

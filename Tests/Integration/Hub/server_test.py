@@ -275,7 +275,7 @@ class CommandTests(HubCase):
             ("--listen 3000", "HOST:PORT"),
             ("--listen", "needs a value"),
             ("--max-rate 0", "from 1 to"),
-            ("--wrong 1", "unknown argument"),
+            ("--wrong 1", "has no option --wrong"),
             (f"--certificate {empty}", "go together"),
             (f"--certificate {empty} --key {empty}", f"certificate from {empty}"),
             (f"--token-file {self.folder}", "Is a directory"),

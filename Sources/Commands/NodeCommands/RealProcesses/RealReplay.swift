@@ -81,7 +81,7 @@ enum RealReplay {
         if report.verdict == .broken { show(kept) }
         let leaks = used.flatMap(\.leaks)
         for leak in leaks { Terminal.print("        \(Terminal.red("x")) \(leak)") }
-        return leaks.isEmpty ? ReplaySubcommand.status(report.checkedVerdict) : .failure
+        return leaks.isEmpty ? ExitStatus(report.checkedVerdict) : .failure
     }
 
     /// Prints the command that shows the recordings of the processes.

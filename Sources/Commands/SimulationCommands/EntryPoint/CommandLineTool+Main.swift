@@ -1,10 +1,13 @@
-import CPages
+@_exported public import CampaignEngine
+@_exported public import CommandArguments
+@_exported public import CommandSupport
 import Dispatch
 import ExternalPrograms
 import Foundation
 @_exported public import MeshCore
 @_exported public import Scenarios
 @_exported public import Simulator
+@_exported public import UsageErrors
 import VirtualHosts
 
 // Dispatches to a subcommand, and turns its result or error into an exit status.
@@ -12,7 +15,7 @@ extension CommandLineTool {
     /// Runs the subcommand given on the command line, and exits the process with its status.
     package func main() -> Never {
         HostServer.runIfRequested()
-        Self.current = self
+        install()
         Task { @MainActor in await Self.main(Array(CommandLine.arguments.dropFirst())) }
         dispatchMain()
     }
@@ -118,10 +121,7 @@ extension CommandLineTool {
     }
 }
 
-package enum Version {
-    /// The release version; builds made by `scripts/package` append their commit.
-    static let text = unsafe String(cString: mesh_version())
-
+extension Version {
     /// The release version and a fingerprint of the executable, which distinguishes any two builds.
     package static let build: String = "\(text), build \(CommandLineTool.current.nodes.buildFingerprint())"
 }

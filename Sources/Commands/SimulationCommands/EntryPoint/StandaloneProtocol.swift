@@ -3,12 +3,7 @@ import Scenarios
 
 /// A built-in protocol that runs without a `MeshNode`, with everything that the subcommands need to know about it.
 package struct StandaloneProtocol: Sendable {
-    let subject: any Subject.Type
-    let profile: ScenarioProfile
-    /// The percentage of seeds that the profile `all` gives to it.
-    ///
-    /// A protocol with cheap runs gets more seeds, so that the shares of processor time are of the same order.
-    let share: UInt64
+    let entry: SubjectCatalog.BuiltIn
     /// How `mesh bench convergence` measures it, unless it is a `Convergence.Family`.
     let convergence: ConvergenceProtocol?
 
@@ -20,9 +15,8 @@ package struct StandaloneProtocol: Sendable {
         _ subject: any Subject.Type, profile: String, share: UInt64, convergence: ConvergenceProtocol?,
         generate: @escaping @Sendable (_ seed: UInt64) throws -> Scenario
     ) {
-        self.subject = subject
-        self.profile = ScenarioProfile(name: profile, generate: generate)
-        self.share = share
+        entry = SubjectCatalog.BuiltIn(
+            subject, profile: ScenarioProfile(name: profile, generate: generate), share: share)
         self.convergence = convergence
     }
 }

@@ -75,7 +75,7 @@ struct SimulatedCommand {
             if arguments.has("--attach") {
                 _ = host.exchange(HostRequest(time: 0, actions: [.detach]))
                 withExtendedLifetime(host) {
-                    HostSupport.waitForDebugger(host.processes.map { ("n1", $0.id, $0.command) })
+                    ProcessWatch.waitForDebugger(host.processes.map { ("n1", $0.id, $0.command) })
                 }
             }
             return result

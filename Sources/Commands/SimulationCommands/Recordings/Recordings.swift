@@ -173,7 +173,7 @@ package enum Recordings {
             try bundle.copyRecordings()
             if printsReport { Terminal.print("  the recordings without payloads are in \(bundle.folder)") }
         }
-        return ReplaySubcommand.status(report.checkedVerdict)
+        return ExitStatus(report.checkedVerdict)
     }
 }
 

@@ -1,6 +1,7 @@
 package import MeshCore
 package import Scenarios
 import Simulator
+import UsageErrors
 
 /// Fits the scenarios that Mesh makes up for a program, which are written for `workload kv`, to its declaration.
 package struct ProgramTrial: Sendable {
@@ -21,6 +22,18 @@ package struct ProgramTrial: Sendable {
             choices.append(ProgramWorkload(name: name))
         }
         self.choices = declared == nil ? nil : choices
+    }
+
+    /// Starts the program to read its declaration, and applies the values of `--workload` and `--consistency`.
+    package init(_ command: String, workload name: String?, consistency: String?) throws {
+        self.init(command)
+        guard let name, let choices else { return }
+        var workload = try Suggestion.choice(name == "lin-kv" ? "kv" : name, "workload", among: choices) {
+            "\($0.name)"
+        }
+        workload.consistency = consistency ?? workload.consistency
+        if let text = workload.consistencyError { throw UsageError(text) }
+        workloads = [workload]
     }
 
     /// Generates the scenario of a seed; the seeds use the workloads in turn.

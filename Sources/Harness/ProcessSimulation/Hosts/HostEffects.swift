@@ -122,7 +122,7 @@ struct HostEffects {
             return
         }
         if let isSatisfied = assertion.isMarkSatisfied {
-            observers.noteMark(Bytes(ProcessScenarios.markPrefix + assertion.message), isTrue: isSatisfied)
+            observers.noteMark(Bytes(ProcessKind.markPrefix + assertion.message), isTrue: isSatisfied)
         }
         guard assertion.isHit else { return }
         observers.cluster.hasEvaluatedAssertion = true

@@ -5,7 +5,7 @@ import Simulator
 import VirtualHosts
 
 /// Connects a run to the hosts of its processes.
-struct ProcessDialect: SubjectDialect {
+struct ProcessDialect: OpaqueDialect {
     typealias Tested = ProcessSubject
     private typealias Base = CustomDialect<ProcessSubject>
 
@@ -40,11 +40,6 @@ struct ProcessDialect: SubjectDialect {
         case .command(.emit), .timer, .persisted, .restarted: break
         }
     }
-
-    mutating func didStep(
-        _ effects: borrowing Outbox<Effect<ProcessNode>>, _ context: EventContext, _ simulation: borrowing View,
-        _ recorder: inout RunRecorder
-    ) {}
 
     mutating func willOutput(
         _ output: ProcessNode.Output, _ context: EventContext, in simulation: borrowing Simulation<ProcessNode>,
@@ -131,34 +126,15 @@ struct ProcessDialect: SubjectDialect {
         }
     }
 
-    // MARK: What processes lack
-
-    static func hasLeaders(_ scenario: Scenario) -> Bool { false }
-    static func operate(workload: Int, client: Int, at node: NodeID, in run: inout BasicRun<ProcessSubject>) {}
-    static func command(for request: KeyValueStore.Request, by path: Scenario.ReadPath) -> ProcessNode.Command? { nil }
-    static func isTrue(_ condition: Scenario.Condition, since: Instant, in run: BasicRun<ProcessSubject>) -> Bool {
-        false
-    }
-    static func value(of metric: Bytes, _ statistic: Scenario.Statistic?, in run: BasicRun<ProcessSubject>) -> Int64? {
-        nil
-    }
-
     static func obstacle(to condition: Scenario.Condition, in run: BasicRun<ProcessSubject>) -> UntestedReason? {
         if case .compares = condition { return nil }
         return UntestedReason(
             reason: "the state of a process is not visible", advice: "ask it with \"run\" in the timeline")
     }
 
-    static func circumstances(against condition: Scenario.Condition, in run: BasicRun<ProcessSubject>)
-        -> [FailureContext]
-    { [] }
-    static func circumstances(against property: Property, in run: BasicRun<ProcessSubject>) -> [FailureContext] { [] }
-
     // MARK: Presentation
 
     func signature(_ simulation: borrowing View) -> UInt64 { base.signature(simulation) }
-    mutating func beginFacts(nodeCount: Int) {}
-    mutating func firstFacts(of node: NodeID, _ simulation: borrowing View) -> [Diagram.Fact] { [] }
 
     mutating func changedFacts(
         _ effects: borrowing Outbox<Effect<ProcessNode>>, of node: NodeID, _ simulation: borrowing View
@@ -169,9 +145,6 @@ struct ProcessDialect: SubjectDialect {
         }
         return facts
     }
-
-    static func summary(of node: NodeID, in run: BasicRun<ProcessSubject>) -> String { "" }
-    static func describe(_ node: NodeID, in run: BasicRun<ProcessSubject>, to object: inout JSONObject) {}
 
     static func details(of node: NodeID, in run: BasicRun<ProcessSubject>) -> [String] {
         run.dialect.cluster.lastLines(of: run.dialect.cluster.index(of: node), count: 20).map {

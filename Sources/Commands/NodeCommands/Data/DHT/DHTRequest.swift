@@ -46,7 +46,7 @@ struct DHTRequest {
         guard let word = arguments.operands.first else {
             throw UsageError("\"mesh dht\" needs an action", hint: "write \"mesh dht put a greeting hello\"")
         }
-        action = try OptionValueParser.choice(word, "action", among: Action.allCases) { $0.rawValue }
+        action = try Suggestion.choice(word, "action", among: Action.allCases) { $0.rawValue }
         try Self.checkOptions(arguments, of: action)
         var operands = arguments.operands.dropFirst()
         let first = operands.popFirst()

@@ -33,7 +33,7 @@ struct ScenarioBenchReport: BenchReport {
     /// The status of the verdict, except that a file without expectations only has to finish its measurements.
     var status: ExitStatus {
         let isOnlyMeasured = file.scenario.expectations.isEmpty && isComplete && sweep.brokenCount == 0
-        return isOnlyMeasured && unknownRuns.isEmpty ? .success : ReplaySubcommand.status(verdict)
+        return isOnlyMeasured && unknownRuns.isEmpty ? .success : ExitStatus(verdict)
     }
 
     /// The runs that a checker could not decide or that did not reach their end, by reason.

@@ -73,7 +73,7 @@ enum HistorySubcommand {
         init(_ arguments: Arguments) throws {
             model = try arguments.value("--model").map { name in
                 try History.Model(name: name)
-                    ?? OptionValueParser.choice(name, "model", among: History.Model.allCases) { $0.name }
+                    ?? Suggestion.choice(name, "model", among: History.Model.allCases) { $0.name }
             }
             if let list = arguments.value("--consistency-models") {
                 check.consistencyModels = list.split { ", :".contains($0) }.map(String.init)
@@ -92,7 +92,7 @@ enum HistorySubcommand {
                 if case .symbol(let word)? = check.initial { check.initial = .string(word) }
             }
             check.hasIndependentKeys = try arguments.value("--independent").map { word in
-                try OptionValueParser.choice(word, "value of --independent", among: ["yes", "no"]) { $0 } == "yes"
+                try Suggestion.choice(word, "value of --independent", among: ["yes", "no"]) { $0 } == "yes"
             }
             check.allowsNegativeBalances = arguments.has("--allow-negative-balances")
             steps =

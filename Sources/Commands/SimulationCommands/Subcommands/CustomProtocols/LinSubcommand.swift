@@ -58,10 +58,10 @@ enum LinSubcommand {
                 ("register", .register), ("kv", .keyValue), ("list-append", .listAppend),
             ]
             model = try arguments.value("--model").map { name in
-                try OptionValueParser.choice(name, "model", among: models) { $0.name }.model
+                try Suggestion.choice(name, "model", among: models) { $0.name }.model
             }
             format = try arguments.value("--format").map { name in
-                try OptionValueParser.choice(name, "format", among: Histories.Format.allCases) { $0.name.description }
+                try Suggestion.choice(name, "format", among: Histories.Format.allCases) { $0.name.description }
             }
             initial = arguments.value("--initial").map { .text(Bytes($0)) }
             if initial != nil, model == .listAppend {

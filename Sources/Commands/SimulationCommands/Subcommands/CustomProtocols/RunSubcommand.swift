@@ -54,7 +54,7 @@ enum RunSubcommand {
         guard !arguments.has("--attach") || command.until != nil && seeds.count == 1 else {
             throw UsageError("--attach needs --until and one seed")
         }
-        try HostSupport.require()
+        if let reason = VirtualHost.unavailableReason { throw UsageError(reason) }
         var line = StatusLine()
         for index in 0..<seeds.count {
             let seed = seeds[index]

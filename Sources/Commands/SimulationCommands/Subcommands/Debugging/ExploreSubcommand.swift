@@ -76,7 +76,7 @@ enum ExploreSubcommand {
         stop.raiseOnSignals()
         Interruption.exitWhenOverdue()
         var line = StatusLine()
-        let subject = CommandLineTool.current.subject(for: file.scenario.cluster.custom?.name)
+        let subject = SubjectCatalog.current.subject(for: file.scenario.cluster.custom?.name)
         let result: ExploreResult
         do {
             defer { line.clear() }

@@ -1,6 +1,5 @@
 import Foundation
 import MeshCore
-import ExternalPrograms
 import Scenarios
 import Simulator
 
@@ -44,10 +43,7 @@ enum ShrinkSubcommand {
             throw UsageError("\"mesh shrink\" takes one scenario file")
         }
         let file = try Files.read(scenarioPath(path))
-        // Each run of whole processes can take seconds.
-        let defaultBudget =
-            Programs.runsMaelstromProgram(file.scenario) || file.scenario.runsProcesses ? "2min" : "2000"
-        let (runs, time) = try budget(arguments.value("--budget") ?? defaultBudget)
+        let (runs, time) = try arguments.value("--budget").map(budget) ?? file.scenario.policy.cost.shrinkBudget
         let seeds = try arguments.value("--seed").map { try OptionValueParser.seeds($0) } ?? file.scenario.seeds
         let stop = StopFlag()
         stop.raiseOnSignals()
@@ -115,34 +111,5 @@ enum ShrinkSubcommand {
             Terminal.error("no effect: \(line.text)\n  \(line.reason): \(line.advice)")
         }
         if let path = path?.shellWord { Terminal.error("reproduce: mesh replay \(path)\nsee it:    mesh view \(path)") }
-    }
-}
-
-extension ShrinkResult {
-    /// The scenario as a file, with the seed and the failure in `about`.
-    func text(from original: Scenario, seed: UInt64) -> String {
-        var scenario = scenario
-        scenario.title = original.title
-        scenario.about = Bytes("Shrunk from seed \(seed): \(report.violation?.text ?? signature.description)")
-        return scenario.description
-    }
-}
-
-/// Shows the progress of shrinking, and stops it at its time limit.
-struct ShrinkMonitor: ShrinkObserver {
-    let label: String
-    let limit: Duration?
-    var stop: StopFlag?
-    var line = StatusLine()
-
-    var wantsStop: Bool { stop?.isRaised == true || isOutOfTime }
-
-    var isOutOfTime: Bool { limit.map { line.elapsed >= $0 } ?? false }
-
-    mutating func didTry(_ progress: ShrinkProgress) {
-        line.show { [label] _ in
-            "\(label): \(progress.pass), \(progress.runs) runs, \(progress.statements) timeline lines, "
-                + "\(progress.nodes) nodes, \(progress.bytes) bytes"
-        }
     }
 }

@@ -45,7 +45,7 @@ enum TraceSubcommand {
         }
         let format =
             try arguments.value("--format").map {
-                try OptionValueParser.choice($0, "format", among: Exports.Format.allCases) { $0.name.description }
+                try Suggestion.choice($0, "format", among: Exports.Format.allCases) { $0.name.description }
             } ?? .text
         let seed = try arguments.value("--seed").map(OptionValueParser.seed)
         let from = try arguments.value("--from").map(OptionValueParser.instant)
@@ -66,10 +66,7 @@ enum TraceSubcommand {
     }
 
     private static func history(of file: ScenarioFile, _ seed: UInt64?, until: Instant?) throws -> [UInt8] {
-        guard !file.scenario.runsProcesses else {
-            throw UsageError(
-                "the clients of \(file.path) print their own history", hint: "\"mesh replay --output\" shows its lines")
-        }
+        try file.scenario.kind.checkExport(of: .history, file)
         var run = file.scenario.run(seed: seed ?? file.scenario.seeds[0], until: until)
         _ = run.advance()
         guard let history = run.jepsenHistory else {

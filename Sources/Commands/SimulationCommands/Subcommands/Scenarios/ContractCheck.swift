@@ -73,7 +73,7 @@ enum ContractCheck {
             command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
         for workload in trial.workloads.isEmpty ? [nil] : trial.workloads as [ProgramWorkload?] {
             for (title, text) in scenarios {
-                var scenario = try CommandLineTool.current.parse(Array("scenario \"\(title)\"\n\(text)\n".utf8))
+                var scenario = try SubjectCatalog.current.parse(Array("scenario \"\(title)\"\n\(text)\n".utf8))
                 scenario.cluster.custom?.operand = Bytes(command)
                 let faultEnd = scenario.end
                 if trial.needsQuietEnd(workload) { endFaults(of: &scenario) }

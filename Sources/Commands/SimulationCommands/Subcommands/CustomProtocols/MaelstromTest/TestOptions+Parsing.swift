@@ -7,7 +7,7 @@ extension TestOptions {
     convenience init(_ arguments: Arguments) throws {
         self.init()
         let name = arguments.value("-w") ?? arguments.value("--workload") ?? workload
-        workload = try OptionValueParser.choice(name, "workload", among: TestWorkloads.names) { $0 }
+        workload = try Suggestion.choice(name, "workload", among: TestWorkloads.names) { $0 }
         command = try Self.command(arguments)
         nodes = try Self.nodes(arguments)
         timeLimit = try arguments.seconds("--time-limit", timeLimit, from: 0)
@@ -27,7 +27,7 @@ extension TestOptions {
         limits.writesPerKey = try arguments.count("--max-writes-per-key", limits.writesPerKey, upTo: 1_000_000_000)
         consistencyModels = try Self.consistencyModels(arguments.list("--consistency-models"), of: workload)
         faults = try arguments.list("--nemesis").map {
-            try OptionValueParser.choice($0, "fault", among: TestNemesis.Kind.allCases) { $0.rawValue }
+            try Suggestion.choice($0, "fault", among: TestNemesis.Kind.allCases) { $0.rawValue }
         }
         // Maelstrom demands a reply to every echo, which a node can give unless it is paused or killed.
         let isTotal = workload == "echo" && faults.allSatisfy(\.affectsNetwork)
@@ -129,7 +129,7 @@ extension Arguments {
         _ option: String, _ kind: String, _ defaultValue: Value
     ) throws -> Value {
         guard let name = value(option) else { return defaultValue }
-        return try OptionValueParser.choice(name, kind, among: Array(Value.allCases)) { $0.rawValue }
+        return try Suggestion.choice(name, kind, among: Array(Value.allCases)) { $0.rawValue }
     }
 
     /// The comma-separated words of an option's value.

@@ -5,20 +5,6 @@ import Simulator
 
 /// Prints the results of a campaign.
 enum FuzzPrinter {
-    /// The progress line of a campaign.
-    static func progress(_ tally: FuzzTally, states: Int, after elapsed: Duration) -> String {
-        "\(perSecond(tally.runs, elapsed)) runs/s, \(Units.ratio(tally.simulated, elapsed)) real time, "
-            + "\(tally.reachedMarks) of \(tally.marks.count) marks, \(states) states, \(tally.failures.count) failures"
-    }
-
-    /// Formats a rate per second.
-    static func perSecond(_ count: UInt64, _ wall: Duration) -> String {
-        let hundredths = count * 100_000 / UInt64(max(wall / .milliseconds(1), 1))
-        // A run of an external program can take seconds.
-        guard count > 0, hundredths < 1_000 else { return Units.grouped(hundredths / 100) }
-        return "\(hundredths / 100).\(hundredths / 10 % 10)\(hundredths % 10)"
-    }
-
     /// Prints one failure: the property, the size of the shrunk scenario, and the command that reproduces it.
     static func failure(_ bundle: FailureBundle, _ options: FuzzOptions) {
         let failure = bundle.failure
@@ -115,10 +101,10 @@ enum FuzzPrinter {
         let wall = outcome.isMerged ? .milliseconds(Int64(record.milliseconds)) : outcome.wall
         Terminal.print(
             "\(simulated) simulated, \(Units.grouped(tally.events)) events in \(Units.wall(wall)): "
-                + "\(perSecond(tally.runs, wall)) runs/s\(DebugBuild.isCurrent ? " of a debug build" : ""), "
+                + "\(Units.perSecond(tally.runs, wall)) runs/s\(DebugBuild.isCurrent ? " of a debug build" : ""), "
                 + "\(Units.ratio(simulated, wall)) real time; "
                 + "\(tally.marks.count { $0.first != nil }) of \(tally.marks.count) marks reached")
-        if record.plan.exploration == FuzzOptions.everyBoundary {
+        if record.plan.exploration == CampaignSettings.everyBoundary {
             Terminal.print(
                 "\(Units.grouped(tally.runs)) of \(Units.grouped(record.plan.runs ?? 0)) boundaries: "
                     + "a crash before and after each sync of each node")
@@ -193,8 +179,8 @@ enum FuzzPrinter {
 
     /// Prints the faults that a machine's code queries but that no generated scenario injects.
     private static func printUnlistedFaults(_ tally: TallyRecord) {
-        let tool = CommandLineTool.current
-        let subjects: [any Subject.Type] = tool.customSubjects + tool.protocols.map(\.subject)
+        let catalog = SubjectCatalog.current
+        let subjects: [any Subject.Type] = catalog.customSubjects + catalog.builtIn.map(\.subject)
         let named = subjects.flatMap { $0.vocabulary.custom?.faults ?? [] }.map { "fault \"\($0)\"" }
         for mark in tally.marks where mark.text.hasPrefix("fault ") && !named.contains(mark.text) {
             Terminal.print("\(Terminal.yellow("note")): the code queries \(mark.text), which is never injected")

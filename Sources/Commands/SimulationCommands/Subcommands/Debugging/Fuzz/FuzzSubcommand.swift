@@ -113,13 +113,33 @@ enum FuzzSubcommand {
         if arguments.has("--any-build") { throw UsageError("--any-build is for \"mesh fuzz merge\"") }
         let options = try FuzzOptions(arguments)
         if arguments.has("--effective") {
-            let job = try FuzzPlan(options).job(0)
+            let job = try CampaignPlan(options.campaign).job(0)
             Terminal.write(job.scenario.sampled(seed: job.seed).description, to: .standardOutput)
             return .success
         }
         if !options.isJSON { DebugBuild.warn() }
-        if options.files.isEmpty { for text in options.profile.warnings { Terminal.error("warning: \(text)") } }
-        var campaign = try FuzzCampaign(options)
-        return try campaign.run()
+        if options.campaign.files.isEmpty {
+            for text in options.campaign.profile.warnings() { Terminal.error("warning: \(text)") }
+        }
+        return try search(options)
+    }
+
+    private static func search(_ options: FuzzOptions) throws -> ExitStatus {
+        var campaign = try Campaign(options.campaign)
+        var outcome = try campaign.run { FuzzPrinter.failure($0, options) }
+        outcome.checkMarks(options.knownMarks, of: options.marks)
+        FuzzPrinter.summary(outcome, isJSON: options.isJSON)
+        for line in try campaign.coverageSummary() {
+            if options.isJSON { Terminal.error(line) } else { Terminal.print(line) }
+        }
+        if options.annotates { FuzzPrinter.annotate(outcome.missedMarks, in: options.marks) }
+        if let path = options.junit { try Files.replace(path, with: Array(JUnitReport.text(outcome).utf8)) }
+        if let path = options.marks, options.knownMarks == nil {
+            guard outcome.isComplete else {
+                throw UsageError("\(path): not rewritten: the campaign stopped early")
+            }
+            try Files.replace(path, with: Array(CoverageMarkFile(outcome.record).text.utf8))
+        }
+        return outcome.status
     }
 }

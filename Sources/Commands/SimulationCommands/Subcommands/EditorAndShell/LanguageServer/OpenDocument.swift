@@ -23,7 +23,7 @@ struct OpenDocument {
             .map { String($0).unicodeScalars }
         source = Array(text.utf8)
         do {
-            let scenario = try CommandLineTool.current.parse(source)
+            let scenario = try SubjectCatalog.current.parse(source)
             for warning in scenario.warnings.prefix(20) + scenario.advice {
                 add(.warning, warning.message, at: warning.location, length: warning.length)
             }
@@ -122,7 +122,7 @@ struct OpenDocument {
         }
         text += prefix(before: position)
         let source = Array(String(text).utf8)
-        return CommandLineTool.current.vocabularies(of: self.source).compactMap {
+        return SubjectCatalog.current.vocabularies(of: self.source).compactMap {
             Scenario.completion(of: source, knowing: $0)
         }
     }
@@ -131,7 +131,7 @@ struct OpenDocument {
     ///
     /// Each token is five integers: line delta, start delta, length, token type and modifiers (always 0).
     var semanticTokens: [Int] {
-        let keywords = CustomKeywords(CommandLineTool.current.vocabularies(of: source))
+        let keywords = CustomKeywords(SubjectCatalog.current.vocabularies(of: source))
         var tokens: [Int] = []
         var last = EditorPosition(line: 0, character: 0)
         for (number, line) in lines.enumerated() {

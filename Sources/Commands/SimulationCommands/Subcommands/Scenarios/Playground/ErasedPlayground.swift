@@ -23,3 +23,22 @@ extension BasicPlayground: ErasedPlayground {
     mutating func back(to time: Instant) { debugger.back(to: time) }
     mutating func takePicture() -> (first: Int, text: [UInt8]) { debugger.takeDiagram() }
 }
+
+extension SubjectCatalog {
+    /// Checks a scenario source for the playground page; see `Playground.check(_:)`.
+    func check(_ source: [UInt8]) -> JSONObject {
+        func check<Tested: Subject>(as _: Tested.Type) -> JSONObject { BasicPlayground<Tested>.check(source) }
+        return check(as: subject(of: source))
+    }
+
+    func playground(
+        _ source: [UInt8], seed: UInt64, cell: Int, draws: Bool
+    ) throws(Scenario.ParseFailure) -> any ErasedPlayground {
+        func playground<Tested: Subject>(
+            of _: Tested.Type
+        ) throws(Scenario.ParseFailure) -> any ErasedPlayground {
+            try BasicPlayground<Tested>(source, seed: seed, cell: cell, draws: draws)
+        }
+        return try playground(of: subject(of: source))
+    }
+}

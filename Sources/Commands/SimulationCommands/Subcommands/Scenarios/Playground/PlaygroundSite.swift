@@ -22,7 +22,7 @@ struct PlaygroundSite: Sendable {
         if let error = PageResponse.error(ofReading: request) { return error }
         switch path {
         case "/":
-            let page = CommandLineTool.current.withToolName(PageFiles.text("playground/index.html"))
+            let page = ToolName.current.applied(to: PageFiles.text("playground/index.html"))
             return PageResponse(Array(page.utf8), of: "index.html")
         case "/scenarios.json": return PageResponse(Array(scenarios.utf8), of: "scenarios.json")
         // This script sends the page's simulator calls to this process instead of to mesh.wasm.
@@ -41,7 +41,7 @@ struct PlaygroundSite: Sendable {
         var texts: [JSON] = []
         for path in (try? Files.find(roots)) ?? [] {
             guard let source = try? Files.bytes(path, limit: PageServer.bodyLimit) else { continue }
-            guard !operands.isEmpty || CommandLineTool.current.isCustom(source) else { continue }
+            guard !operands.isEmpty || SubjectCatalog.current.isCustom(source) else { continue }
             let name = path.hasPrefix("./") ? String(path.dropFirst(2)) : path
             texts.append(["path": .text(name), "text": .text(String(decoding: source, as: UTF8.self))])
         }
@@ -62,11 +62,11 @@ struct PlaygroundSite: Sendable {
         guard words.count >= 2, numbers.count == words.count - 2 else { return .badRequest }
         switch (words[0], numbers.count) {
         case ("words", 0): return json(["words": .texts(Scenario.words.map { $0.description })])
-        case ("check", 0): return json(CommandLineTool.current.check(body))
+        case ("check", 0): return json(SubjectCatalog.current.check(body))
         case ("begin", 3):
             let cell = Int(clamping: numbers[1])
             let draws = numbers[2] != 0
-            guard let run = try? CommandLineTool.current.playground(body, seed: numbers[0], cell: cell, draws: draws)
+            guard let run = try? SubjectCatalog.current.playground(body, seed: numbers[0], cell: cell, draws: draws)
             else {
                 return json(.flag(false))
             }

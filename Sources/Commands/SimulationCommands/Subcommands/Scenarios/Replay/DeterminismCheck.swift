@@ -1,6 +1,5 @@
 import Foundation
 import MeshCore
-import ExternalPrograms
 import Scenarios
 import Simulator
 
@@ -11,7 +10,7 @@ import Simulator
 enum DeterminismCheck {
     static func run(_ files: [ScenarioFile], _ options: ReplaySubcommand.Options) throws -> ExitStatus {
         var worst = ExitStatus.success
-        if let file = files.first(where: { Programs.isInRealTime($0.scenario) }) {
+        if let file = files.first(where: { !$0.scenario.policy.isDeterministic }) {
             throw UsageError(
                 "\(file.path) runs a program in real time, so its runs are not deterministic",
                 hint: "see docs/guides/processes.md for what virtual time needs")
@@ -36,7 +35,7 @@ enum DeterminismCheck {
             }
             let isComplete = options.isComplete
             let verdict = sweep.verdict(isComplete: isComplete, cells: cells)
-            worst = ReplaySubcommand.worse(worst, ReplaySubcommand.status(verdict))
+            worst = ReplaySubcommand.worse(worst, ExitStatus(verdict))
             let others = try otherRuns(file, options)
             let shared = zip(runs, others).prefix { $0 == $1 }.count
             guard shared < max(runs.count, others.count) else {

@@ -10,10 +10,7 @@ enum DiskExport {
     {
         guard options.trace == nil else { throw UsageError("--disks and --trace cannot be combined") }
         let (file, seed) = try options.single(files, for: "--disks")
-        guard !file.scenario.runsProcesses else {
-            throw UsageError(
-                "--disks cannot export the files of processes", hint: "inspect them with \"run\" in the timeline")
-        }
+        try file.scenario.kind.checkExport(of: .disks, file)
         if let names = try? FileManager.default.contentsOfDirectory(atPath: folder), !names.isEmpty {
             throw UsageError("\(folder): this folder is not empty", hint: "choose a new folder")
         }

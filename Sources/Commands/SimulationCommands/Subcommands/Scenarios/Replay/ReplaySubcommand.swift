@@ -91,7 +91,7 @@ package enum ReplaySubcommand {
             until = try arguments.value("--until").map { try OptionValueParser.instant($0) }
             let format = arguments.value("--trace-format") ?? "jsonl"
             isTraceForEtcd =
-                try OptionValueParser.choice(format, "trace format", among: ["jsonl", "etcd-raft"]) { $0 }
+                try Suggestion.choice(format, "trace format", among: ["jsonl", "etcd-raft"]) { $0 }
                 == "etcd-raft"
             trace = arguments.value("--trace") ?? (isTraceForEtcd ? "-" : nil)
             disks = arguments.value("--disks")
@@ -130,7 +130,7 @@ package enum ReplaySubcommand {
                 failures.print(file, sweep, self)
                 Terminal.print(remark)
             }
-            return ReplaySubcommand.status(verdict)
+            return ExitStatus(verdict)
         }
     }
 
@@ -172,9 +172,9 @@ package enum ReplaySubcommand {
         }
         if arguments.has("--real") { return try CommandLineTool.current.nodes.replay(files, arguments) }
         if arguments.has("--effective") { return printEffective(files, options) }
-        try HostSupport.require(for: files)
+        for file in files { try file.checkRunnable() }
         if arguments.has("--output") || arguments.has("--attach") {
-            return try HostSupport.watch(files, options, arguments)
+            return try ProcessWatch.watch(files, options, arguments)
         }
         if let disks = options.disks { return try DiskExport.write(files, options, to: disks) }
         if let trace = options.trace { return try writeTrace(files, options, to: trace) }
@@ -257,7 +257,7 @@ package enum ReplaySubcommand {
             }
             failures.print(file, sweep, options)
         }
-        return status(verdict)
+        return ExitStatus(verdict)
     }
 
     /// The more severe of two exit statuses.
@@ -293,16 +293,8 @@ package enum ReplaySubcommand {
             return .interrupted
         }
         let report = run.report
-        guard path != "-" else { return status(Sweep(file.scenario, only: report).verdict(isComplete: false)) }
+        guard path != "-" else { return ExitStatus(Sweep(file.scenario, only: report).verdict(isComplete: false)) }
         return options.show(file, report, "trace of \(report.events) events written to \(path)")
-    }
-
-    package static func status(_ verdict: Verdict) -> ExitStatus {
-        switch verdict {
-        case .held: .success
-        case .broken: .failure
-        case .unknown: .unknown
-        }
     }
 }
 

@@ -42,7 +42,7 @@ enum VariationTable {
         totals.add(all, verdict)
         if options.isJSON {
             JSONPrinter.file(file, all, verdict, isComplete: isComplete)
-            return ReplaySubcommand.status(verdict)
+            return ExitStatus(verdict)
         }
         TextPrinter.file(file, all, verdict, .now - start, single: nil)
         let measures = file.scenario.measures.map { $0.metric.description }
@@ -56,6 +56,6 @@ enum VariationTable {
         TextPrinter.paces(all.throughputs)
         TextPrinter.missed(all, isComplete: isComplete)
         failures.print(file, all, options)
-        return ReplaySubcommand.status(verdict)
+        return ExitStatus(verdict)
     }
 }

@@ -1,0 +1,147 @@
+import CommandSupport
+import MeshCore
+package import Scenarios
+import UsageErrors
+
+/// The runs of a campaign: a scenario and a seed for each run index.
+package struct CampaignPlan: Sendable {
+    package struct Job: Sendable {
+        package var scenario: Scenario
+        package var seed: UInt64
+        /// The scenario's file; `nil` for a generated scenario.
+        package var path: String?
+        /// How to explore branches of the run.
+        package var kind = ExplorationKind.once
+        /// Whether the scenario has an additional crash at a sync.
+        var isBoundary = false
+        /// The file of a mutated scenario, which its seed does not generate.
+        var reproducer: String?
+        /// The command that generates the faults again which were added to the file, if any were.
+        var faultCommand: String?
+    }
+
+    /// Where the scenario for a run index comes from.
+    package enum Source: Sendable {
+        /// A scenario generated from each seed.
+        case generated(ScenarioProfile)
+        /// Every file with one seed, then every file with the next seed.
+        case files([ScenarioFile])
+        /// Each file with its own seeds.
+        case regressions([ScenarioFile])
+        /// A crash at every sync of a file.
+        case boundaries(BoundaryPlan)
+    }
+
+    package var source: Source
+    package var first: UInt64
+    /// The number of runs; `nil` if unbounded.
+    package var count: UInt64?
+    package var shard: (index: UInt64, of: UInt64)
+    /// The guide of `--corpus` as it was at the start of the current generation.
+    var guide: CorpusGuide?
+    private var exploration = ExplorationPlan.all(.once)
+    private var isDeterministic: Bool = true
+    private var omittedFaults: [FaultKind] = []
+    /// The cells of each file's parameter sweep, which the seeds use in turn.
+    private var cells: [[Scenario]] = []
+
+    package init(_ settings: CampaignSettings) {
+        exploration = settings.exploration.plan
+        isDeterministic = settings.isDeterministic
+        omittedFaults = settings.omittedFaults
+        source =
+            settings.boundaries.map { .boundaries($0) }
+            ?? (settings.files.isEmpty ? .generated(settings.profile) : .files(settings.files))
+        cells = settings.files.map { $0.scenario.cells.map(\.scenario) }
+        first = settings.first
+        shard = settings.shard
+        // Runs are assigned to shards round-robin.
+        let perSeed = UInt64(max(settings.files.count, 1))
+        count = settings.count.map { count in
+            let all = count &* perSeed
+            return all > shard.index ? (all - shard.index - 1) / shard.of + 1 : 0
+        }
+    }
+
+    package init(regressions files: [ScenarioFile]) {
+        source = .regressions(files)
+        first = 0
+        shard = (0, 1)
+        count = files.reduce(0) { $0 + $1.scenario.seeds.count }
+    }
+
+    /// The run at an index of this shard.
+    package func job(_ index: UInt64) throws -> Job {
+        let index = campaignIndex(index)
+        switch source {
+        case .generated(let profile):
+            let seed = first &+ index
+            var kind = exploration.kind(ofGenerated: seed)
+            if kind == .boundaries, profile.omittedFaults.contains(.crashes) { kind = .once }
+            return Job(scenario: try profile.generate(seed), seed: seed, kind: kind)
+        case .files(let files):
+            let number = Int(index % UInt64(files.count))
+            let seed = first &+ index / UInt64(files.count)
+            let cell = cells[number][Int(seed % UInt64(cells[number].count))]
+            var job = Job(scenario: cell, seed: seed, path: files[number].path, kind: exploration.kind(ofSeed: seed))
+            guard cell.takesGeneratedFaults else { return job }
+            job.scenario = cell.addingFaults(seed: seed, without: omittedFaults)
+            let without =
+                omittedFaults.isEmpty ? "" : " --without " + omittedFaults.map(\.rawValue).joined(separator: ",")
+            job.faultCommand = "mesh fuzz \(files[number].path.shellWord) --seeds \(seed)+1\(without)"
+            return job
+        case .regressions(let files):
+            guard let (file, seed) = Self.regression(index, files) else {
+                throw UsageError("the regression corpus has no run \(index)")
+            }
+            return Job(scenario: file.scenario, seed: seed, path: file.path)
+        case .boundaries(let plan): return try plan.job(index)
+        }
+    }
+
+    /// The mutated scenario that takes the place of a generated one, if the guide chooses so.
+    func mutation(_ index: UInt64, shouldStop: () -> Bool) throws -> Job? {
+        guard case .generated = source else { return nil }
+        return try guide?.mutation(seed: first &+ campaignIndex(index), shouldStop: shouldStop)
+    }
+
+    /// The command that repeats a run with all its branches.
+    package func command(of job: Job) -> String {
+        if let file = job.reproducer { return "mesh replay \(file.shellWord)" }
+        let kind = "--explore \(job.kind.name)"
+        switch source {
+        case .generated(let profile):
+            return "mesh fuzz \(ScenarioProfile.option(profile.name)) --seeds \(job.seed)+1 \(kind)"
+        case .files where job.faultCommand != nil: return "\(job.faultCommand ?? "") \(kind)"
+        case .files: return "mesh fuzz \(job.path?.shellWord ?? "") --seeds \(job.seed)+1 \(kind)"
+        case .boundaries: return "mesh fuzz \(job.path?.shellWord ?? "") --seeds \(job.seed)+1 --boundaries"
+        case .regressions: return "mesh replay \(job.path?.shellWord ?? "") --seed \(job.seed)"
+        }
+    }
+
+    /// Converts an index within this shard to an index within the whole campaign.
+    func campaignIndex(_ index: UInt64) -> UInt64 { index * shard.of + shard.index }
+
+    /// The file at an index of the whole campaign; `nil` for a generated scenario.
+    package func file(atCampaignIndex index: UInt64) -> String? {
+        switch source {
+        case .generated: return nil
+        case .boundaries(let plan): return plan.file.path
+        case .files(let files): return files[Int(index % UInt64(files.count))].path
+        case .regressions(let files): return Self.regression(index, files)?.file.path
+        }
+    }
+
+    private static func regression(_ index: UInt64, _ files: [ScenarioFile]) -> (file: ScenarioFile, seed: UInt64)? {
+        var rest = index
+        for file in files {
+            let seeds = file.scenario.seeds
+            if rest < seeds.count { return (file, seeds[rest]) }
+            rest -= seeds.count
+        }
+        return nil
+    }
+
+    /// Whether the run is repeated to check determinism: one run in twenty, regardless of sharding.
+    func isVerified(_ index: UInt64) -> Bool { isDeterministic && campaignIndex(index) % 20 == 0 }
+}

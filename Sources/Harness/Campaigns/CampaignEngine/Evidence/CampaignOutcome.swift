@@ -1,0 +1,182 @@
+package import CommandSupport
+import MeshCore
+package import Scenarios
+
+/// The result of a campaign, from one process or merged from several.
+package struct CampaignOutcome {
+    package var record: CampaignRecord
+    /// The path prefix of the failure bundles; `nil` if their names already include it.
+    package var folders: String?
+    /// The wall time of this process.
+    package var wall: Duration
+    /// The report text of each failure, keyed by ``Finding/key``.
+    package var reports: [String: String]
+    var wasStopped: Bool
+    /// Whether the record was merged from those of several processes.
+    package var isMerged = false
+    /// Whether the campaign became stable; `nil` for a merged record.
+    package var isStable: Bool?
+    /// The number of failures whose shrinking ran out of time.
+    package var shrinkTimeouts = 0
+    package var shrinkTime = Duration.zero
+    /// The coverage marks that the campaign should have hit but did not.
+    package var missedMarks: [CoverageMarkFile.MissedMark] = []
+    package var marks: String?
+    /// Descriptions of the work that the time limit ended.
+    package var unfinished: [String] = []
+
+    package struct Finding {
+        package var failure: TallyRecord.Failure
+        var isRegression: Bool
+
+        /// An identifier that is unique among all findings.
+        package var key: String { (isRegression ? "bug-base-" : "") + failure.signature }
+    }
+
+    /// All failures, those of the regression corpus first.
+    package var findings: [Finding] {
+        record.regressions.failures.map { Finding(failure: $0, isRegression: true) }
+            + record.campaign.failures.map { Finding(failure: $0, isRegression: false) }
+    }
+
+    /// Whether all planned runs finished: those of all shards for a merge, otherwise those of this shard.
+    package var isComplete: Bool {
+        (isMerged ? record.isComplete : record.parts.allSatisfy(\.isComplete)) && !wasStopped
+    }
+
+    /// Whether this is one shard of several, rather than a whole campaign.
+    private var isShard: Bool { !isMerged && record.plan.shards > 1 }
+
+    /// Whether the plan assigns no run to this shard.
+    package var isEmptyShard: Bool { isShard && record.parts.allSatisfy { record.runs(ofShard: $0.shard) == 0 } }
+
+    /// The files, or the profile, that keep the campaign from passing because none of their runs was decided.
+    ///
+    /// A shard has only some runs of each file, or none, so one decided run is enough; the merge checks each file.
+    package var neverDecided: [String] {
+        let isLeftToMerge = isEmptyShard || (isShard && record.neverDecided != record.plan.sources)
+        return isLeftToMerge ? [] : record.neverDecided
+    }
+
+    /// The unknown runs by reason, those of the regression corpus first.
+    package var unknownReasons: [UnknownRuns] { record.regressions.unknownReasons + record.campaign.unknownReasons }
+
+    /// The number of unknown runs whose reason is not listed.
+    package var unlistedUnknown: UInt64 {
+        unknownReasons.reduce(record.regressions.unknown + record.campaign.unknown) { $0 - min($0, $1.runs) }
+    }
+
+    /// The lines that no run exercised, for each file or for the profile.
+    package var untested: [UntestedFile] {
+        let marks = record.plan.sources.prefix(1).map { UntestedFile(file: $0, lines: unreachedMarks) }
+        guard let profile = record.plan.profile else { return (record.untested ?? []) + marks }
+        let ungenerated = ScenarioProfile.customSubject(of: profile)?.ungeneratedProperties ?? []
+        let sampled = record.properties.filter { $0.runs >= sampleSize && !$0.isOptional } + ungenerated
+        return (record.untested ?? []) + record.plan.sources.map { UntestedFile($0, sampled) } + marks
+    }
+
+    /// The `sometimes` marks that no run satisfied, and that are not lines of a file.
+    private var unreachedMarks: [UntestedFile.Line] {
+        let isGenerated = record.plan.profile != nil
+        let prefixes = SubjectCatalog.current.external.compactMap(\.markPrefix)
+        return record.campaign.marks.filter { mark in
+            guard mark.first == nil, mark.text.hasPrefix("sometimes ") else { return false }
+            if mark.text.hasPrefix("sometimes \""), testsOwnCode { return true }
+            if prefixes.contains(where: { mark.text.hasPrefix("sometimes \"" + $0) }) { return true }
+            return isGenerated && mark.asked >= Self.builtInMarkSampleSize
+        }.map { mark in
+            UntestedFile.Line(
+                line: 0, text: mark.text, reason: "none of the \(mark.asked) runs that evaluated it satisfied it",
+                advice: "run more seeds, or write a scenario that reaches it", isExpectation: true, isMissed: true)
+        }
+    }
+
+    /// The number of runs in which a built-in mark must be reached; the rarest is in one run of a hundred.
+    private static let builtInMarkSampleSize: UInt64 = 1_000
+
+    /// Whether the campaign tests the user's protocol or program, rather than the built-in protocols.
+    package var testsOwnCode: Bool {
+        record.plan.profile.map(ScenarioProfile.isCustom) ?? !SubjectCatalog.current.customSubjects.isEmpty
+    }
+
+    /// The lines of generated scenarios that no run tested, but that occurred too rarely to prevent a pass.
+    package var rarelyGenerated: [PropertyTests] {
+        record.properties.filter { $0.untested != nil && $0.runs < sampleSize && !$0.isOptional }
+    }
+
+    /// What no run tested of the user's code, although that does not prevent a pass.
+    package var untestedOptional: [PropertyTests] {
+        testsOwnCode ? record.properties.filter { $0.untested != nil && $0.isOptional } : []
+    }
+
+    private var sampleSize: UInt64 {
+        // The user has declared these properties, so a pass must cover each of them.
+        testsOwnCode ? 1 : PropertyTests.sampleSize
+    }
+
+    /// Whether planned runs are missing; an interruption ends a campaign as a time limit does, so it leaves none.
+    package var lacksRuns: Bool { !isComplete && !wasStopped }
+
+    /// The verdict of the campaign, from which the summary, the JSON, the JUnit report and the status are derived.
+    ///
+    /// Unknown runs do not prevent a pass, because a search among many seeds cannot decide each of them.
+    package var verdict: Verdict {
+        var basis = VerdictBasis(
+            hasFailure: record.campaign.broken + record.regressions.broken > 0 || !missedMarks.isEmpty,
+            hasPass: neverDecided.isEmpty, lacksResult: lacksRuns)
+        // Another shard may exercise a line, so the merge checks them.
+        let sources = isShard ? [] : record.plan.sources
+        for file in untested where sources.contains(file.file) {
+            for line in file.lines { basis.add(line.gap, runs: file.runs, of: file.plannedRuns) }
+        }
+        return basis.verdict
+    }
+
+    /// The verdict in the words of the summary.
+    package var headline: String {
+        if verdict == .broken { return "failures found" }
+        if !record.nondeterministicRuns.isEmpty { return "some runs are not deterministic" }
+        if isEmptyShard { return "this shard has no runs" }
+        if verdict == .held || (neverDecided.isEmpty && lacksRuns) { return "nothing failed" }
+        if neverDecided.isEmpty { return "some lines were never tested" }
+        if record.campaign.runs == 0 { return "no run was made" }
+        if neverDecided == record.plan.sources { return "no run was decided" }
+        return "no run was decided for \(neverDecided.count) of \(record.plan.files.count) files"
+    }
+
+    package var status: ExitStatus {
+        if !record.nondeterministicRuns.isEmpty { return .notDeterministic }
+        if !record.problems.isEmpty { return .usage }
+        if wasStopped, verdict == .unknown { return .interrupted }
+        return ExitStatus(verdict)
+    }
+
+    /// Compares the coverage marks with the file, provided that the campaign is complete.
+    package mutating func checkMarks(_ known: CoverageMarkFile?, of path: String?) {
+        guard let known, let path else { return }
+        marks = path
+        if isComplete { missedMarks = known.missedMarks(in: record) }
+    }
+
+    package func folder(of failure: TallyRecord.Failure) -> String? {
+        failure.bundle?.folder.map { name in folders.map { "\($0)/\(name)" } ?? name }
+    }
+
+    /// The command that reproduces a failure.
+    package func command(of failure: TallyRecord.Failure) -> String {
+        if let folder = folder(of: failure), let bundle = failure.bundle {
+            let name = bundle.isFinished && bundle.shrunk != nil ? "shrunk" : "scenario"
+            return "mesh replay " + "\(folder)/\(name).mesh".shellWord
+        }
+        let explore = record.plan.exploration == "mix" ? "" : " --explore \(record.plan.exploration)"
+        if let file = failure.file {
+            if record.plan.exploration == CampaignSettings.everyBoundary {
+                return "mesh fuzz \(file.shellWord) --seeds \(failure.seed)+1 --boundaries"
+            }
+            // A branch of a run can only be reproduced by exploring its seed again.
+            if record.plan.exploration == "once" { return "mesh replay \(file.shellWord) --seed \(failure.seed)" }
+            return "mesh fuzz \(file.shellWord) --seeds \(failure.seed)+1\(explore)"
+        }
+        return "mesh fuzz \(ScenarioProfile.option(record.plan.profile ?? "all")) --seeds \(failure.seed)+1\(explore)"
+    }
+}

@@ -1,0 +1,80 @@
+import MeshCore
+import Scenarios
+import Simulator
+import UsageErrors
+
+/// A plan with one run per crash point of a scenario: before and after each sync of each node.
+///
+/// The crash is an extra timeline line, such as `at 0s  crash n2 before sync 17 losing unsynced for 64ms`, so each run
+/// is an ordinary scenario.
+package struct BoundaryPlan: Sendable {
+    private struct BaseRun: Sendable {
+        var scenario: Scenario
+        var seed: UInt64
+        /// The number of syncs of each node, in node order.
+        var syncs: [UInt64]
+        /// The number of crash points in the preceding base runs.
+        var first: UInt64
+        var count: UInt64 { 2 * syncs.reduce(0, +) }
+    }
+
+    package let file: ScenarioFile
+    private var baseRuns: [BaseRun] = []
+    package private(set) var count: UInt64 = 0
+    /// The distance between the crash points of consecutive runs, so that a campaign that ends early still covers them
+    /// evenly.
+    private var stride: UInt64 = 1
+
+    /// Runs each seed once to count its syncs.
+    ///
+    /// - Throws: `UsageError` when no node writes anything, or when these runs take longer than `time`.
+    package init(_ file: ScenarioFile, first: UInt64, seeds: UInt64, time: Duration?) throws {
+        self.file = file
+        let deadline = time.map { ContinuousClock.now + $0 }
+        for offset in 0..<seeds {
+            let seed = first &+ offset
+            var run = file.scenario.run(seed: seed)
+            guard run.advance(events: .max, shouldStop: { deadline.map { .now > $0 } ?? false }) else {
+                throw UsageError("\(file.path): --time ended before the syncs were counted", hint: "raise --time")
+            }
+            var scenario = run.scenario
+            scenario.duration = .fixed(run.end - Instant.zero)
+            baseRuns.append(
+                BaseRun(
+                    scenario: scenario, seed: seed, syncs: run.nodes.map { run.syncCount(of: $0) },
+                    first: count))
+            count += baseRuns[baseRuns.count - 1].count
+        }
+        guard count > 0 else {
+            throw UsageError("\(file.path): no node writes to a disk, so there are no syncs to crash at")
+        }
+        stride = max(count * 618 / 1_000, 1)
+        while Self.greatestCommonDivisor(stride, count) != 1 { stride += 1 }
+    }
+
+    private static func greatestCommonDivisor(_ left: UInt64, _ right: UInt64) -> UInt64 {
+        right == 0 ? left : greatestCommonDivisor(right, left % right)
+    }
+
+    package func job(_ index: UInt64) throws -> CampaignPlan.Job {
+        let number = index * stride % count
+        guard let baseRun = baseRuns.last(where: { $0.first <= number && $0.count > 0 }) else {
+            throw UsageError("there is no boundary \(index)")
+        }
+        var rest = (number - baseRun.first) / 2
+        var node = 0
+        while rest >= baseRun.syncs[node] {
+            rest -= baseRun.syncs[node]
+            node += 1
+        }
+        var digest = Digest()
+        digest.mix(number)
+        let moment = Scenario.SyncPoint(.fixed(Int64(rest + 1)), isBefore: number % 2 == 0)
+        let action = Scenario.Action.crashAtSync(.node(NodeID(UInt64(node + 1))), moment, .losingUnsynced)
+        let downTime = Interval.milliseconds(1 << Int64(digest.value % 10))
+        var scenario = baseRun.scenario
+        scenario.timeline.append(
+            .event(.init(.at(.fixed(.zero)), action, lasting: Scenario.JitteredInterval(.fixed(downTime)))))
+        return CampaignPlan.Job(scenario: scenario, seed: baseRun.seed, path: file.path, isBoundary: true)
+    }
+}
