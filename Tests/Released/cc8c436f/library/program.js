@@ -1,0 +1,111 @@
+// A user's program, written against commit cc8c436f. It runs in a tab and in Node.js, and must do so unchanged.
+import { chain, environment, join, MeshError, observe, Room } from "mesh-room";
+
+/** The host is never contacted, because the program does not use a hub. */
+export const LINK = `https://hub.invalid/#room=released&secret=${"5a".repeat(32)}`;
+
+const ready = async (crdt) => (await crdt.ready, crdt);
+const codeOf = (promise) => promise.then(String, (error) => error instanceof MeshError && error.code);
+
+function line(what, value) {
+    return `${what}: ${JSON.stringify(value, (_, part) => (part instanceof Uint8Array ? { bytes: [...part] } : part))}`;
+}
+
+/** Writes every kind of data that a node stores. */
+export async function fill(room) {
+    const doc = room.channel("project");
+    await doc.register("title").set({ text: "Plans", draft: true });
+    await doc.counter("likes").add(3);
+    await doc.set("tags").add("urgent");
+    await doc.log("chat").append(Uint8Array.of(0, 255));
+    await doc.list("steps").push("one", 2, null);
+    await doc.text("draft").insert(0, "Dear all 🙂");
+    await doc.text("draft").delete(5, 4);
+    await doc.map("people").assign({ ada: "42", bob: 7 });
+    await doc.map("people").counter("visits").add();
+    await room.closedChannel("plans", room.key).log("notes").append("launch in May");
+    await chain(doc.map("tree")).get("user").put({ name: "Ada", age: 36 });
+    await chain(doc.map("tree")).get("user").put({ name: "Bob", tags: { admin: true } });
+    await room.state.set("theme", "dark");
+    await room.storage.create();
+    await room.dht.put("session", { user: "ada" });
+    await room.vault.put("diary", "secret");
+    await room.raft.create();
+    await room.raft.set("lock", "ada");
+}
+
+/** Returns the lines for the open channel. */
+export async function readChannel(room) {
+    const doc = room.channel("project");
+    const values = {
+        register: (await ready(doc.register("title"))).values,
+        counter: (await ready(doc.counter("likes"))).value,
+        set: (await ready(doc.set("tags"))).value,
+        log: (await ready(doc.log("chat"))).value.map(({ value }) => value),
+        list: (await ready(doc.list("steps"))).value,
+        text: (await ready(doc.text("draft"))).value,
+        map: (await ready(doc.map("people"))).value,
+        "counter in a map": (await ready(doc.map("people").counter("visits"))).value,
+        "assigned object": await chain(doc.map("tree")).get("user").val(),
+    };
+    return Object.entries(values).map(([what, value]) => line(what, value));
+}
+
+/** Returns the lines for all that `fill` has written, and then writes to each part again. */
+export async function readAndWrite(room) {
+    const plans = room.closedChannel("plans", room.key);
+    const notes = await ready(plans.log("notes"));
+    const lines = [
+        ...(await readChannel(room)),
+        line("state", (await ready(room.state)).value),
+        line("closed channel", notes.value.map(({ author, value }) => [author === room.id, value])),
+        line("roles", (await ready(plans.members)).value.map(({ role }) => role).sort()),
+        line("DHT", await room.dht.get("session")),
+        line("vault", await room.vault.get("diary")),
+        line("Raft", await room.raft.get("lock")),
+    ];
+    const likes = room.channel("project").counter("likes");
+    await Promise.all([likes.add(100), notes.append("today"), room.dht.put("session", 2), room.vault.put("diary", 3)]);
+    const written = [likes.value, notes.value.length, await room.dht.get("session"), await room.vault.get("diary")];
+    return [...lines, line("after new writes", [...written, await room.raft.compareAndSwap("lock", "ada", "bob")])];
+}
+
+/** Uses a node without stored data, and returns the lines of `output.txt`. */
+export async function run(options) {
+    const alone = { ...options, signalling: "manual", persist: false };
+    const room = await join(LINK, { ...alone, name: "Ada", record: true });
+    const { name, network, role, status, peers } = room;
+    const lines = [line("room", [room instanceof Room, name, network, role, status.hub, peers, room.otherKeys])];
+    await fill(room);
+    lines.push(...(await readAndWrite(room)));
+
+    const text = room.channel("project").text("draft");
+    const changes = [];
+    await new Promise((resolve) => text.watch((_, change) => resolve(changes.push(change))));
+    await text.set(`${text.value}!`);
+    const { index, removed, inserted, local } = changes.at(-1);
+    lines.push(line("change", [index, removed, inserted, local]));
+
+    const map = room.channel("project").map("app");
+    await chain(map).get("users").get("ada").put({ age: 36 });
+    const state = await observe(map);
+    state.users.ada.age++;
+    lines.push(line("tree", await chain(map).get("users").val()));
+
+    const reader = await join(await room.invite({ role: "reader" }), alone);
+    lines.push(line("reader", [reader.role, await codeOf(reader.state.set("theme", "light"))]));
+    await reader.leave();
+    lines.push(line("bad link", await codeOf(join("no link", alone))));
+    lines.push(line("recording", (await room.recording()) instanceof Uint8Array));
+    lines.push(line("environment", typeof environment().name));
+    await room.leave();
+    return [...lines, line("after leave", [room.status.closed, await codeOf(room.raft.get("lock"))])];
+}
+
+/** Writes and deletes enough to make the store replace its records by a snapshot. */
+export async function causeSnapshot(room) {
+    for (let round = 0; round < 11; round++) {
+        await room.state.set("filler", "x".repeat(24_000));
+        await room.state.delete("filler");
+    }
+}
