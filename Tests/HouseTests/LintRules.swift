@@ -12,7 +12,7 @@ enum LintRules {
         .lineLength, .fileLength, .functionLength, .standardProtocolFiles, .noDefaultInStep, .documentation,
         .noTodoComments,
         // Files other than Swift sources.
-        .scenariosHaveDescription, .noMachinePaths, .noBrokenLinks, .quotedMessagesExist,
+        .scenariosHaveDescription, .noMachinePaths, .noSiblingFolder, .noBrokenLinks, .quotedMessagesExist,
     ]
 
     /// The files that are exempt from a rule.

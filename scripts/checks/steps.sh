@@ -18,7 +18,7 @@ steps=(
     "hostile|main|turn|a node rejects 20,000 bad inputs, each for the right reason, and keeps responding"
     "libraries|main|beside|the tests of all other modules"
     "replay|main|beside|every scenario holds on its own seeds, mostly 6 (MESH_SEEDS=1..100 for all), and two processes agree"
-    "conformance|main|beside|the data-driven tests pass, and etcd's quorum tests too if they are in ../shared"
+    "conformance|main|beside|the data-driven tests pass, and etcd's quorum tests too if MESH_VECTORS has them"
     "purity|main|beside|the pure targets reference no clock, system randomness, task or file"
     "docs|main|beside|the links in documentation comments resolve, and the Swift blocks of the manual compile"
     "clusters|integration|turn|nodes as processes join, leave, lose disks, back up and share every kind of data"
@@ -42,7 +42,8 @@ steps=(
     "bench|integration|beside|the benchmarks run and allocate no more than Benchmarks/thresholds.txt allows"
     "more-tabs|long|turn|fifteen tabs deliver every message, closed channels reach only their members, stores refuse without a majority, and tabs recover from a blocked network and from being frozen"
     "more-processes|long|turn|programs in six languages repeat byte for byte 100 times, and etcd and SQLite hold for 200 seeds"
-    "more-real-nodes|long|turn|the same holds in 200 runs of real nodes, and in 20 that upgrade from the last release"
+    "more-real-nodes|long|turn|the same holds in 200 runs of real nodes, and in 20 that upgrade from each of the last two releases"
+    "mixed|long|turn|a node of 57d61206 works in an overlay, and its attached databases work beside upgraded ones"
     "first|long|turn|the README's first build stays within its budget, and has the digests of the release build"
     "alone|long|turn|the example of docs/guides/installing.md builds as a dependency on a plain clone, without OpenSSL or another system library"
     "mutants|long|turn|every mutant is caught, the correct code passes the same campaigns, and injected nondeterminism is detected"
@@ -161,16 +162,33 @@ step_more-processes() { Tests/Integration/Processes/run --long; }
 
 step_real-nodes() { Tests/Integration/Nodes/run; }
 
-# The last release is built once, beside the other builds.
+# build_released COMMIT PRODUCT...: builds programs of a released commit beside the other builds, unless they are there,
+# and prints their folder.
+build_released() {
+    local commit="$1" clone=".build/$1" product
+    for product in "${@:2}"; do
+        [ ! -x "$clone/.build/release/$product" ] || continue
+        [ -d "$clone" ] || git clone --quiet --shared --no-checkout . "$clone" || return
+        (cd "$clone" && git checkout --quiet "$commit" && swift build -c release --product "$product") >&2 || return
+    done
+    echo "$PWD/$clone/.build/release"
+}
+
 step_more-real-nodes() {
-    local commit=544575bd
-    local old=".build/$commit"
-    if [ ! -x "$old/.build/release/mesh" ]; then
-        [ -d "$old" ] || git clone --quiet --shared --no-checkout . "$old" || return
-        (cd "$old" && git checkout --quiet "$commit" && swift build -c release --product mesh) || return
-    fi
-    Tests/Integration/Nodes/run --seeds 1..200 --jobs "$(nproc)" &&
-        Tests/Integration/Nodes/run --seeds 1..20 --jobs "$(nproc)" --old "$old/.build/release/mesh"
+    local commit old
+    Tests/Integration/Nodes/run --seeds 1..200 --jobs "$(nproc)" || return
+    for commit in 544575bd cc8c436f; do
+        old="$(build_released "$commit" mesh)" &&
+            Tests/Integration/Nodes/run --seeds 1..20 --jobs "$(nproc)" --old "$old/mesh" || return
+    done
+}
+
+# 57d61206 is the last release without the overlay, and with the first format of tables.
+step_mixed() {
+    local old
+    old="$(build_released 57d61206 mesh mesh-attach)" &&
+        MESH_RELEASED="$old" Tests/Integration/Overlay/run --nodes 15 &&
+        MESH_RELEASED="$old" Tests/Integration/Attach/run test_attach.UpgradeTests
 }
 
 step_hub() { Tests/Integration/Hub/run; }
@@ -181,7 +199,11 @@ step_cluster() { scripts/checks/demo-cluster; }
 
 step_conformance() {
     local places=(Tests/Fixtures/Conformance)
-    [ -d ../shared/vectors/etcd-raft/quorum ] && places+=(../shared/vectors/etcd-raft/quorum)
+    if [ -n "${MESH_VECTORS:-}" ] && [ -d "$MESH_VECTORS/etcd-raft/quorum" ]; then
+        places+=("$MESH_VECTORS/etcd-raft/quorum")
+    else
+        echo "skipped: etcd's quorum tests: MESH_VECTORS names no folder with etcd-raft/quorum"
+    fi
     .build/release/mesh conformance "${places[@]}"
 }
 
@@ -269,9 +291,10 @@ step_bft() {
 }
 
 step_hpke() {
+    local vectors
     Tests/Integration/HPKE/run .build/release/mesh &&
-        MESH_VECTORS="$(echo "$PWD"/.build/hpke/lib/*/site-packages/cryptography_vectors)" \
-            run_tests --filter PublishedVectorTests
+        vectors="$(realpath -e .build/hpke/lib/*/site-packages/cryptography_vectors)" &&
+        MESH_VECTORS="$(dirname "$vectors")" run_tests --filter PublishedVectorTests
 }
 
 step_decoders() {

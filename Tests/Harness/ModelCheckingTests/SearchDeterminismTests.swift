@@ -69,7 +69,9 @@ struct SearchDeterminismTests {
         }
     }
 
-    @Test("The order of a set or a dictionary, and a random number, are noticed every time", .enabled(if: ordersVary))
+    @Test(
+        "The order of a set or a dictionary, and a random number, are noticed every time",
+        .enabled(if: ordersVary, "this executable fixes the orders; run scripts/test --suite SearchDeterminismTests"))
     func nondeterminism() throws {
         for _ in 1...30 {
             let results = try [

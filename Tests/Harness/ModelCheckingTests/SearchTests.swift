@@ -108,7 +108,9 @@ struct SearchTests {
         }
     }
 
-    @Test("The large models", .enabled(if: ProcessInfo.processInfo.environment["MESH_EXPLORE_JOBS"] != nil))
+    @Test(
+        "The large models",
+        .enabled(if: ProcessInfo.processInfo.environment["MESH_EXPLORE_JOBS"] != nil, "MESH_EXPLORE_JOBS is not set"))
     func largeModels() throws {
         let jobs = try #require(ProcessInfo.processInfo.environment["MESH_EXPLORE_JOBS"].flatMap { Int($0) })
         func measure<Tested: Subject>(_: Tested.Type, _ text: String, isReducing: Bool) throws -> Int {

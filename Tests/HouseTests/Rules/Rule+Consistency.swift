@@ -52,6 +52,24 @@ extension Rule {
         }
     }
 
+    /// A folder beside the clone exists only on some machines, and a check that reads it does nothing on the others.
+    static let noSiblingFolder = Rule(
+        "no folder beside the clone", in: .all,
+        advice: "find outside data through MESH_VECTORS, and report the check as skipped without it",
+        rejects: [
+            Snippet("scripts/a", "ls \(siblingFolder)/vectors"), Snippet("a.md", "it is in ../\(siblingFolder)."),
+        ],
+        accepts: [Snippet("Examples/a/a.md", "see \(siblingFolder)-data and [b](\(siblingFolder).js)")]
+    ) { file -> [(Int, String)] in
+        file.lines.enumerated().filter { _, line in
+            line.utf8.contains(UInt8(ascii: "/"))
+                && line.ranges(of: siblingFolder).contains { line[$0.upperBound...].prefixMatch(of: /\.?[\w-]/) == nil }
+        }.map { ($0.offset + 1, "the path \(siblingFolder)") }
+    }
+
+    /// In two parts, so that this file passes the rule.
+    private static let siblingFolder: String = "../" + "shared"
+
     static let noBrokenLinks = Rule(
         name: "no broken links",
         advice: "name a file of this repository, relative to the page",

@@ -277,7 +277,7 @@ class UpgradeTests(NotesTest):
         self.await_log("a", "the status of n8 was written by a newer mesh")
         self.assertIn("old was not compared", self.command("a", "--verify", status=1))
 
-    @unittest.skipUnless(os.environ.get("MESH_RELEASED"), "MESH_RELEASED is not set")
+    @unittest.skipUnless(os.environ.get("MESH_RELEASED"), "MESH_RELEASED is not set; run scripts/test --only mixed")
     def test_machines_are_upgraded_one_after_the_other(self):
         for name in self.names:
             released = os.path.join(os.environ["MESH_RELEASED"], "mesh")

@@ -135,7 +135,10 @@ struct BroadcastNodeTests {
         var node = node()
         let first = node.command(.send("x", to: NodeID(9)))
         #expect(first.sent.count == 4)
-        guard case .sentDirect(let id, to: _, payload: _)? = first.outputs.first else { return }
+        guard case .sentDirect(let id, to: _, payload: _)? = first.outputs.first else {
+            Issue.record("nothing was sent")
+            return
+        }
         var sent = 0
         var outputs: [Broadcast.Output] = []
         for _ in 0..<6 {

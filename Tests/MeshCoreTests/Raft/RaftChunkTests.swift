@@ -168,7 +168,10 @@ struct RaftChunkTests {
     @Test("A snapshot whose checksum does not match is dropped, and the next attempt succeeds")
     func damaged() {
         var parts = chunks("0123456789", of: 4)
-        guard case .snapshot(var part) = parts[1] else { return }
+        guard case .snapshot(var part) = parts[1] else {
+            Issue.record("the chunk is no snapshot")
+            return
+        }
         part.chunk = "xxxx"
         parts[1] = .snapshot(part)
         var harness = RaftHarness()
@@ -191,7 +194,10 @@ struct RaftChunkTests {
         var harness = RaftHarness(settings: settings)
         harness.receive(chunks("0123456789", of: 4)[0], from: 2)
         #expect(harness.outputs.contains(.ignored(.snapshotTooLarge)) && harness.received == nil)
-        guard case .snapshot(var part) = chunks("012345", of: 4)[0] else { return }
+        guard case .snapshot(var part) = chunks("012345", of: 4)[0] else {
+            Issue.record("the chunk is no snapshot")
+            return
+        }
         for (offset, size) in [(3, 6), (-1, 6), (0, 3), (7, 6)] {
             part.offset = offset
             part.size = size

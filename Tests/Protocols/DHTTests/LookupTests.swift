@@ -25,7 +25,8 @@ struct LookupTests {
 
     @Test(
         "Several paths find at least as many values as one among colluding nodes", .serialized,
-        .enabled(if: nodes > 100, "in a small cluster every path succeeds"), arguments: [10, 20] as [Int64])
+        .enabled(if: nodes > 100, "every path succeeds unless MESH_DHT_NODES exceeds 100"),
+        arguments: [10, 20] as [Int64])
     func byzantine(percent: Int64) throws {
         var found: [Int] = []
         for paths in [1, 3, 8] {

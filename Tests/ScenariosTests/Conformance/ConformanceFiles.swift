@@ -19,15 +19,13 @@ enum ConformanceFiles {
         try read(root.appendingPathComponent("Tests/Fixtures/Conformance/\(folder)"))
     }
 
-    /// etcd's quorum tests, if they are checked out next to this repository.
-    static func etcdQuorum() -> [File] {
-        let candidates = ["../shared", "../../shared"].map {
-            root.appendingPathComponent("\($0)/vectors/etcd-raft/quorum").standardized
-        }
-        return candidates.lazy.compactMap { try? read($0) }.first ?? []
-    }
+    /// The folder with etcd's quorum tests, if `MESH_VECTORS` has it.
+    static let etcdQuorum: URL? = ProcessInfo.processInfo.environment["MESH_VECTORS"]
+        .map { URL(fileURLWithPath: $0 + "/etcd-raft/quorum") }
+        .flatMap { FileManager.default.fileExists(atPath: $0.path) ? $0 : nil }
 
-    private static func read(_ folder: URL) throws -> [File] {
+    /// The files of a folder, sorted.
+    static func read(_ folder: URL) throws -> [File] {
         try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted().filter { $0.hasSuffix(".txt") }
             .map { File(name: $0, content: [UInt8](try Data(contentsOf: folder.appendingPathComponent($0)))) }
     }

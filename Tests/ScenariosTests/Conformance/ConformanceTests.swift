@@ -155,16 +155,18 @@ struct ConformanceTests {
 
     // MARK: - Cases
 
-    @Test("The 127 cases of etcd's quorum tests agree byte for byte, if they are checked out")
+    @Test(
+        "The 127 cases of etcd's quorum tests agree byte for byte",
+        .enabled(if: ConformanceFiles.etcdQuorum != nil, "MESH_VECTORS names no folder with etcd-raft/quorum"))
     func quorum() throws {
-        let files = ConformanceFiles.etcdQuorum()
+        let files = try ConformanceFiles.read(try #require(ConformanceFiles.etcdQuorum))
         var cases = 0
         for file in files {
             let (count, text) = try ConformanceFiles.differences(file)
             #expect(text.isEmpty, "\(text)")
             cases += count
         }
-        #expect(files.isEmpty || (files.count == 4 && cases == 127))
+        #expect(files.count == 4 && cases == 127)
     }
 
     @Test("The diagram of a quorum shows which voters lag")

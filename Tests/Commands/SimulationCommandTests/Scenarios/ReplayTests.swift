@@ -257,15 +257,30 @@ struct OtherSubcommandTests {
         #expect(list.output.split(separator: "\n").count >= 60)
     }
 
-    @Test("Completion scripts are accepted by the installed shells", arguments: ["bash", "zsh", "fish"])
+    @Test("Completion scripts have the subcommands and their options", arguments: ["bash", "zsh", "fish"])
     func completions(_ shell: String) throws {
         let script = try MeshCommand.run("completions", shell)
         #expect(script.status == 0)
         #expect(script.output.contains("replay") && script.output.contains("effective"))
-        let shellPath = "/bin/" + shell
-        guard FileManager.default.isExecutableFile(atPath: shellPath) else { return }
+    }
+
+    @Test("bash accepts its completion script")
+    func bashCompletions() throws { try expectValidCompletions(for: "bash") }
+
+    @Test(
+        "zsh accepts its completion script",
+        .enabled(if: FileManager.default.isExecutableFile(atPath: "/bin/zsh"), "install zsh"))
+    func zshCompletions() throws { try expectValidCompletions(for: "zsh") }
+
+    @Test(
+        "fish accepts its completion script",
+        .enabled(if: FileManager.default.isExecutableFile(atPath: "/bin/fish"), "install fish"))
+    func fishCompletions() throws { try expectValidCompletions(for: "fish") }
+
+    private func expectValidCompletions(for shell: String) throws {
+        let script = try MeshCommand.run("completions", shell)
         let process = Process()
-        process.executableURL = URL(fileURLWithPath: shellPath)
+        process.executableURL = URL(fileURLWithPath: "/bin/" + shell)
         process.arguments = ["-n"]
         let input = Pipe()
         process.standardInput = input

@@ -7,6 +7,10 @@ import Testing
 
 @Suite("Why a node cannot run, and how to fix it")
 struct NodeFailureTests {
+    /// Whether this user may mount a private, temporary file system.
+    private static let canMount: Bool =
+        (try? shell(["unshare", "-rm", "sh", "-c", "mount -t tmpfs none /mnt"], in: URL(fileURLWithPath: "/"))) == 0
+
     /// Runs `mesh node run` of one node, as a user would who sees it fail.
     private func run(_ nodes: NodeProcesses, _ options: String...) throws -> MeshCommand.Result {
         try MeshCommand.run(["node", "run", nodes.names[0]] + options, folder: nodes.folder)
@@ -121,7 +125,9 @@ struct NodeFailureTests {
         #expect(variable.status == 2 && variable.error.contains("MESH_LISTEN=here: "), "\(variable.error)")
     }
 
-    @Test("A full disk stops a node with the reason; its acknowledged writes are there after a restart")
+    @Test(
+        "A full disk stops a node with the reason; its acknowledged writes are there after a restart",
+        .enabled(if: canMount, "this user may not mount a file system"))
     func full() throws {
         let nodes = try NodeProcesses([])
         #expect(try MeshCommand.run(["init", "a"], folder: nodes.folder).status == 0)
@@ -137,7 +143,7 @@ struct NodeFailureTests {
             echo $? >status
             cp -r a/log copy
             """
-        guard try Self.shell(["unshare", "-rm", "bash", "-c", script], in: nodes.folder) != 9 else { return }
+        try #require(try Self.shell(["unshare", "-rm", "bash", "-c", script], in: nodes.folder) != 9)
         #expect(text("status", nodes) == "1\n")
         let errors = text("errors", nodes)
         #expect(errors.contains("the disk or the quota is full; free some space"), "\(errors)")
@@ -148,7 +154,9 @@ struct NodeFailureTests {
         try Self.expectValues(of: count, characters: 200_000, at: nodes)
     }
 
-    @Test("A disk that is read-only is refused at once, with a hint")
+    @Test(
+        "A disk that is read-only is refused at once, with a hint",
+        .enabled(if: canMount, "this user may not mount a file system"))
     func readOnly() throws {
         let nodes = try NodeProcesses([])
         #expect(try MeshCommand.run(["init", "a"], folder: nodes.folder).status == 0)
@@ -157,13 +165,12 @@ struct NodeFailureTests {
             exec "$1" node run a 2>errors
             """
         let status = try Self.shell(["unshare", "-rm", "bash", "-c", script], in: nodes.folder)
-        guard status != 9 else { return }
         #expect(status == 2 && text("errors", nodes).contains("a/log: the file system is read-only; mount it"))
     }
 
     @Test(
         "A folder that is taken away from a node ends it with the reason, and nothing is lost",
-        .enabled(if: getuid() == 0))
+        .enabled(if: getuid() == 0, "only root can change the user"))
     func permission() throws {
         let nodes = try NodeProcesses([])
         #expect(try MeshCommand.run(["init", "a"], folder: nodes.folder).status == 0)

@@ -2,7 +2,9 @@ import CommandTestKit
 import Foundation
 import Testing
 
-@Suite("Files that a node replaces", .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/strace")))
+@Suite(
+    "Files that a node replaces",
+    .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/strace"), "install strace"))
 struct RenamedFileTests {
     @Test("The folder is synced after a new key and after every rename", .serialized, arguments: NodeProcesses.rounds)
     func synced(round: Int) throws {

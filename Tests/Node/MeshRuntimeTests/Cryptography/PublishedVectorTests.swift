@@ -4,9 +4,12 @@ import MeshRuntime
 import Testing
 
 /// The folder of the Python package `cryptography_vectors`, which `scripts/test --only hpke` installs.
-private let vectorFolder: String = ProcessInfo.processInfo.environment["MESH_VECTORS"] ?? ""
+private let vectorFolder: String =
+    ProcessInfo.processInfo.environment["MESH_VECTORS"].map { $0 + "/cryptography_vectors" } ?? ""
 
-@Suite("The published vectors of HPKE and Ed25519", .enabled(if: !vectorFolder.isEmpty, "run scripts/test --only hpke"))
+@Suite(
+    "The published vectors of HPKE and Ed25519",
+    .enabled(if: FileManager.default.fileExists(atPath: vectorFolder), "run scripts/test --only hpke"))
 struct PublishedVectorTests {
     private struct Vector: Decodable {
         struct Encryption: Decodable { let aad, ct, nonce, pt: String }

@@ -81,7 +81,7 @@ struct FileDirectoryTests {
 
     @Test(
         "The cached pages of a log are evicted before it is read back",
-        .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/fincore")))
+        .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/fincore"), "install util-linux-extra"))
     func cache() throws {
         let folder = try TemporaryFolder()
         do {

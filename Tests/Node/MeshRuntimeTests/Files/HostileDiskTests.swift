@@ -56,7 +56,9 @@ struct HostileDiskTests {
         #expect(driver.report.leftovers.map(\.reason) == [.unfinishedImage])
     }
 
-    @Test("A full disk stops the log with the reason; what it reported durable is there", .enabled(if: canMount))
+    @Test(
+        "A full disk stops the log with the reason; what it reported durable is there",
+        .enabled(if: canMount, "this user may not mount a file system"))
     func full() throws {
         let folder = try TemporaryFolder()
         // What the small disk holds at the end is copied out of the writer's own mounts.
@@ -78,7 +80,9 @@ struct HostileDiskTests {
         #expect(driver.log.stable.raft.isAsWritten && result.durable ?? 0 > 100)
     }
 
-    @Test("A read-only disk is refused at once, with the reason", .enabled(if: canMount))
+    @Test(
+        "A read-only disk is refused at once, with the reason",
+        .enabled(if: canMount, "this user may not mount a file system"))
     func readOnly() throws {
         let folder = try TemporaryFolder()
         let script = """
@@ -90,7 +94,9 @@ struct HostileDiskTests {
         #expect(result.error.contains("the file system is read-only; mount it for writing, or use another folder"))
     }
 
-    @Test("A folder of another user is refused at once, with the reason", .enabled(if: getuid() == 0))
+    @Test(
+        "A folder of another user is refused at once, with the reason",
+        .enabled(if: getuid() == 0, "only root can change the user"))
     func permission() throws {
         let folder = try TemporaryFolder()
         try FileManager.default.setAttributes([.posixPermissions: 0o555], ofItemAtPath: folder.path)
