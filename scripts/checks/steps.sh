@@ -139,7 +139,8 @@ step_commands() { run_tests --filter "$command_tests"; }
 step_clusters() { run_on_virtual_time "$cluster_tests"; }
 
 step_libraries() {
-    run_tests --skip "$runtime_tests" --skip "$webrtc_tests" --skip "$command_tests" --skip "$cluster_tests"
+    MESH_TEST_SCALE="${MESH_TEST_SCALE:-$scale}" \
+        run_tests --skip "$runtime_tests" --skip "$webrtc_tests" --skip "$command_tests" --skip "$cluster_tests"
 }
 
 # The thread sanitizer itself crashes under a file size limit, and on an empty `inout` value in the simulator.

@@ -56,9 +56,7 @@ struct FuzzTests {
         return lines
     }()
 
-    @Test(
-        "two hundred thousand damaged texts give a scenario or an error with a location",
-        arguments: 0..<20 as Range<UInt64>)
+    @Test("damaged texts give a scenario or an error with a location", arguments: sampleBlocks(4))
     func damaged(block: UInt64) {
         var corrupter = TextCorrupter(seed: block, corpus: Self.corpus)
         var accepted = 0

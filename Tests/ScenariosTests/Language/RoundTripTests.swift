@@ -66,7 +66,7 @@ struct RoundTripTests {
         #expect(again.text == scenario.text)
     }
 
-    @Test("four thousand random scenarios that use everything the language has", arguments: 0..<20 as Range<UInt64>)
+    @Test("random scenarios that use everything the language has", arguments: sampleBlocks(4))
     func random(block: UInt64) throws {
         for seed in block * 200..<(block + 1) * 200 {
             var generator = RandomScenarioGenerator(seed: seed)
