@@ -61,21 +61,21 @@ enum LintRules {
 
     /// The files of the runtime that keep time themselves.
     private static let timingInRuntime: [Exception] = [
-        ("Queries/TimedQueue", "it is the one timer on which procedures wait"),
-        ("Room/ControlHandler+Room", "it keeps an idle HTTP response alive"),
-        ("Room/RoomCredentials", "it validates an argument"),
-        ("Vault/VaultStore.Watch", "a watch repeats the application's read, and decides nothing"),
-        ("Channels/ChannelHost", "it copies the list of members to its thread once a second"),
-        ("Services/ServiceLoop", "it wakes the queue of requests, which decides about timeouts"),
-        ("DHT/DistributedHashTable", "it bounds the wait for a machine that has its own timeout"),
-        ("Transport/TCPTransport+Connecting", "it pauses the listener when descriptors run out"),
-        ("Transport/TCPTransport+TrustExchange", "it repeats a failed write of a file"),
-        ("Requests/RequestHandler", "it passes the time on to the trackers"),
-        ("CustomProtocols/EncodingMachine", "it passes each step on to the application's machine"),
-        ("Recording/NodeRestart", "it checks once a second that the log's folder is in place"),
-        ("Backup/OnlineBackup", "it waits for the node to be ready, within the caller's timeout"),
+        ("MeshIO/Queries/TimedQueue", "it is the one timer on which procedures wait"),
+        ("MeshRuntime/Room/ControlHandler+Room", "it keeps an idle HTTP response alive"),
+        ("MeshIO/Room/RoomCredentials", "it validates an argument"),
+        ("MeshRuntime/Vault/VaultStore.Watch", "a watch repeats the application's read, and decides nothing"),
+        ("MeshIO/Channels/ChannelHost", "it copies the list of members to its thread once a second"),
+        ("MeshIO/Services/ServiceLoop", "it wakes the queue of requests, which decides about timeouts"),
+        ("MeshRuntime/DHT/DistributedHashTable", "it bounds the wait for a machine that has its own timeout"),
+        ("MeshIO/Transport/TCPTransport+Connecting", "it pauses the listener when descriptors run out"),
+        ("MeshIO/Transport/TCPTransport+TrustExchange", "it repeats a failed write of a file"),
+        ("MeshIO/Requests/RequestHandler", "it passes the time on to the trackers"),
+        ("MeshIO/CustomProtocols/EncodingMachine", "it passes each step on to the application's machine"),
+        ("MeshIO/Recording/NodeRestart", "it checks once a second that the log's folder is in place"),
+        ("MeshRuntime/Backup/OnlineBackup", "it waits for the node to be ready, within the caller's timeout"),
     ].map { name, reason in
-        Exception(rule: "no decisions in the runtime", path: "Sources/Node/MeshRuntime/\(name).swift", reason: reason)
+        Exception(rule: "no decisions in the runtime", path: "Sources/Node/\(name).swift", reason: reason)
     }
 
     /// The exceptions for injected nondeterminism, which a test confines to the `Mutants` trait.

@@ -5,13 +5,13 @@ enum ModuleGraph {
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",
         "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshDriver", "MeshTab", "RoomSimulation",
-        "ChannelHostSimulation",
+        "MeshServices",
     ]
 
     /// The folders under `Sources` that hold targets without being one.
     static let groups: [String] = [
         "Harness", "Protocols", "Node", "Commands", "System", "Overlay", "DHT", "Vault", "BFT", "Rooms", "Signalling",
-        "Campaigns", "Programs", "Swift",
+        "Campaigns", "Programs", "Swift", "Services",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.
@@ -23,21 +23,23 @@ enum ModuleGraph {
         "Scenarios": ["MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers"],
         "MeshCryptography": ["MeshCore"],
         "MeshPortable": ["MeshCore", "MeshCryptography"],
-        "ChannelHostSimulation": [
-            "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshPortable",
-        ],
+        "MeshServices": ["MeshCore", "MeshCryptography"],
         "MeshOverlay": ["MeshCore", "MeshCryptography"],
-        "MeshDHT": ["MeshCore", "MeshCryptography"],
-        "MeshVault": ["MeshCore", "MeshCryptography"],
+        "MeshDHT": ["MeshCore", "MeshCryptography", "MeshServices"],
+        "MeshVault": ["MeshCore", "MeshCryptography", "MeshServices"],
         "OverlaySimulation": [
             "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshOverlay",
         ],
-        "DHTSimulation": ["MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshDHT"],
-        "VaultSimulation": [
-            "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshVault",
+        "DHTSimulation": [
+            "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshServices", "MeshDHT",
         ],
-        "MeshBFT": ["MeshCore", "MeshCryptography"],
-        "BFTSimulation": ["MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshBFT"],
+        "VaultSimulation": [
+            "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshServices", "MeshVault",
+        ],
+        "MeshBFT": ["MeshCore", "MeshCryptography", "MeshServices"],
+        "BFTSimulation": [
+            "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshServices", "MeshBFT",
+        ],
         // System and OpenSSL headers, for the runtime only.
         "CLinux": [],
         "COpenSSL": [],
@@ -57,8 +59,8 @@ enum ModuleGraph {
             "MeshCore", "MeshCryptography", "MeshSignalling", "MeshRoom", "MeshTab", "Simulator", "Scenarios",
         ],
         "MeshTab": [
-            "MeshCore", "MeshCryptography", "MeshDriver", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshDHT",
-            "MeshVault",
+            "MeshCore", "MeshCryptography", "MeshDriver", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshServices",
+            "MeshDHT", "MeshVault",
         ],
         "RoomSimulation": [
             "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshPortable",
@@ -82,9 +84,14 @@ enum ModuleGraph {
         "ProcessSimulation": [
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "VirtualHosts", "CampaignEngine", "UsageErrors",
         ],
+        "MeshIO": [
+            "MeshCore", "MeshCryptography", "MeshServices", "MeshOverlay", "MeshDHT", "MeshVault", "MeshBFT",
+            "MeshDriver", "MeshHTTP", "CLinux", "COpenSSL", "MeshPortable", "MeshSignalling", "MeshRoom",
+            "MeshWebSocket", "MeshWebRTC",
+        ],
         "MeshRuntime": [
-            "MeshCore", "MeshCryptography", "MeshOverlay", "MeshDHT", "MeshVault", "MeshDriver", "MeshHTTP", "CLinux",
-            "COpenSSL", "MeshPortable", "MeshSignalling", "MeshRoom", "MeshWebSocket", "MeshWebRTC", "MeshBFT",
+            "MeshCore", "MeshCryptography", "MeshServices", "MeshDHT", "MeshVault", "MeshBFT", "MeshHTTP", "COpenSSL",
+            "MeshPortable", "MeshWebRTC", "MeshIO",
         ],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
@@ -160,7 +167,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "SimulationCommands", "NodeCommands", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime",
-        "MeshTables",
+        "MeshIO", "MeshTables",
         "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub", "ModelChecking", "MeshCodable",
         "GuidedFuzzing", "RoomReplay", "SourceAudit", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
         "CommandSupport",
@@ -228,7 +235,7 @@ extension Rule {
         accepts: [
             Snippet("Sources/Simulator/A.swift", "public import MeshCore // import Foundation"),
             Snippet("Sources/Commands/SimulationCommands/A.swift", "import Foundation\nimport Scenarios"),
-            Snippet("Sources/Node/MeshRuntime/A.swift", "import CLinux\nimport COpenSSL"),
+            Snippet("Sources/Node/MeshIO/A.swift", "import CLinux\nimport COpenSSL"),
         ]
     ) { file -> [(Int, String)] in
         let target = file.target ?? ""

@@ -1,24 +1,26 @@
 extension Rule {
-    private static let runtime = "Sources/Node/MeshRuntime/"
+    private static let runtime: [String] = ["Sources/Node/MeshIO/", "Sources/Node/MeshRuntime/"]
 
     /// The marks of a decision: waiting in a task, a timing threshold, a majority, and a value that steps in time.
     ///
     /// The HTTP server is exempt, since it serves clients and keeps no data.
     static let noDecisionsInRuntime = Rule(
         "no decisions in the runtime",
-        in: Scope { $0.isSwift && $0.path.hasPrefix(runtime) && !$0.path.hasPrefix(runtime + "ControlAPI/") },
+        in: Scope { file in
+            file.isSwift && runtime.contains { file.path.hasPrefix($0) && !file.path.hasPrefix($0 + "ControlAPI/") }
+        },
         advice: "decide in a pure value in MeshPortable, which the simulator can run, and perform its effects here",
         rejects: [
             "try await Task.sleep(for: a)", "try await SystemClock.poll { a }", "if now - a > .seconds(3) { b() }",
             "next = now + .milliseconds(5)", "let a = b.count / 2 + 1",
             "struct A { mutating func advance(_ b: B, at now: Instant) {} }",
-        ].map { Snippet(runtime + "A.swift", $0) },
+        ].flatMap { text in runtime.map { Snippet($0 + "A.swift", text) } },
         accepts: [
             "public var timeout: Interval = .seconds(10)", "next = now + settings.interval",
             "let a = Instant.zero + .seconds(b)", "func advance(at now: Instant) { state.advance(at: now) }",
             "struct A: ~Copyable { mutating func advance(at now: Instant) {} }",
             "extension TCPTransport { mutating func advance(at now: Instant) {} }",
-        ].map { Snippet(runtime + "A.swift", $0) }
+        ].flatMap { text in runtime.map { Snippet($0 + "A.swift", text) } }
     ) { file -> [(Int, String)] in
         let thresholds = ["+", ">", "<", "> =", "< ="].flatMap { ["\($0) . seconds (", "\($0) . milliseconds ("] }
         let patterns = ["Task . sleep", "SystemClock . poll", "/ 2 + 1"] + thresholds

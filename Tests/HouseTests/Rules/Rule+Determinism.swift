@@ -52,7 +52,7 @@ extension Rule {
     static let outputGoesThroughTerminal = Rule(
         "output goes through Terminal",
         in: Scope { file in
-            ["SimulationCommands", "NodeCommands", "CampaignEngine", "CommandSupport", "MeshRuntime"].contains(
+            ["SimulationCommands", "NodeCommands", "CampaignEngine", "CommandSupport", "MeshIO", "MeshRuntime"].contains(
                 file.target)
                 && !file.path.hasSuffix("/Output/Terminal.swift")
         },

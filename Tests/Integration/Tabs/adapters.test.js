@@ -190,7 +190,7 @@ export const tests = {
     "the manual explains every error code"() {
         const sources = execFileSync(
             "grep",
-            ["-rh", "", "web/library", "Sources/Node/MeshTab", "Sources/Protocols/Rooms/MeshRoom"],
+            ["-rh", "", "web/library", "Sources/Node/MeshTab", "Sources/Node/Rooms/MeshRoom"],
             {
                 encoding: "utf8",
             },

@@ -1,4 +1,3 @@
-import ChannelHostSimulation
 import Foundation
 import MeshCore
 import ScenarioLanguage

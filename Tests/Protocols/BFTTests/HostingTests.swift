@@ -1,6 +1,7 @@
 import MeshBFT
 import MeshCore
 import MeshCryptography
+import MeshServices
 import Simulator
 import Testing
 

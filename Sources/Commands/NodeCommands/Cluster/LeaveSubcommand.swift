@@ -53,7 +53,7 @@ enum LeaveSubcommand {
                     + "some writes may be only in its folder, and the other nodes do not warn of that")
         }
         if !(warnings + ignored + unchecked).isEmpty {
-            Terminal.error("keep the node's folder; \(OfflineBackup.advice)")
+            Terminal.error("keep the node's folder; \(Mesh.Problem.offlineBackupAdvice)")
         }
         return .success
     }

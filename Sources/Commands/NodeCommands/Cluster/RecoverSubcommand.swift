@@ -108,7 +108,7 @@ enum RecoverSubcommand {
             throw UsageError("\(folder.path): \(error)")
         }
         if DiscardedDataWarning.print(for: recovery.source, in: folder) {
-            Terminal.error("keep the folder of each of those nodes; \(OfflineBackup.advice)")
+            Terminal.error("keep the folder of each of those nodes; \(Mesh.Problem.offlineBackupAdvice)")
         }
         let members = status.configuration.members.map(\.id)
         DiscardedDataWarning.printDependencies(of: recovery.source, in: folder, members: members)

@@ -49,7 +49,7 @@ enum RemoveSubcommand {
         for loss in losses { Terminal.error("mesh: warning: \(node): \(Mesh.Problem.escaped(loss))") }
         let wasMember: Bool = json["removed"]?.bool != false || json["wasMember"]?.bool == true
         if wasMember, json["losses"]?.array == nil {
-            for service in FolderInventory.ServiceLog.all(in: folder.logPath) {
+            for service in ServiceLog.all(in: folder.logPath) {
                 Terminal.error("mesh: warning: \(service.loss(without: "\(node)"))")
             }
         }
@@ -82,6 +82,6 @@ enum RemoveSubcommand {
                     + "other nodes"
             )
         }
-        Terminal.error("if its folder still exists, keep it; \(OfflineBackup.advice)")
+        Terminal.error("if its folder still exists, keep it; \(Mesh.Problem.offlineBackupAdvice)")
     }
 }

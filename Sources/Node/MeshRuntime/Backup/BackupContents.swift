@@ -3,6 +3,7 @@ import MeshBFT
 package import MeshCore
 import MeshCryptography
 import MeshDHT
+import MeshServices
 import MeshVault
 
 /// The verified content of a backup in memory, from which the folders of a new cluster are written.

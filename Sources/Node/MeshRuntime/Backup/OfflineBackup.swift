@@ -18,10 +18,6 @@ package struct OfflineBackup {
     package static let gap: String =
         "it was made from the folder of a stopped node: writes that had not reached that node are missing"
 
-    /// What a message may promise of such a backup, after it has named a node's folder.
-    package static let advice: String =
-        "\"mesh backup --offline\" saves its data, but no withdrawn edits or closed channels from which it was removed"
-
     /// - Parameter folder: The folder of the node's log.
     package init(_ folder: String, _ configuration: Mesh.Configuration, _ transport: TCPTransport.Configuration) {
         (self.folder, self.configuration, self.transport) = (folder, configuration, transport)

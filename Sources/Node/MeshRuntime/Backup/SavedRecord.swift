@@ -1,13 +1,14 @@
 import MeshCore
 import MeshCryptography
 import MeshDHT
+import MeshServices
 import MeshVault
 
 /// A signed record of which only some nodes have a copy, so that a backup collects it from all of them.
 protocol SavedRecord: WireCodable, Sendable {
     associatedtype Machine: ServiceMachine
 
-    static var log: FolderInventory.ServiceLog { get }
+    static var log: ServiceLog { get }
     static var service: ServiceDefinition<Machine> { get }
     /// The number of members up to which each of them is asked to store every record.
     static var replicaCount: Int { get }
@@ -26,8 +27,8 @@ protocol SavedRecord: WireCodable, Sendable {
 }
 
 extension DHT.Record: SavedRecord {
-    static var log: FolderInventory.ServiceLog { .dht }
-    static var service: ServiceDefinition<DHT.Node> { DistributedHashTable.definition }
+    static var log: ServiceLog { .dht }
+    static var service: ServiceDefinition<DHT.Node> { .dht }
     static var replicaCount: Int { DHT.Settings().replicas }
 
     static func copies(of ids: [Hash256]?, in machine: DHT.Node) -> [DHT.Record] {
@@ -52,8 +53,8 @@ extension DHT.Record: SavedRecord {
 }
 
 extension Vault.Object: SavedRecord {
-    static var log: FolderInventory.ServiceLog { .vault }
-    static var service: ServiceDefinition<Vault.Node> { VaultStore.service }
+    static var log: ServiceLog { .vault }
+    static var service: ServiceDefinition<Vault.Node> { .vault }
     static var replicaCount: Int { Vault.Settings().replicaCount }
 
     static func copies(of ids: [Hash256]?, in machine: Vault.Node) -> [Vault.Object] { machine.copies(of: ids) }
@@ -86,7 +87,7 @@ extension SavedRecord {
         switch query {
         case .survey, .services:
             // A node without a folder keeps its records in memory.
-            let isUsed: Bool? = mesh.configuration.folder.map { FolderInventory.ServiceLog.all(in: $0).contains(log) }
+            let isUsed: Bool? = mesh.configuration.folder.map { ServiceLog.all(in: $0).contains(log) }
             guard isUsed ?? (mesh.services.existingService(service) != nil) else { return }
             return try await emit(SurveyItem.service(log.kind).bytes)
         case .listing(log.kind): ids = nil
@@ -158,7 +159,7 @@ extension SavedRecord {
 
     /// Emits the records of a stopped node.
     static func save(_ source: OfflineBackup.Source, to sink: BackupItem.Sink) async throws {
-        guard FolderInventory.ServiceLog.all(in: source.stopped.folder).contains(log) else { return }
+        guard ServiceLog.all(in: source.stopped.folder).contains(log) else { return }
         let stable: Machine.Stable
         do { stable = try source.stopped.stable(of: log) } catch {
             return try await sink(.gap("\(log.title) cannot be read, and is missing: \(error)"))

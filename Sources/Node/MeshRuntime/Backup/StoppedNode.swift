@@ -37,8 +37,8 @@ package struct StoppedNode {
     }
 
     /// Reads the log of a service, which is empty if the node has never used it.
-    func stable<Stable: StableState>(of log: FolderInventory.ServiceLog) throws -> Stable {
-        guard FolderInventory.ServiceLog.all(in: folder).contains(log) else { return Stable() }
+    func stable<Stable: StableState>(of log: ServiceLog) throws -> Stable {
+        guard ServiceLog.all(in: folder).contains(log) else { return Stable() }
         return try OfflineBackup.recover("\(folder)/\(log.rawValue)", ServiceLoop.logSettings(storage))
     }
 

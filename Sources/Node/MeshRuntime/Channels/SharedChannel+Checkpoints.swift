@@ -38,10 +38,3 @@ extension Channel.Node {
         return batchCount == 0 ? "this node has no edits of channel \(name); check the name" : nil
     }
 }
-
-extension Mesh.Configuration {
-    /// Whether this node may have to make the checkpoints of channels that it has not joined yet.
-    var isCheckpointAuthor: Bool {
-        channels.checkpointAuthor == node.id || checkpoints.contains { $0.author?.id == node.id }
-    }
-}

@@ -14,7 +14,7 @@ struct DHTData: ReplicatedData {
     /// `nil` if the node has never used the table.
     private var service: Service<DHT.Node>? {
         get throws(MeshError) {
-            let service = host.existingService(DistributedHashTable.definition)
+            let service = host.existingService(.dht)
             guard service != nil || host.identity == nil || host.connection != nil else { throw .notRunning }
             return service
         }
@@ -45,7 +45,7 @@ struct DHTData: ReplicatedData {
     /// Repairs are only pushed, which waits for the replica's answer; a lookup would fetch every value from every peer.
     func send(_ holdings: [Holding], to replica: NodeID) async {
         let locations = holdings.compactMap { DHT.Inventory.location(of: $0.id) }
-        guard !locations.isEmpty, let service = try? host.service(DistributedHashTable.definition) else { return }
+        guard !locations.isEmpty, let service = try? host.service(.dht) else { return }
         service.post(.repair(locations, peer: replica))
     }
 
@@ -67,7 +67,7 @@ struct DHTData: ReplicatedData {
         }
     }
 
-    func cancelHandOver() { host.existingService(DistributedHashTable.definition)?.post(.leave(false)) }
+    func cancelHandOver() { host.existingService(.dht)?.post(.leave(false)) }
 
     private static func obstacles(after progress: DHT.HandOver) -> [Obstacle] {
         guard progress.unconfirmedCount > 0 else { return [] }

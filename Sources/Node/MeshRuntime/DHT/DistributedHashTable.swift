@@ -21,16 +21,6 @@ public struct DistributedHashTable: Sendable {
     /// The timeout of a request that has none of its own, 5 s.
     public static var defaultTimeout: Interval { .seconds(5) }
 
-    static let definition: ServiceDefinition<DHT.Node> = ServiceDefinition(name: "dht", tag: UInt8(ascii: "D")) {
-        var settings: DHT.Settings = DHT.Settings()
-        settings.quota = $0.configuration.dhtQuota ?? settings.quota
-        #if MUTANTS
-        if RuntimeMutant.formerWritersShareQuota.isEnabled { settings.formerWriterLimit = 1 }
-        settings.usesClock = !RuntimeMutant.lostVersionWins.isEnabled
-        #endif
-        return DHT.Node($0.node, settings: settings, random: Random(seed: $0.seed))
-    }
-
     let host: ServiceHost
 
     /// Stores a value, and returns once a majority of its replicas have it on disk.
@@ -146,7 +136,7 @@ public struct DistributedHashTable: Sendable {
 
     private var service: Service<DHT.Node> {
         get throws(Failure) {
-            do throws(MeshError) { return try host.service(Self.definition) } catch { throw .node(error) }
+            do throws(MeshError) { return try host.service(.dht) } catch { throw .node(error) }
         }
     }
 

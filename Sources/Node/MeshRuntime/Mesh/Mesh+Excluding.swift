@@ -12,7 +12,7 @@ extension Mesh {
         guard node != id else { return (isChanged, losses) }
         let cause =
             "may have lost edits, which only the folder of the revoked node \(node) is known to have; "
-            + "keep that folder; \(OfflineBackup.advice)"
+            + "keep that folder; \(Mesh.Problem.offlineBackupAdvice)"
         for name in losses.lost + losses.incomplete {
             problems.raiseUntilAcknowledged(.editsLost, subject: "\(name)", "channel \(name) \(cause)")
         }

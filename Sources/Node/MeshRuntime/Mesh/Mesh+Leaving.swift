@@ -1,6 +1,24 @@
 import MeshCore
 
 extension Mesh {
+    /// Leaves the Raft group permanently and stops the node.
+    ///
+    /// If the group needs its vote, or no other node has some of its data, the node only stops and can be started
+    /// again; ``leaveGroup()`` reports those cases as errors.
+    public func leave() async {
+        post(.stop(leavesGroup: await canHandOver()))
+        _ = await waitUntilStopped()
+    }
+
+    /// Leaves the Raft group permanently and stops the node, provided that a majority of the remaining voters is
+    /// running, and that other nodes have stored its gossip state and each of its channels.
+    ///
+    /// Meanwhile, the node refuses gossip writes and channel edits.
+    ///
+    /// - Throws: ``MeshError/configuration(_:)`` naming the voters to start or remove first, or the data that is
+    ///   damaged or only on this node; the node then keeps running.
+    public func leaveGroup() async throws(MeshError) { try await leaveGroup(force: false) }
+
     /// Leaves as ``leaveGroup()`` does.
     ///
     /// - Parameter force: Whether to leave even if data remains only in this node's folder, or is damaged. The
@@ -85,6 +103,4 @@ extension Mesh {
 extension Mesh.Problem.Kind {
     /// ``Mesh/leave()`` has only stopped the node, because leaving would have lost data.
     static let leaveRefused: Self = Self("leave-refused")
-    /// A node was forced to leave with data that the remaining nodes may lack.
-    static let dataLeftBehind: Self = Self("data-left-behind")
 }

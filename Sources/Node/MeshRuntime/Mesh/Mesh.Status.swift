@@ -101,7 +101,7 @@ extension Mesh.Status {
             lifecycle: inspection.isPaused ? .paused : .running, isHealthy: inspection.isHealthy,
             problems: inspection.problems, uptime: inspection.uptime, incarnation: node.swim?.incarnation,
             clock: node.gossip?.clock.last, operationCounts: (Int(pending), Int(done - failed), Int(failed)),
-            peerDetails: inspection.peerDetails(members: members),
+            peerDetails: inspection.peerDetails(members: members.map(\.id)),
             found: inspection.peers.found.values.sorted { $0.key.id < $1.key.id },
             linkLimit: inspection.overview.overlay?.maxPeers ?? inspection.overview.linkLimit,
             allowsIntroductions: inspection.overview.allowsIntroductions, discovery: inspection.overview.discovery,

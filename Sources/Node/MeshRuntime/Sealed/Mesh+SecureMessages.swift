@@ -1,5 +1,6 @@
 public import MeshCore
 import MeshCryptography
+import Synchronization
 
 extension Mesh {
     /// How a message is protected from the nodes that relay it.
@@ -75,5 +76,23 @@ extension Mesh {
             throw .configuration((node.map { "\($0): " } ?? "") + "\(failure); nothing was sent")
         case .cryptography, .receipts, .delivered, .noted, .transmit: fatalError("these complete no preparation")
         }
+    }
+}
+
+extension SecureMessageCounts {
+    func notePrepared(_ protection: Mesh.Protection) {
+        switch protection {
+        case .signed: signed.add(1, ordering: .relaxed)
+        case .sealed: sealed.add(1, ordering: .relaxed)
+        }
+    }
+
+    /// The name, description and value of each counter.
+    var metrics: [(name: String, help: String, value: UInt64)] {
+        [
+            ("mesh_messages_signed", "Messages that were signed but not sealed.", signed.load(ordering: .relaxed)),
+            ("mesh_messages_sealed", "Messages that were sealed.", sealed.load(ordering: .relaxed)),
+            ("mesh_messages_verified", "Signed and sealed messages delivered.", verified.load(ordering: .relaxed)),
+        ]
     }
 }

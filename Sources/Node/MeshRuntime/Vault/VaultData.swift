@@ -12,7 +12,7 @@ struct VaultData: ReplicatedData {
 
     init(_ mesh: Mesh) { self.mesh = mesh }
 
-    private var service: Service<Vault.Node>? { mesh.services.existingService(VaultStore.service) }
+    private var service: Service<Vault.Node>? { mesh.services.existingService(.vault) }
 
     func holdings() async throws(MeshError) -> [Holding] {
         #if MUTANTS
@@ -43,7 +43,7 @@ struct VaultData: ReplicatedData {
     }
 
     func fetch(_ holdings: [Holding], from peer: NodeID) async {
-        _ = try? mesh.services.service(VaultStore.service).post(.pull(from: peer))
+        _ = try? mesh.services.service(.vault).post(.pull(from: peer))
     }
 
     func dependencies() async throws(MeshError) -> [Obstacle] {
@@ -69,7 +69,7 @@ struct VaultData: ReplicatedData {
     func handOver() async throws(MeshError) -> [Obstacle] {
         guard try await isInUse() else { return [] }
         let vault = mesh.vault
-        let service = try mesh.services.service(VaultStore.service)
+        let service = try mesh.services.service(.vault)
         var dependencies: Vault.Dependencies = try await makeDependencies(of: service)
         do throws(VaultError) {
             let ids = try await vault.send(Vault.Request(.inventory)).success.ids

@@ -123,7 +123,7 @@ extension VaultStore {
 
     /// Waits for a second, and returns `false` at once if the service stops or the task is cancelled.
     private func pause() async -> Bool {
-        guard let outputs = try? mesh.services.service(Self.service).events(where: { _ in false }) else { return false }
+        guard let outputs = try? mesh.services.service(.vault).events(where: { _ in false }) else { return false }
         return await withTaskGroup(of: Bool.self) { group in
             group.addTask {
                 for await _ in outputs {}

@@ -27,10 +27,6 @@ extension Mesh {
 public struct VaultStore: Sendable {
     let mesh: Mesh
 
-    static let service: ServiceDefinition<Vault.Node> = ServiceDefinition(name: "vault", tag: UInt8(ascii: "V")) {
-        Vault.Node(identity: $0.node, nonce: $0.seed)
-    }
-
     /// Stores a value of up to 8 MiB, and returns once it is on the disks of a majority of the replicas.
     ///
     /// - Parameters:
@@ -145,7 +141,7 @@ public struct VaultStore: Sendable {
         if request.kind.isWrite, let refusal = mesh.services.writeRefusal { throw VaultError(refusal) }
         let output: Vault.Output
         do throws(MeshError) {
-            output = try await mesh.services.service(Self.service).request(timeout: timeout ?? .seconds(600)) {
+            output = try await mesh.services.service(.vault).request(timeout: timeout ?? .seconds(600)) {
                 .request($0, request)
             }
         } catch {

@@ -2,6 +2,7 @@ package import MeshCore
 import MeshCryptography
 import MeshDHT
 package import MeshRoom
+import MeshServices
 import MeshSignalling
 import MeshVault
 

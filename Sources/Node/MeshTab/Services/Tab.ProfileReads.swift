@@ -1,6 +1,7 @@
 import MeshCore
 import MeshCryptography
 import MeshRoom
+import MeshServices
 import MeshVault
 
 extension Tab {

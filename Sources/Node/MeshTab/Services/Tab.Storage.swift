@@ -2,6 +2,7 @@ import MeshCore
 import MeshCryptography
 import MeshDHT
 import MeshRoom
+import MeshServices
 import MeshVault
 
 extension Tab {

@@ -1,10 +1,10 @@
-import MeshBFT
-import MeshCore
+package import MeshBFT
+package import MeshCore
 import MeshCryptography
-import Simulator
+package import Simulator
 
 /// Checks the safety properties on what leaves honest nodes, for simulations and for enumerated cases.
-struct BFTMonitor: Sendable {
+package struct BFTMonitor: Sendable {
     private struct Sighting<Value: Sendable>: Sendable {
         let value: Value
         let context: EventContext
@@ -25,7 +25,7 @@ struct BFTMonitor: Sendable {
         }
     }
 
-    private(set) var violations: [Violation] = []
+    package private(set) var violations: [Violation] = []
     /// The nodes that are or have been Byzantine, or have lost their disks.
     private(set) var byzantine: [NodeID] = []
     /// The digest of the block and its results at each height.
@@ -38,11 +38,13 @@ struct BFTMonitor: Sendable {
     /// How often each entry, by a digest with its origin, has been submitted and not applied.
     private var unapplied: SortedMap<UInt64, Int> = SortedMap()
 
-    var hasExecuted: Bool { !executions.isEmpty }
+    package init() {}
 
-    func isHonest(_ node: NodeID) -> Bool { !byzantine.contains(node) }
+    package var hasExecuted: Bool { !executions.isEmpty }
 
-    mutating func distrust(_ node: NodeID) { if isHonest(node) { byzantine.append(node) } }
+    package func isHonest(_ node: NodeID) -> Bool { !byzantine.contains(node) }
+
+    package mutating func distrust(_ node: NodeID) { if isHonest(node) { byzantine.append(node) } }
 
     /// - Complexity: O(votes of all nodes).
     func votes(of node: NodeID) -> [BFT.Statement] {
@@ -51,7 +53,7 @@ struct BFTMonitor: Sendable {
         return votes
     }
 
-    mutating func report(_ property: Property, _ text: String, _ evidence: [Evidence], line: UInt = #line) {
+    package mutating func report(_ property: Property, _ text: String, _ evidence: [Evidence], line: UInt = #line) {
         violations.addFirst(property, text, evidence, line: line)
     }
 
@@ -61,7 +63,7 @@ struct BFTMonitor: Sendable {
         return digest.value
     }
 
-    mutating func didSubmit(_ entry: BFT.Entry, at node: NodeID) {
+    package mutating func didSubmit(_ entry: BFT.Entry, at node: NodeID) {
         unapplied[Self.key(of: entry, origin: node), default: 0] += 1
     }
 
@@ -69,9 +71,9 @@ struct BFTMonitor: Sendable {
 
     /// Checks a message that leaves an honest node, and returns the node's own vote in it.
     @discardableResult
-    mutating func didSend(_ message: BFT.Message, _ configurations: [BFT.Configuration], _ context: EventContext)
-        -> BFT.Statement?
-    {
+    package mutating func didSend(
+        _ message: BFT.Message, _ configurations: [BFT.Configuration], _ context: EventContext
+    ) -> BFT.Statement? {
         var vote: BFT.Statement?
         if case .vote(let signed) = message { vote = signed.statement }
         if case .proposal(let block, _, let certificates) = message {
@@ -160,7 +162,7 @@ struct BFTMonitor: Sendable {
 
     // MARK: - Outputs
 
-    mutating func didOutput(_ output: BFT.Output, _ context: EventContext) {
+    package mutating func didOutput(_ output: BFT.Output, _ context: EventContext) {
         switch output {
         case .applied(let height, let block, let entries): checkExecution(height, block, entries, context)
         case .equivocated(let accused, _), .rejected(let accused):

@@ -1,6 +1,7 @@
 package import MeshBFT
 package import MeshCore
 package import MeshCryptography
+package import MeshServices
 
 /// A node of Byzantine consensus with what a real node's host supplies: cryptography and an operator.
 package struct SimulatedBFT: ServiceHosting {

@@ -1,5 +1,6 @@
 package import MeshCore
 package import MeshCryptography
+import MeshServices
 
 extension BFT {
     /// One member of a group: a voter, or a node that waits to become one.

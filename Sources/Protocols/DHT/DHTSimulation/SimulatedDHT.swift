@@ -1,6 +1,7 @@
 package import MeshCore
 package import MeshCryptography
 package import MeshDHT
+package import MeshServices
 
 /// A node of the DHT with what a real node's service host supplies: its members, cryptography and an application.
 package struct SimulatedDHT: ServiceHosting {

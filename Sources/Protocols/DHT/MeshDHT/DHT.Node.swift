@@ -1,5 +1,6 @@
 package import MeshCore
 package import MeshCryptography
+import MeshServices
 
 extension DHT {
     /// One node of the table: a client, a replica and a source of contacts.

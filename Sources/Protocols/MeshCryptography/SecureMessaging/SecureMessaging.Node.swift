@@ -2,7 +2,7 @@ package import MeshCore
 
 extension SecureMessaging {
     /// The machine of one node; a timer is named by the stamp of the message whose receipts it waits for.
-    package struct Node: ServiceMachine {
+    package struct Node: StateMachine {
         package typealias Message = SecureMessaging.Message
         package typealias Timer = Stamp
         package typealias Command = SecureMessaging.Command
@@ -112,23 +112,6 @@ extension SecureMessaging {
                     .transmit(envelope(receipt.kind, Bytes(signature.storage + receipt.bytes.slice)), to: node))
             // The sender then reports that the message is unconfirmed.
             case (.signingReceipt, .failure): break
-            }
-        }
-
-        package static func cryptographyRequest(in output: Output) -> Cryptography.Request? {
-            if case .cryptography(let request) = output { request } else { nil }
-        }
-
-        package static func command(answer: Cryptography.Answer) -> Command { .answer(answer) }
-
-        package static func command(members: [KeyedNode]) -> Command? { .members(members) }
-
-        package static func completedRequest(in output: Output) -> UInt64? {
-            switch output {
-            case .prepared(let request, _, _), .receipts(let request, _, _), .delivered(let request, _),
-                .noted(let request), .failed(let request, _, _):
-                request
-            case .cryptography, .transmit: nil
             }
         }
     }

@@ -1,5 +1,6 @@
 package import MeshCore
 package import MeshCryptography
+import MeshServices
 package import MeshVault
 import Scenarios
 

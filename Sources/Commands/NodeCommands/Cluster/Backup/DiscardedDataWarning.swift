@@ -20,8 +20,8 @@ enum DiscardedDataWarning {
     ) {
         for text in node.dependencies { Terminal.error("mesh: warning: \(folder.path) \(text)") }
         let unread = members.filter { member in member != node.id && !survivors.contains { $0.id == member } }
-        let used = Set(([node] + survivors).flatMap { FolderInventory.ServiceLog.all(in: $0.folder) })
-        for service in FolderInventory.ServiceLog.allCases where used.contains(service) && !unread.isEmpty {
+        let used = Set(([node] + survivors).flatMap { ServiceLog.all(in: $0.folder) })
+        for service in ServiceLog.allCases where used.contains(service) && !unread.isEmpty {
             Terminal.error("mesh: warning: \(service.loss(without: CopyCount.list(unread)))")
         }
     }

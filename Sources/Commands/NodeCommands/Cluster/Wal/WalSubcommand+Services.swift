@@ -6,7 +6,7 @@ import SimulationCommands
 /// The logs of the vault, the DHT and Byzantine consensus, which are folders in a node's log.
 extension WalSubcommand {
     /// The names of those folders.
-    static let serviceNames: [String] = FolderInventory.ServiceLog.allCases.map(\.rawValue) + [BFTFolder.name]
+    static let serviceNames: [String] = ServiceLog.allCases.map(\.rawValue) + [BFTFolder.name]
 
     /// Returns the folders of the services that have stored something below a node's log.
     static func serviceLogs(below path: String) -> [String] {

@@ -83,9 +83,4 @@ extension Bytes {
         guard digits.count == text.utf8.count, digits.count.isMultiple(of: 2) else { return nil }
         self.init(stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) })
     }
-
-    /// Two hexadecimal digits for each byte.
-    package var hexadecimalDigits: String {
-        String(decoding: slice.flatMap { [hexadecimalDigit($0 >> 4), hexadecimalDigit($0 & 15)] }, as: UTF8.self)
-    }
 }

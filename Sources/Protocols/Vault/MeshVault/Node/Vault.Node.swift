@@ -1,5 +1,6 @@
 package import MeshCore
 package import MeshCryptography
+import MeshServices
 
 extension Vault {
     /// One member: a replica of some objects, and the coordinator of its application's requests.

@@ -1,5 +1,6 @@
 package import MeshCore
 package import MeshCryptography
+import MeshServices
 
 extension Vault.Object {
     /// Verifies and decrypts the object without a running node; `nil` if the reader has no grant.

@@ -1,0 +1,77 @@
+package import MeshCore
+import Synchronization
+
+/// Runs a node's ``Keeper`` from its start until it stops.
+package final class CopyKeeper: Sendable {
+    private struct State {
+        var run: UInt64 = 0
+        var runner: ProcedureRunner<Keeper>?
+        var task: Task<Void, Never>?
+    }
+
+    private let state: Mutex<State> = Mutex(State())
+
+    private var runner: ProcedureRunner<Keeper>? { state.withLock { $0.runner } }
+
+    /// See ``Confirmation/run``.
+    package var run: UInt64 { state.withLock { $0.run } }
+
+    package var isReady: Bool { runner?.read(\.isReady) ?? true }
+
+    package var refilling: [DataKind]? { runner?.read(\.refilling) }
+
+    package var doubtful: [DataKind] { runner?.read(\.doubtful) ?? [] }
+
+    /// Makes the node unready; it must not have started yet.
+    func prepare(_ mesh: Mesh) {
+        // Only a node with a disk and a key has copies to lose, and peers to get them from.
+        let hasCopies: Bool = mesh.configuration.folder != nil && mesh.services.identity != nil
+        let runner = ProcedureRunner(Keeper(hasCopies: hasCopies, at: SystemClock.now.elapsed))
+        state.withLock { $0 = State(run: .random(in: 0 ... .max), runner: runner) }
+    }
+
+    func start(_ mesh: Mesh) {
+        guard let runner else { return }
+        let task = Task.detached {
+            async let watching: Void = Self.watch(mesh, for: runner)
+            try? await runner.run(on: mesh) { keeper in
+                if let findings = keeper.takeFindings() { mesh.problems.update(findings) }
+            }
+            await watching
+        }
+        state.withLock { $0.task = task }
+    }
+
+    func stop() { state.withLock { $0.task }?.cancel() }
+
+    package func noteChange() { runner?.update { $0.noteChange() } }
+
+    /// Waits until the keeper's state meets a condition, or the time is up.
+    package func wait(atMost timeout: Interval, until condition: (Keeper) -> Bool) async throws(MeshError) {
+        _ = try await runner?.wait(until: SystemClock.now.elapsed + timeout) { condition($0) ? true : nil }
+    }
+
+    /// Returns an audit of the cluster as it is now; `nil` if there is none after the timeout.
+    package func audit(isThorough: Bool, timeout: Interval) async throws(MeshError) -> Audit.Result? {
+        guard let runner = state.withLock({ $0.task == nil ? nil : $0.runner }) else { throw .notRunning }
+        let request: Keeper.Request = runner.update {
+            $0.requestAudit(isThorough: isThorough, within: timeout, at: SystemClock.now.elapsed)
+        }
+        return try await runner.wait(until: request.deadline) { $0.audit(for: request) }
+    }
+
+    /// Reports new links and leaders until the node is ready; later, the filter would only slow down writes.
+    private static func watch(_ mesh: Mesh, for runner: ProcedureRunner<Keeper>) async {
+        let events = mesh.events { event in
+            switch event {
+            case .connected, .leaderChanged: true
+            case _: false
+            }
+        }
+        await withDiscardingTaskGroup { group in
+            group.addTask { for await _ in events { runner.update { $0.noteChange() } } }
+            _ = try? await runner.wait(until: nil) { $0.isReady ? true : nil }
+            group.cancelAll()
+        }
+    }
+}

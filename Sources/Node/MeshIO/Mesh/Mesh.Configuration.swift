@@ -1,0 +1,118 @@
+public import MeshCore
+import MeshOverlay
+
+extension Mesh {
+    /// The protocols, the storage and the limits of a node.
+    public struct Configuration: Sendable {
+        /// The protocols and their settings; a protocol without settings is disabled.
+        public var node: MeshNode.Configuration
+        /// The folder for durable state; with `nil` nothing is stored, and the node must not be restarted under its old
+        /// id.
+        public var folder: String?
+        /// The settings of the write-ahead log in that folder.
+        public var storage = Storage.Settings()
+        /// The settings of all channels; every node should use the same message size limit and member timeout.
+        public var channels: Channel.Settings = Channel.Settings()
+        /// The channels that use checkpoints, by default none; the first rule that applies to a channel counts.
+        ///
+        /// Any other channel uses the checkpoint author in ``channels``, which suits nodes without keys.
+        public var checkpoints: [CheckpointRule] = []
+        /// The file in which to record all inputs of the node; `nil`, the default, records nothing.
+        ///
+        /// `mesh replay` replays the node from this file; see ``Recorder``.
+        public var recording: String?
+        /// The maximum size of the recording: 256 MiB.
+        public var recordingByteLimit = 256 << 20
+        /// The most bytes that the DHT holds for one writer; `nil` for its default.
+        package var dhtQuota: Int?
+        package var restoredChannels: RestoredChannelsFile?
+        /// The timeout of an operation: 10 s.
+        public var operationTimeout: Interval = .seconds(10)
+        /// The maximum number of concurrent operations: 8,192; further ones fail with ``MeshError/busy``.
+        public var maxOperations = 8_192
+        /// The maximum number of events buffered for a slow reader: 1,024; beyond it the oldest are dropped and
+        /// counted.
+        public var maxEvents = 1_024
+        /// Diagnostic logging; off by default.
+        public var logging: Logging?
+        /// Limits the node's links, and has other nodes forward its frames; `nil`, the default, links every pair.
+        ///
+        /// It needs ``Mesh/init(_:over:)``.
+        public var overlay: OverlaySettings?
+        /// Links the node with browser tabs and other nodes by WebRTC; `nil`, the default, loads no library for it.
+        ///
+        /// It needs ``Mesh/init(_:over:)``.
+        public var room: WebRTCRoom.Settings?
+        /// Replaces Raft by Byzantine consensus; `nil`, the default, keeps Raft.
+        ///
+        /// It needs ``Mesh/init(_:over:)``, and turns the transport's introductions off.
+        public var bft: BFTSettings?
+        /// The node's problems; each ``Mesh`` puts its own registry into its copy of the configuration.
+        package var problems: ProblemRegistry = ProblemRegistry()
+        /// Set by the initializer for TCP.
+        var amnesiaGuard: AmnesiaHost.Slot?
+        /// Set by that initializer too, if there is a ``room``.
+        var roomHost: RoomHost?
+        /// Set by that initializer too, for ``bft``.
+        package var bftHost: BFTHost?
+
+        /// Creates the default configuration, with Raft, failure detection, the gossip state and messaging.
+        ///
+        /// - Parameters:
+        ///   - id: The node's own id.
+        ///   - peers: The initial voters, including this node.
+        ///   - folder: The folder for the durable state.
+        public init(id: NodeID, peers: [NodeID], folder: String? = nil) {
+            var node = MeshNode.Configuration(id: id, peers: peers)
+            node.raft = Self.raft
+            node.swim = Swim.Settings()
+            node.gossip = Gossip.Settings()
+            // Without learned routes, a direct message that needs a relay is flooded and so is as fast as a broadcast.
+            // A stale route would delay it until its timeout.
+            node.broadcast = Broadcast.Settings(routeLimit: 0)
+            self.node = node
+            self.folder = folder
+        }
+
+        /// The default Raft settings for real machines.
+        ///
+        /// Election timeouts are 500 ms to 1 s, so that a busy machine or a 200 ms sync does not depose a leader. A
+        /// snapshot is taken after 64 MiB of commands, and the 10,000 entries before it are kept for slow followers.
+        /// The largest chunk of a value, 1 MiB, fits in one message.
+        public static var raft: Raft.Settings {
+            var settings = Raft.Settings()
+            settings.maxBytesPerAppend = KeyValueStore.valueByteLimit + 4 * KeyValueStore.keyByteLimit
+            settings.electionTimeoutMin = .milliseconds(500)
+            settings.electionTimeoutMax = .milliseconds(1_000)
+            settings.heartbeatInterval = .milliseconds(100)
+            settings.snapshotAfterBytes = 64 << 20
+            settings.trailingEntries = 10_000
+            return settings
+        }
+
+        /// Throws if the configuration is invalid.
+        func check() throws(MeshError) {
+            guard node.id.rawValue != 0 else { throw .configuration("node ids start at 1, not 0") }
+            guard operationTimeout > .zero else { throw .configuration("set operationTimeout above zero") }
+            guard maxOperations > 0 else { throw .configuration("set maxOperations to at least 1") }
+            guard maxEvents > 0 else { throw .configuration("set maxEvents to at least 1") }
+            do throws(Channel.SettingsError) { try channels.check() } catch {
+                throw .configuration("channels: \(error)")
+            }
+            if let error = overlay?.machineSettings.validationError { throw .configuration(error) }
+            guard overlay == nil || amnesiaGuard != nil else {
+                throw .configuration("an overlay needs the TCP transport; create the node with Mesh(_:over:)")
+            }
+            guard room == nil || roomHost != nil else {
+                throw .configuration("a room needs the TCP transport; create the node with Mesh(_:over:)")
+            }
+            guard bft == nil || bftHost != nil else {
+                throw .configuration("Byzantine consensus needs the TCP transport; create the node with Mesh(_:over:)")
+            }
+            if bft == nil, let folder, BFTFolder.exists(in: folder) {
+                throw .configuration("\(folder): this node has run with Byzantine consensus, and cannot change to Raft")
+            }
+            if let problem = node.validationErrors.first { throw .configuration(problem.text) }
+        }
+    }
+}

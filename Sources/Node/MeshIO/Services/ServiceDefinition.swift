@@ -1,0 +1,81 @@
+import MeshCore
+import MeshCryptography
+package import MeshServices
+
+/// Describes a protocol that a ``ServiceHost`` runs.
+package struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition {
+    let data: ServiceData
+    /// The byte that identifies the service in frames; incompatible messages need another one.
+    let tag: UInt8
+    /// Whether its members are all trusted nodes, and not only those of the node's own cluster.
+    var spansClusters: Bool = false
+    /// Creates the machine, on the service's thread; the host then restores it from its log.
+    let makeMachine: @Sendable (ServiceContext) -> Machine
+    /// Sees the machine on the service's thread once it is restored, and whenever all its effects are released.
+    var observe: (@Sendable (Machine) -> Void)?
+    /// Returns whether the machine may see a peer's message; it runs on the service's thread, and must not block.
+    var admits: (@Sendable (Machine.Message, _ peer: NodeID) -> Bool)?
+    /// Whether each peer has its own limit of queued frames, so that none can crowd out the others.
+    var limitsEachPeer: Bool = false
+    /// Gets the failure of a log that the node cannot do without, which includes its deletion or replacement.
+    ///
+    /// Such a service does not start again.
+    var onFatalFailure: (@Sendable (FileError) -> Void)?
+
+    /// The name in messages, which is also that of the log's directory in the node's folder.
+    package var name: String {
+        switch data {
+        case .replicated(let log): log.rawValue
+        case .store(let name), .local(let name): name
+        }
+    }
+
+    var keepsLog: Bool { !Machine.Stable.keepsNothing }
+
+    func makeService(in host: ServiceHost) -> any AnyService { Service(self, host) }
+}
+
+/// Says which `ReplicatedData` answers for what a service stores, so that no backup, audit or departure overlooks it.
+enum ServiceData: Sendable {
+    /// Data of its own, for which the implementation of ``ServiceLog/kind`` answers.
+    case replicated(ServiceLog)
+    /// The replicated store, for which `StoreData` answers.
+    case store(name: String)
+    /// Nothing that must outlive this node.
+    case local(name: String)
+}
+
+/// What a service's machine is created from.
+struct ServiceContext: Sendable {
+    /// The node's id and key.
+    let node: KeyedNode
+    /// A random seed, new at each start, for choices that need not be secret.
+    let seed: UInt64
+    let configuration: Mesh.Configuration
+}
+
+/// A ``ServiceDefinition`` of any machine.
+protocol AnyServiceDefinition: Sendable {
+    var name: String { get }
+    var tag: UInt8 { get }
+    var keepsLog: Bool { get }
+    func makeService(in host: ServiceHost) -> any AnyService
+}
+
+/// A ``Service`` of any machine, as its host sees it.
+protocol AnyService: AnyObject, Sendable {
+    var spansClusters: Bool { get }
+    /// Starts the thread unless it is running.
+    func start()
+    func receive(_ frame: [UInt8], from peer: NodeID)
+    func update(members: [KeyedNode])
+    /// Stops the thread, and waits until it has released its files.
+    func close()
+}
+
+extension Mesh.Problem.Kind {
+    /// The DHT, the vault or another service cannot use its log.
+    public static let serviceFailed: Self = Self("service-failed")
+    /// The log of a service was damaged, and the records after the damage are lost.
+    public static let serviceLogDamaged: Self = Self("service-log-damaged")
+}

@@ -1,0 +1,28 @@
+// The protocols that a node runs beside its built-in ones.
+
+import MeshCore
+package import MeshDHT
+package import MeshVault
+
+extension ServiceHost {
+    /// Every service that has frames; a node ignores the frames of one that it does not know.
+    static let definitions: [any AnyServiceDefinition] = [ServiceDefinition.dht, ServiceDefinition.vault]
+}
+
+extension ServiceDefinition where Machine == DHT.Node {
+    package static let dht: ServiceDefinition<DHT.Node> = Self(data: .replicated(.dht), tag: UInt8(ascii: "D")) {
+        var settings: DHT.Settings = DHT.Settings()
+        settings.quota = $0.configuration.dhtQuota ?? settings.quota
+        #if MUTANTS
+        if RuntimeMutant.formerWritersShareQuota.isEnabled { settings.formerWriterLimit = 1 }
+        settings.usesClock = !RuntimeMutant.lostVersionWins.isEnabled
+        #endif
+        return DHT.Node($0.node, settings: settings, random: Random(seed: $0.seed))
+    }
+}
+
+extension ServiceDefinition where Machine == Vault.Node {
+    package static let vault: ServiceDefinition<Vault.Node> = Self(data: .replicated(.vault), tag: UInt8(ascii: "V")) {
+        Vault.Node(identity: $0.node, nonce: $0.seed)
+    }
+}
