@@ -5,6 +5,7 @@ import Testing
 /// A temporary folder with a program named `node`, in which `mesh` runs.
 private final class TestFolder {
     let url = FileManager.default.temporaryDirectory.appendingPathComponent("mesh-\(UUID().uuidString)")
+    var environment: [String: String] = [:]
 
     init(program: String) throws {
         try FileManager.default.createDirectory(at: url, withIntermediateDirectories: true)
@@ -54,7 +55,7 @@ private final class TestFolder {
     deinit { try? FileManager.default.removeItem(at: url) }
 
     func run(_ line: String) throws -> MeshCommand.Result {
-        try MeshCommand.run(line.split(separator: " ").map(String.init), folder: url)
+        try MeshCommand.run(line.split(separator: " ").map(String.init), environment: environment, folder: url)
     }
 
     /// Runs a short test, with these options in the place of the usual ones.
@@ -82,6 +83,10 @@ extension MeshCommand.Result {
 
 @Suite("mesh test", .serialized, .enabled(if: SystemPython.isInstalled, "Python is missing: install python3"))
 struct MaelstromProgramTests {
+    private static let hasVirtualTime: Bool =
+        ProcessInfo.processInfo.environment["MESH_REAL_TIME"] != "1"
+        && (try? MeshCommand.run("run", "--", "true"))?.status == 0
+
     @Test(
         "The nodes of mesh maelstrom pass the tests of their workloads",
         arguments: ["echo", "unique-ids", "broadcast", "pn-counter", "lin-kv"])
@@ -259,8 +264,60 @@ struct MaelstromProgramTests {
         }
     }
 
-    @Test("A node gets nothing before its init_ok, and its log is complete across restarts")
-    func restarts() throws {
+    @Test(
+        "The saved scenario has the verdict of its test",
+        arguments: [
+            ("-w lin-kv --nodes a --nemesis pause", "pass", 0, "+ always maelstrom-workload"),
+            ("-w g-set --nemesis partition,crash --latency 5 --latency-dist uniform --p-loss 0.1", "pass", 1, "lost"),
+            ("-w lin-kv --node-count 1", "if kind == 'cas': r.update(type='error', code=13)", 3, "no cas succeeded"),
+            ("-w echo --latency 1 --latency-dist exponential", "r.pop('echo', None)", 5, "lacks \"echo\""),
+        ] as [(String, String, Int32, String)])
+    func savedScenario(options: String, change: String, status: Int32, text: String) throws {
+        let folder = try TestFolder(change: change)
+        try folder.test("\(options) --out out").expect(status)
+        try folder.run("replay out/scenario.mesh").expect(status, text)
+    }
+
+    @Test("The faults wait for programs that are slow to start")
+    func lateStart() throws {
+        let folder = try TestFolder(
+            change: """
+                if not count: select.select([], [], [], 2)
+                if kind == "hello": continue
+                if kind == "echo": send("n0" if me == "n1" else "n1", type="hello")
+                """)
+        try folder.test("-w echo --node-count 2 --nemesis partition").expect(0, " lost\n")
+    }
+
+    @Test("Under virtual time, a seed determines the run", .enabled(if: hasVirtualTime))
+    func determinism() throws {
+        let folder = try TestFolder()
+        try folder.test("-w echo --node-count 2 --nemesis kill --rate 20 --out out").expect(0)
+        try folder.run("replay out/scenario.mesh --verify").expect(0)
+    }
+
+    @Test(
+        "Nodes differ in their process ids and start times, as real processes do",
+        arguments: ["os.getpid()", "start"])
+    func distinctNodes(value: String) throws {
+        let folder = try TestFolder(
+            change: """
+                if not count: start = __import__("time").time_ns() // 1000
+                else: r["id"] = [\(value), count]
+                """)
+        try folder.test("-w unique-ids --node-count 3").expect(0)
+    }
+
+    @Test("A program that cannot start under virtual time is tested in real time", .enabled(if: hasVirtualTime))
+    func fallback() throws {
+        // A virtual host does not see the processes of this machine.
+        let folder = try TestFolder(change: "os.kill(\(getpid()), 0)")
+        try folder.test("-w echo --node-count 1 --time-limit 0.2").expect(0, "starts again in real time")
+    }
+
+    @Test(
+        "A node gets nothing before its init_ok, and its log is complete across restarts", arguments: [false, true])
+    func restarts(isInRealTime: Bool) throws {
         let folder = try TestFolder(
             change: """
                 if kind == "init":
@@ -270,6 +327,7 @@ struct MaelstromProgramTests {
                 if kind == "hello": continue
                 for peer in peers: send(peer, type="hello")
                 """)
+        if isInRealTime { folder.environment["MESH_REAL_TIME"] = "1" }
         let result = try folder.test("-w echo --node-count 2 --nemesis crash --time-limit 2 --out out")
         result.expect(0, "is killed")
         let starts = 2 + result.output.ranges(of: "restarted").count

@@ -41,7 +41,8 @@ package struct CommandLineTool: Sendable {
     func install() {
         Self.storage.withLock { $0 = self }
         SubjectCatalog.current = SubjectCatalog(
-            custom: customSubjects, external: [ExternalKind(), ProcessKind()], builtIn: protocols.map(\.entry))
+            custom: customSubjects, external: [ExternalKind(), MaelstromKind(), ProcessKind()],
+            builtIn: protocols.map(\.entry))
         ToolName.current = ToolName(name) { word in Subcommand.all.contains { $0.name == word } }
     }
 }

@@ -56,6 +56,22 @@ package enum CampaignRunner {
         return stop.isRaised || enough.isRaised ? [] : try unfinished.map(plan.job)
     }
 
+    /// Runs a plan on this thread, for runs that need the terminal or a folder to themselves.
+    ///
+    /// - Parameters:
+    ///   - command: Returns the command that repeats a job.
+    ///   - body: Gets each job with a function that runs it to its end, and returns whether the plan continues.
+    package static func runInTurn(
+        _ plan: CampaignPlan, command: (CampaignPlan.Job) -> String,
+        _ body: (CampaignPlan.Job, _ run: () -> Void) throws -> Bool
+    ) throws {
+        for runIndex in 0..<(plan.count ?? .max) {
+            let job = try plan.job(runIndex)
+            let name = ReproCommand(command(job))
+            guard try body(job, { _ = finish(job, name) { false } }) else { return }
+        }
+    }
+
     private static func runJob(
         _ plan: CampaignPlan, _ runIndex: UInt64, _ stop: StopFlag, _ shouldStop: () -> Bool
     ) throws -> Result? {

@@ -27,10 +27,10 @@ package struct BufferedProcess {
     /// The length of the incomplete last line.
     var unfinished: Int { arrived.count }
 
-    /// Adds a line to the input, which ``flush()`` writes.
-    mutating func append(line: [UInt8]) {
-        unsent += line
-        unsent.append(10)
+    /// The descriptors to poll: its output, and its input while unsent data is pending.
+    var streams: [pollfd] {
+        let reading = pollfd(fd: output, events: Int16(POLLIN), revents: 0)
+        return isWriting ? [reading, pollfd(fd: input, events: Int16(POLLOUT), revents: 0)] : [reading]
     }
 
     mutating func send(_ bytes: [UInt8]) {

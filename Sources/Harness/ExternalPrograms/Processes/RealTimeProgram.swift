@@ -118,14 +118,7 @@ package final class RealTimeProgram: Sendable {
     func record(_ time: Instant, after count: Int) { state.withLock { $0.events[count].time = time } }
 
     /// The descriptors to poll: the program's output, and its input while unsent data is pending.
-    var streams: [pollfd] {
-        state.withLock { state in
-            guard let process = state.process else { return [] }
-            let output = pollfd(fd: process.output, events: Int16(POLLIN), revents: 0)
-            return process.isWriting
-                ? [output, pollfd(fd: process.input, events: Int16(POLLOUT), revents: 0)] : [output]
-        }
-    }
+    var streams: [pollfd] { state.withLock { $0.process?.streams ?? [] } }
 }
 
 extension RealTimeProgram.State {

@@ -11,18 +11,26 @@ struct VirtualProgram: Sendable {
 
     /// How much of its standard error a report shows.
     private static let errorLimit: Int = 2_000
+    /// Makes a call take 40 µs, so that a request takes about as long as in real time, and overlaps as many others.
+    private static let addedCallTime: Int = 38_000
 
     private var host: VirtualHost
     /// Keeps the files of the run.
     private let folder: ProgramFolder
     private var actions: [HostAction]
-    private var partialLine: [UInt8] = []
+    private(set) var partialLine: [UInt8] = []
     private var errors: [UInt8] = []
     private var lastInput: Bytes = Bytes()
     /// The lines that wait until the program has answered `init`; `nil` once it has.
     private var held: [Bytes]? = []
     /// When the program wants to run again, in nanoseconds of virtual time.
     private(set) var wakeTime: Int?
+    /// What it wrote to standard error in its latest moment.
+    private(set) var latestErrors: [UInt8] = []
+    /// Whether the host cannot continue.
+    private(set) var hasFailed: Bool = false
+    /// Whether it is a node of a test, which gives a program what it would find in real time.
+    private var isOfTest: Bool = false
 
     init(_ command: String, start: [UInt8], node: NodeID, seed: UInt64, in folder: ProgramFolder)
         throws(ContractViolation)
@@ -36,6 +44,19 @@ struct VirtualProgram: Sendable {
             environment: (environment.map { "\($0)=\($1)" } + ["PYTHONDONTWRITEBYTECODE=1"]).sorted())
         (host, self.folder) = (VirtualHost(settings), folder)
         actions = [.launch(0, arguments: ["-c", command]), .input(start)]
+    }
+
+    /// Prepares a program for a test, whose clients send `init` and whose nodes share one host name.
+    ///
+    /// - Parameter number: Gives the processes other ids than those of other nodes and incarnations.
+    init(_ command: String, number: Int, seed: UInt64, in folder: ProgramFolder) throws(ContractViolation) {
+        try self.init(command, start: [], node: NodeID(1), seed: seed, in: folder)
+        var settings = host.settings
+        settings.lastProcessID = 1_000 + number * 31 % 30_000
+        settings.addedCallTime = Self.addedCallTime
+        // As in real time, Python's hashes are the same on all nodes.
+        let script = "export PYTHONHASHSEED=${PYTHONHASHSEED-0}; " + command
+        (host, actions, held, isOfTest) = (VirtualHost(settings), [.launch(0, arguments: ["-c", script])], nil, true)
     }
 
     /// - Parameter isReply: Whether a service sends the line, which a program may need during `init`.
@@ -53,18 +74,22 @@ struct VirtualProgram: Sendable {
     mutating func run(at time: Int, date: Instant) -> [RealTimeProgram.Event] {
         var request = HostRequest(time: time, actions: actions)
         request.conditions.epoch = Int(date.nanoseconds) - time
-        actions = []
+        (actions, latestErrors) = ([], [])
         let response = host.step(request)
         wakeTime = response.wakeTime
         var events: [RealTimeProgram.Event] = []
         for event in response.events {
             switch event {
             case .output(_, .output, let bytes): events += lines(ending: bytes).map { .line($0) }
-            case .output(_, _, let bytes): errors = Array((errors + bytes).suffix(Self.errorLimit))
+            case .output(_, _, let bytes):
+                errors = Array((errors + bytes).suffix(Self.errorLimit))
+                latestErrors += bytes
             case .exited(_, let status):
                 events.append(
                     end(.exited, status > 128 ? "was ended by signal \(status - 128)" : "exited with status \(status)"))
-            case .failed(let reason): events.append(end(.silent, "cannot be simulated: \(reason)"))
+            case .failed(let reason):
+                hasFailed = true
+                events.append(end(.silent, "cannot be simulated: \(reason)"))
             case .leak(let text): HostWarnings.warnOnce(text)
             case .packet, .sync, .fault, .transferFault, .needsInput, .crashed, .lastProcessExited, .call: break
             }
@@ -80,7 +105,7 @@ struct VirtualProgram: Sendable {
         guard bytes.contains(10) else { return [] }
         var pieces = partialLine.split(separator: 10, omittingEmptySubsequences: false)
         partialLine = Array(pieces.removeLast())
-        let lines = pieces.filter { $0.contains { $0 > 32 } }.map { Bytes(Array($0)) }
+        let lines = pieces.filter { $0.contains { $0 > 32 || isOfTest } }.map { Bytes(Array($0)) }
         if held != nil, lines.contains(where: { MaelstromMessage($0)?.destination == "c0" }) {
             for line in held.take() ?? [] { send(line, isReply: false) }
         }

@@ -15,11 +15,7 @@ package struct ExternalKind: ProfileSource {
 
     /// A stepped program is a state machine in another process, and one for Maelstrom keeps its own time.
     package static func policy(ofCommand command: String) -> CampaignPolicy {
-        guard RealTimeProgram.isStarted(by: command) else { return .stateMachines }
-        guard VirtualProgram.isAvailable else {
-            return CampaignPolicy(faults: [], branching: .impossible, cost: .realTime)
-        }
-        return CampaignPolicy(faults: [], branching: .byRepeating, cost: .processes)
+        RealTimeProgram.isStarted(by: command) ? MaelstromKind.policy : .stateMachines
     }
 
     // MARK: - Profiles

@@ -154,7 +154,7 @@ enum RealTimeRunner {
 }
 
 extension Interval {
-    fileprivate init(_ duration: Duration) {
+    init(_ duration: Duration) {
         let (seconds, attoseconds) = duration.components
         self.init(nanoseconds: seconds * 1_000_000_000 + attoseconds / 1_000_000_000)
     }

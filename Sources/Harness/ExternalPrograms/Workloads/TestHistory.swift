@@ -2,9 +2,11 @@ package import HistoryCheckers
 import MeshCore
 
 /// The requests of a test, and the same operations as a history in Jepsen's shape, with equal indices.
-package struct TestHistory {
+package struct TestHistory: Sendable {
     package private(set) var operations: [TestOperation] = []
     package private(set) var history: History = History()
+    /// The invocations and completions in order; the process is that of an invocation.
+    private var events: [(index: Int, process: Int?)] = []
 
     init() {}
 
@@ -27,6 +29,7 @@ package struct TestHistory {
 
     /// Records the start of an operation, and returns its index.
     mutating func invoke(_ operation: TestOperation, process: Int) -> Int {
+        events.append((operations.count, process))
         operations.append(operation)
         let (function, value) = Self.invocation(of: operation)
         var fields = [History.Datum.Entry(.keyword("node"), .string(operation.node))]
@@ -38,6 +41,7 @@ package struct TestHistory {
 
     /// Records that an operation got its reply, or that its client gave up.
     mutating func complete(_ index: Int, as operation: TestOperation) {
+        events.append((index, nil))
         operations[index] = operation
         let time = operation.returned?.nanoseconds
         var fields: [History.Datum.Entry] = operation.isFinal ? [.init(.keyword("final?"), true)] : []
@@ -52,8 +56,27 @@ package struct TestHistory {
         history.complete(index, .ok, value, time: time, fields: .map(fields))
     }
 
-    mutating func recordFault(_ function: String, _ text: String, at time: Instant) {
-        history.recordFault(function, .string(text), time: time.nanoseconds)
+    /// The same history with the start and the end of each fault, before the other events of their instants.
+    func adding(_ faults: [TestFault]) -> TestHistory {
+        guard !faults.isEmpty else { return self }
+        var (result, changes) = (TestHistory(), faults.flatMap(\.changes).sorted { $0.time < $1.time }[...])
+        func addChanges(until time: Instant) {
+            while let change = changes.first, change.time <= time {
+                result.history.recordFault(change.function, .string(change.text), time: change.time.nanoseconds)
+                changes.removeFirst()
+            }
+        }
+        for (index, process) in events {
+            let operation = operations[index]
+            addChanges(until: process == nil ? operation.returned ?? operation.called : operation.called)
+            if let process {
+                _ = result.invoke(operation, process: process)
+            } else {
+                result.complete(index, as: operation)
+            }
+        }
+        addChanges(until: .distantFuture)
+        return result
     }
 
     // MARK: - Checking

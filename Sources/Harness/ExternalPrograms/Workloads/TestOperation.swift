@@ -1,8 +1,8 @@
 package import MeshCore
 
 /// A client request with its reply.
-package struct TestOperation {
-    package enum Outcome {
+package struct TestOperation: Sendable {
+    package enum Outcome: Sendable {
         case succeeded
         /// It had no effect.
         case failed

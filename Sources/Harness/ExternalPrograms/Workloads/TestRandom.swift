@@ -1,4 +1,3 @@
-import Foundation
 import MeshCore
 
 /// A sequential, seeded source for the random decisions of a test.
@@ -25,17 +24,6 @@ struct TestRandom {
         var list = list
         for index in list.indices.reversed() { list.swapAt(index, number(index + 1)) }
         return list
-    }
-
-    /// Samples a delay from a distribution whose mean is given in milliseconds.
-    mutating func delay(_ mean: Double, _ distribution: TestOptions.Distribution) -> Interval {
-        let milliseconds =
-            switch distribution {
-            case .constant: mean
-            case .uniform: mean * 2 * fraction()
-            case .exponential: -mean * log(1 - fraction())
-            }
-        return Interval(nanoseconds: Int64(milliseconds * 1e6))
     }
 }
 

@@ -1,5 +1,5 @@
 /// The topologies that a Maelstrom `topology` message can describe.
-package enum TestTopology: String, CaseIterable {
+package enum TestTopology: String, CaseIterable, Sendable {
     case grid, line, total, tree, tree2, tree3, tree4
 
     /// The neighbours of each node.

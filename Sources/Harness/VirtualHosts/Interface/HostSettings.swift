@@ -27,6 +27,10 @@ package struct HostSettings: Equatable, Sendable {
     package var spinLimit: Int = 10
     /// Whether a step ends at each output, and at a read of standard input, which waits for ``HostAction/input(_:)``.
     package var isInteractive: Bool = false
+    /// The number after which the ids of its processes begin, where the kernel allows that; 0 for the usual ones.
+    package var lastProcessID: Int = 0
+    /// The nanoseconds by which every call takes longer than usual.
+    package var addedCallTime: Int = 0
 
     package init(address: Int, seed: UInt64, hosts: [Int], hasDisk: Bool, folder: String, environment: [String]) {
         self.address = address
@@ -46,7 +50,7 @@ extension HostSettings: WireCodable {
         writer.flag(hasDisk)
         writer.text(folder)
         writer.items(environment) { $0.text($1) }
-        for number in [capacity, sectorSize, spinLimit] { writer.integer(number) }
+        for number in [capacity, sectorSize, spinLimit, lastProcessID, addedCallTime] { writer.integer(number) }
         writer.flag(isInteractive)
     }
 
@@ -57,6 +61,8 @@ extension HostSettings: WireCodable {
         capacity = try reader.integer()
         sectorSize = try reader.integer()
         spinLimit = try reader.integer()
+        lastProcessID = try reader.integer()
+        addedCallTime = try reader.integer()
         isInteractive = try reader.flag()
     }
 }

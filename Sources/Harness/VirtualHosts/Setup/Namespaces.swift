@@ -21,6 +21,7 @@ enum Namespaces {
         if settings.hasDisk { try mountDisk(settings) }
         let withoutProgramsAndDevices = 14
         try SetupError.check(system(.mount, "proc", "/proc", "proc", withoutProgramsAndDevices), "mount /proc")
+        if settings.lastProcessID > 0 { Path("/proc/sys/kernel/ns_last_pid").write("\(settings.lastProcessID)") }
         let folder = settings.hasDisk ? HostSettings.diskFolder : settings.folder
         try SetupError.check(system(.chdir, folder), "enter \(folder)")
         addAddress(settings.address)

@@ -130,7 +130,7 @@ extension Tracer {
         (thread.hasPendingCall, thread.repeatsCall) = (true, false)
         // Busy waiting gets ever slower, so that it reaches the end of its wait in few calls.
         let doublings = max(min(thread.idleCalls / 4, 9), min(busyCalls / 20_000, 5))
-        let time = (Self.callTime << doublings) * conditions.slowdown
+        let time = (Self.callTime << doublings) * conditions.slowdown + settings.addedCallTime
         clock.now += time
         thread.process.processorTime += time
         busyCalls += 1

@@ -12,8 +12,9 @@ final class TerminalConsole: TestConsole {
 
     func show(_ text: String) { Terminal.error(text) }
 
-    func showProgress(_ phase: String, requestCount: Int) {
-        status.show { "\(phase): \(Units.wall($0)), \(Units.counted(requestCount, "request", "requests"))" }
+    func showProgress(_ phase: String, requestCount: Int?) {
+        let count = requestCount.map { ", " + Units.counted($0, "request", "requests") } ?? ""
+        status.show { "\(phase): \(Units.wall($0))\(count)" }
     }
 
     func clearProgress() { status.clear() }

@@ -4,7 +4,7 @@ import MeshCore
 import ExternalPrograms
 
 extension TestOptions {
-    convenience init(_ arguments: Arguments) throws {
+    init(_ arguments: Arguments) throws {
         self.init()
         let name = arguments.value("-w") ?? arguments.value("--workload") ?? workload
         workload = try Suggestion.choice(name, "workload", among: TestWorkloads.names) { $0 }
@@ -27,7 +27,7 @@ extension TestOptions {
         limits.writesPerKey = try arguments.count("--max-writes-per-key", limits.writesPerKey, upTo: 1_000_000_000)
         consistencyModels = try Self.consistencyModels(arguments.list("--consistency-models"), of: workload)
         faults = try arguments.list("--nemesis").map {
-            try Suggestion.choice($0, "fault", among: TestNemesis.Kind.allCases) { $0.rawValue }
+            try Suggestion.choice($0, "fault", among: TestFault.Kind.allCases) { $0.rawValue }
         }
         // Maelstrom demands a reply to every echo, which a node can give unless it is paused or killed.
         let isTotal = workload == "echo" && faults.allSatisfy(\.affectsNetwork)
@@ -40,6 +40,7 @@ extension TestOptions {
         isJSON = arguments.has("--json")
         out = arguments.value("--out")
         guard out != "" else { throw UsageError("--out needs the name of a folder") }
+        deriveLimits()
     }
 
     private static func command(_ arguments: Arguments) throws -> String {

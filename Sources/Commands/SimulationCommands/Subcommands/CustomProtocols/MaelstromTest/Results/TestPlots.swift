@@ -17,18 +17,19 @@ struct TestPlots {
     private static let outcomes: [(name: String, colour: Int)] = [("ok", 0), ("fail", 3), ("info", 1)]
 
     private let test: MaelstromTest
+    private let outcome: TestOutcome
     /// The series of each type of request, in the order of ``outcomes``.
     private var series: [(kind: String, outcomes: [Series])] = []
     /// When the first request was sent, and the length of an interval, in seconds.
     private let start: Double
     private let width: Double
 
-    init(_ test: MaelstromTest) {
-        self.test = test
-        start = Self.seconds(test.history.operations.first?.called ?? .zero)
+    init(_ test: MaelstromTest, _ outcome: TestOutcome) {
+        (self.test, self.outcome) = (test, outcome)
+        start = Self.seconds(outcome.history.operations.first?.called ?? .zero)
         width = max(Double(test.options.timeLimit.nanoseconds) / 1e9, 0.001) / Double(Self.intervalCount)
         var byKind: [String: [Series]] = [:]
-        for operation in test.history.operations where !operation.isFinal {
+        for operation in outcome.history.operations where !operation.isFinal {
             guard let returned = operation.returned else { continue }
             let outcomes = byKind[operation.kind] ?? Self.outcomes.map { _ in Series() }
             byKind[operation.kind] = outcomes
@@ -89,7 +90,7 @@ struct TestPlots {
 
     private func plot(_ title: String, _ remark: String, _ axis: Plot.Axis, _ curves: [Plot.Curve]) -> Plot {
         let end = start + width * Double(Self.intervalCount)
-        let periods = test.nemesis.faults.map { fault in
+        let periods = outcome.faults.map { fault in
             Plot.Period(name: fault.text, start: Self.seconds(fault.start), end: fault.end.map(Self.seconds) ?? end)
         }
         let time = Plot.Axis(label: "time of the request (s)", isLogarithmic: false)

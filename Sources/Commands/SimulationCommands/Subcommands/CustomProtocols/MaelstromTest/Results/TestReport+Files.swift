@@ -8,21 +8,22 @@ extension TestReport {
     /// Writes the history, the results, the plots, the diagram, and a page that leads to all of them.
     func write(to folder: ResultFolder) throws {
         let test = result.test
-        try folder.write(test.history.history.edn(), to: "history.edn")
+        try folder.write(outcome.history.history.edn(), to: "history.edn")
         try folder.write(Array(edn.utf8), to: "results.edn")
-        var links = ["history.edn", "results.edn"]
+        try folder.write(test.scenario.text, to: "scenario.mesh")
+        var links = ["history.edn", "results.edn", "scenario.mesh"]
         if test.options.out != nil {
             let file = try folder.open("history.jsonl")
-            for operation in test.history.operations { file.append(RequestLog.line(operation)) }
+            for operation in outcome.history.operations { file.append(RequestLog.line(operation)) }
             links += ["history.jsonl", "messages.jsonl"]
         }
         try folder.finish()
         do { try test.moveFiles(to: folder.path + "/node-files") } catch {
             Terminal.error("note: not all files of the nodes were saved: \(Files.reason(error))")
         }
-        var pictures = TestPlots(test).plots.map { (name: $0.name, svg: $0.plot.svg) }
-        if let anomaly = result.report?.anomalies.first(where: { !$0.cycle.isEmpty }) {
-            pictures.insert(("cycle.svg", test.history.history.cycleSVG(anomaly)), at: 0)
+        var pictures = TestPlots(test, outcome).plots.map { (name: $0.name, svg: $0.plot.svg) }
+        if let anomaly = outcome.report?.anomalies.first(where: { !$0.cycle.isEmpty }) {
+            pictures.insert(("cycle.svg", outcome.history.history.cycleSVG(anomaly)), at: 0)
         }
         for picture in pictures { try folder.write(Array(picture.svg.utf8), to: picture.name) }
         if try drawMessages(in: folder) { links.append("run.html") }
@@ -37,7 +38,7 @@ extension TestReport {
             return false
         }
         var title = "mesh test \(test.options.workload)"
-        if test.network.log.isTraceCut { title += ": the first \(MessageLog.shortTraceLimit) events; --out keeps all" }
+        if test.log.isTraceCut { title += ": the first \(MessageLog.shortTraceLimit) events; --out keeps all" }
         let graph = try Traces.graph(of: trace, path, from: nil, to: nil)
         try folder.write(ViewPage(graph, title: title).bytes, to: "run.html")
         return true

@@ -8,7 +8,8 @@ struct TestReport {
     let result: TestResult
 
     private var test: MaelstromTest { result.test }
-    private var traffic: TestNetwork.Traffic { test.network.traffic }
+    var outcome: TestOutcome { result.outcome }
+    private var traffic: MessageLog.Traffic { test.log.traffic }
 
     private var verdict: String {
         switch result.status {
@@ -33,21 +34,21 @@ struct TestReport {
 
     private var explanation: [String] {
         var lines: [String] = []
-        if let found = test.violation {
+        if let found = outcome.violation {
             lines.append("the program of \(found.node) \(found.violation.text)")
             lines += found.violation.evidence.map { "  " + $0 }
         }
-        if result.status == .unknown, let reason = result.unknownReason {
+        if result.status == .unknown, let reason = outcome.unknownReason {
             lines.append("\(reason), so the test proves nothing")
         }
-        if result.report?.verdict == .broken, let property = result.report?.property {
+        if outcome.report?.verdict == .broken, let property = outcome.report?.property {
             lines.append("the history violates \(property); line numbers refer to history.edn")
         }
-        for finding in result.findings {
+        for finding in outcome.findings {
             lines.append("\(finding.property): \(finding.text)")
             lines += finding.lines.map { "  " + $0 }
         }
-        if result.status == .success { lines += (result.report?.notChecked ?? []).map { "not checked: " + $0 } }
+        if result.status == .success { lines += (outcome.report?.notChecked ?? []).map { "not checked: " + $0 } }
         return lines + result.notes.map { "note: " + $0 }
     }
 
@@ -60,7 +61,7 @@ struct TestReport {
                 "\($0.name) \(TableFormat.fixed(Double($1.nanoseconds) / 1e6, 1))ms"
             }.joined(separator: "  ")
         }
-        let finalCount = test.history.operations.count - result.counts.total
+        let finalCount = outcome.history.operations.count - result.counts.total
         var lines = ["\(result.counts.total) requests: \(text(result.counts))"]
         if finalCount > 0 { lines[0] += "; \(Units.counted(finalCount, "final read", "final reads"))" }
         if result.kinds.count > 1 { lines += result.kinds.map { "  \($0.name): \(text($0.counts))" } }
@@ -74,8 +75,8 @@ struct TestReport {
     }
 
     private var faults: [String] {
-        var events = test.nemesis.faults.map { (time: $0.start, text: $0.text) }
-        events += test.nemesis.faults.compactMap { fault in fault.end.map { ($0, fault.endText) } }
+        var events = outcome.faults.map { (time: $0.start, text: $0.text) }
+        events += outcome.faults.compactMap { fault in fault.end.map { ($0, fault.endText) } }
         let lines = events.sorted { $0.time < $1.time }.map { "\(Units.rounded($0.time - .zero))  \($0.text)" }
         return lines + ["seed \(test.seed)"]
     }
@@ -105,16 +106,16 @@ struct TestReport {
                 object.add("\(name)_\(quantile.name)_ns", .int(Int(latency.nanoseconds)))
             }
         }
-        if let found = test.violation {
+        if let found = outcome.violation {
             object.add("program_fault", .text("the program of \(found.node) \(found.violation.text)"))
             object.add("standard_error", .text(found.violation.errors))
         }
-        if result.status == .unknown { object.add("unknown_reason", result.unknownReason.map { .text($0) }) }
-        let findings = result.findings.map { finding -> JSON in
+        if result.status == .unknown { object.add("unknown_reason", outcome.unknownReason.map { .text($0) }) }
+        let findings = outcome.findings.map { finding -> JSON in
             ["promise": .text(finding.property), "text": .text(finding.text), "evidence": .texts(finding.lines)]
         }
         object += [
-            "findings": .list(findings), "not_checked": .texts(result.report?.notChecked ?? []),
+            "findings": .list(findings), "not_checked": .texts(outcome.report?.notChecked ?? []),
             "notes": .texts(result.notes),
         ]
         object.add("results", folder.map { .text($0) })
@@ -138,7 +139,7 @@ struct TestReport {
             (kind.name, Self.map([("valid?", Self.validity(kind.counts.succeeded > 0))] + counts(kind.counts)))
         }
         let stats = [("valid?", Self.validity(result.kinds.allSatisfy { $0.counts.succeeded > 0 }))]
-        let timed = result.timedCounts
+        let timed = outcome.timedCounts
         let share = timed.total == 0 ? 1 : Double(timed.succeeded) / Double(timed.total)
         let net = [
             ("all", messages(traffic.betweenNodes + traffic.withClients)), ("clients", messages(traffic.withClients)),
@@ -146,7 +147,7 @@ struct TestReport {
         ]
         let sections: [(String, History.Datum)] = [
             ("stats", Self.map(stats + counts(result.counts) + [("by-f", Self.map(byFunction))])),
-            ("availability", Self.map([("valid?", .bool(result.isAvailable)), ("ok-fraction", .number("\(share)"))])),
+            ("availability", Self.map([("valid?", .bool(outcome.isAvailable)), ("ok-fraction", .number("\(share)"))])),
             ("net", Self.map(net)), ("workload", workload), ("seed", .init(test.seed)),
             ("valid?", result.status == .failure ? false : Self.validity(result.status == .success)),
         ]
@@ -154,7 +155,7 @@ struct TestReport {
     }
 
     private var workload: History.Datum {
-        guard let report = result.report else { return Self.map([("valid?", Self.validity(false))]) }
+        guard let report = outcome.report else { return Self.map([("valid?", Self.validity(false))]) }
         let anomalies = report.anomalies.map { anomaly in
             Self.map([
                 ("type", .keyword(anomaly.name)), ("summary", .string(anomaly.summary)),

@@ -3,7 +3,7 @@ import HistoryCheckers
 import MeshCore
 import ExternalPrograms
 
-/// The verdict and the statistics of a finished test.
+/// The exit status and the statistics of a finished test.
 struct TestResult {
     /// The number of requests by outcome.
     struct Counts {
@@ -28,13 +28,9 @@ struct TestResult {
     ]
 
     let test: MaelstromTest
-    /// The checker's report; `nil` if nothing was checked.
-    private(set) var report: History.Report?
-    private(set) var findings: [TestFinding] = []
+    let outcome: TestOutcome
     /// The requests of the workload, without the final reads.
     private(set) var counts: Counts = Counts()
-    /// Those of them that began within the time limit.
-    private(set) var timedCounts: Counts = Counts()
     /// All requests by their type, in alphabetical order.
     private(set) var kinds: [(name: String, counts: Counts)] = []
     /// The ``quantiles`` of the time to a reply; empty if there was none.
@@ -42,64 +38,24 @@ struct TestResult {
     /// What the user should know although it is no failure.
     private(set) var notes: [String] = []
     private let isInterrupted: Bool
-    private let missingReplies: MissingReplies
 
-    init(_ test: MaelstromTest, stop: StopFlag) {
-        (self.test, missingReplies) = (test, MissingReplies(test))
-        if test.violation == nil {
-            var status = StatusLine()
-            let budget = History.Budget { progress in
-                status.show { "checking: \(progress.phase), \(Units.wall($0))" }
-                return true
-            }
-            let result = test.history.check(test.model, test.options.consistencyModels, budget: budget)
-            status.clear()
-            report = try? result.get()
-            findings = test.history.findings(of: result)
-        }
-        isInterrupted = stop.isRaised
+    init(_ test: MaelstromTest, _ outcome: TestOutcome, isInterrupted: Bool) {
+        (self.test, self.outcome, self.isInterrupted) = (test, outcome, isInterrupted)
         count()
-        if test.violation == nil, !isAvailable {
-            let missed = test.history.operations.first { $0.outcome != .succeeded }
-            let text = "\(timedCounts.succeeded) of \(timedCounts.total) requests succeeded"
-            findings.append(TestFinding("availability", text, missed.map { [$0] } ?? []))
-        }
         addNotes()
     }
 
     var status: ExitStatus {
         if isInterrupted { return .interrupted }
-        if test.violation != nil { return .contractViolation }
-        if !findings.isEmpty { return .failure }
-        return unknownReason == nil ? .success : .unknown
-    }
-
-    /// Why the history proves nothing, if so.
-    var unknownReason: String? {
-        guard test.violation == nil else { return nil }
-        if counts.total == 0 { return "no request was sent" }
-        if test.hasEndlessFinalReads { return "the final polls never reached the end of the logs" }
-        guard let reason = report?.unknownReason ?? stallReason else { return missingReplies.unknownReason }
-        var lastReads: [String: TestOperation.Outcome] = [:]
-        for read in test.history.operations where read.isFinal { lastReads[read.node] = read.outcome }
-        let refusing = lastReads.filter { $0.value != .succeeded }.keys.sorted()
-        return refusing.isEmpty ? reason : "the final read failed at \(refusing.joined(separator: ", "))"
-    }
-
-    private var stallReason: String? {
-        guard !test.stalledKinds.isEmpty else { return nil }
-        return "no \(test.stalledKinds.joined(separator: " and no ")) succeeded within \(test.options.progressLimit) "
-            + "after the \(test.nemesis.faults.isEmpty ? "time limit" : "faults had ended")"
-    }
-
-    var isAvailable: Bool {
-        Double(timedCounts.succeeded) >= (test.options.availability ?? 0) * Double(timedCounts.total)
+        if outcome.violation != nil { return .contractViolation }
+        if !outcome.findings.isEmpty { return .failure }
+        return outcome.unknownReason == nil ? .success : .unknown
     }
 
     /// The ``quantiles`` of the time from a value's acknowledgement until all reads return it; empty for other models.
     var stableLatencies: [Interval] {
         let values = Self.quantiles.compactMap { quantile in
-            report?.counts.first { $0.name == "stable latency \(quantile.word) (ms)" }?.value
+            outcome.report?.counts.first { $0.name == "stable latency \(quantile.word) (ms)" }?.value
         }
         return values.count == Self.quantiles.count ? values.map { .milliseconds(Int64($0)) } : []
     }
@@ -120,12 +76,11 @@ struct TestResult {
         var byKind: [String: Counts] = [:]
         var durations: [Int64] = []
         var undefined: (count: Int, first: TestOperation?) = (0, nil)
-        for (index, operation) in test.history.operations.enumerated() {
+        for operation in outcome.history.operations {
             byKind[operation.kind, default: Counts()].add(operation.outcome)
             if operation.undefinedMember != nil { undefined = (undefined.count + 1, undefined.first ?? operation) }
             guard !operation.isFinal else { continue }
             counts.add(operation.outcome)
-            if index < test.timedCount ?? .max { timedCounts.add(operation.outcome) }
             guard operation.reply != nil, let returned = operation.returned else { continue }
             durations.append((returned - operation.called).nanoseconds)
         }
@@ -146,9 +101,9 @@ struct TestResult {
     }
 
     private mutating func addNotes() {
-        guard test.violation == nil, !isInterrupted else { return }
-        let options = test.options
-        notes += (report?.notes ?? []) + missingReplies.notes
+        guard outcome.violation == nil, !isInterrupted else { return }
+        let (options, timedCounts) = (test.options, outcome.timedCounts)
+        notes += (outcome.report?.notes ?? []) + outcome.notes
         let seconds = Double(options.timeLimit.nanoseconds) / 1e9
         let expected = options.rate * seconds
         // The delays between requests are random, so a short test can fall short by chance.
@@ -158,19 +113,19 @@ struct TestResult {
                     + "instead of \(TableFormat.plain(options.rate)); each client waits for its reply, so try a "
                     + "higher --concurrency")
         }
-        let asked = Set(test.history.operations.lazy.filter { !$0.isFinal }.map(\.node))
+        let asked = Set(outcome.history.operations.lazy.filter { !$0.isFinal }.map(\.node))
         let idle = options.nodes.filter { !asked.contains($0) }
         if counts.total > 0, !idle.isEmpty {
             notes.append(
                 "\(idle.joined(separator: ", ")) got no request of the workload; each client keeps to one node, so "
                     + "use at least --concurrency 1n")
         }
-        if test.strayReplies.count > 0 {
+        if outcome.strayReplies.count > 0 {
             notes.append(
-                "clients ignored \(Units.counted(test.strayReplies.count, "message", "messages")); "
-                    + test.strayReplies.first)
+                "clients ignored \(Units.counted(outcome.strayReplies.count, "message", "messages")); "
+                    + outcome.strayReplies.first)
         }
-        if test.model == .kafka, !test.history.operations.contains(where: Self.listsOffset) {
+        if outcome.model == .kafka, !outcome.history.operations.contains(where: Self.listsOffset) {
             notes.append("no list_committed_offsets returned an offset, so nothing shows that commits are kept")
         }
         if options.nodes.count == 1, options.faults.contains(where: \.affectsNetwork) {

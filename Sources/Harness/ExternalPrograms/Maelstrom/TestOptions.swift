@@ -3,8 +3,8 @@ package import MeshCore
 /// The options of `mesh test`.
 ///
 /// Source: the names and defaults are those of Maelstrom's `core.clj` and Jepsen's `cli.clj`.
-package final class TestOptions {
-    package enum Distribution: String, CaseIterable { case constant, uniform, exponential }
+package struct TestOptions: Sendable {
+    package enum Distribution: String, CaseIterable, Sendable { case constant, uniform, exponential }
 
     package var workload: String = "lin-kv"
     /// The shell command that starts a node.
@@ -18,7 +18,7 @@ package final class TestOptions {
     package var latency: Double = 0
     package var distribution: Distribution = .constant
     package var loss: Double = 0
-    package var faults: [TestNemesis.Kind] = []
+    package var faults: [TestFault.Kind] = []
     package var faultInterval: Interval = .seconds(10)
     package var topology: TestTopology = .grid
     package var limits: WorkloadLimits = WorkloadLimits(keyCount: 10, transactionLength: 4, writesPerKey: 16)
@@ -34,18 +34,23 @@ package final class TestOptions {
     package var showsReceived: Bool = false
     package var isJSON: Bool = false
     package var out: String?
+    /// Whether the programs run in real time even where virtual time is available.
+    package var isInRealTime: Bool = false
+    /// How long a client waits for a reply.
+    var requestTimeout: Interval = .seconds(5)
+    /// How long each kind of request has to succeed again after the time limit.
+    var progressLimit: Interval = .seconds(10)
 
     package init() {}
 
-    /// How long a client waits for a reply.
-    var requestTimeout: Interval { workload == "lin-kv" ? .milliseconds(Int64(max(10 * latency, 1_000))) : .seconds(5) }
-
-    /// How long each kind of request has to succeed again after the time limit.
+    /// Sets the limits that follow from the other options.
     ///
     /// A short ``recovery`` must still leave time for an election after a fault (Maelstrom's Raft takes up to 4 s for
     /// one), and for dozens of round trips.
-    package var progressLimit: Interval {
-        max(recovery, .seconds(faults.isEmpty && loss == 0 ? 2 : 10), .milliseconds(Int64(100 * latency)))
+    package mutating func deriveLimits() {
+        requestTimeout = workload == "lin-kv" ? .milliseconds(Int64(max(10 * latency, 1_000))) : .seconds(5)
+        let election = Interval.seconds(faults.isEmpty && loss == 0 ? 2 : 10)
+        progressLimit = max(recovery, election, .milliseconds(Int64(100 * latency)))
     }
 
     /// Whether all nodes have names such as `n1`, which are the only ones that a diagram can show.

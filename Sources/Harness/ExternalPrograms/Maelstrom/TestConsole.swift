@@ -3,7 +3,7 @@ package protocol TestConsole: AnyObject {
     var isInterrupted: Bool { get }
     /// Shows lines of a log.
     func show(_ text: String)
-    func showProgress(_ phase: String, requestCount: Int)
+    func showProgress(_ phase: String, requestCount: Int?)
     /// Creates a file of the results; `nil` if they are not saved.
     func open(_ name: String) throws -> (any TestFile)?
     /// Creates the file for a node's standard error; `nil` if the results are not saved.
