@@ -5,7 +5,6 @@ import Testing
 /// A temporary folder with a program named `node`, in which `mesh` runs.
 private final class TestFolder {
     let url = FileManager.default.temporaryDirectory.appendingPathComponent("mesh-\(UUID().uuidString)")
-    var environment: [String: String] = [:]
 
     init(program: String) throws {
         try FileManager.default.createDirectory(at: url, withIntermediateDirectories: true)
@@ -55,7 +54,7 @@ private final class TestFolder {
     deinit { try? FileManager.default.removeItem(at: url) }
 
     func run(_ line: String) throws -> MeshCommand.Result {
-        try MeshCommand.run(line.split(separator: " ").map(String.init), environment: environment, folder: url)
+        try MeshCommand.run(line.split(separator: " ").map(String.init), folder: url)
     }
 
     /// Runs a short test, with these options in the place of the usual ones.
@@ -289,7 +288,7 @@ struct MaelstromProgramTests {
         try folder.test("-w echo --node-count 2 --nemesis partition").expect(0, " lost\n")
     }
 
-    @Test("Under virtual time, a seed determines the run", .enabled(if: hasVirtualTime))
+    @Test("In a replay, the seed determines the run", .enabled(if: hasVirtualTime))
     func determinism() throws {
         let folder = try TestFolder()
         try folder.test("-w echo --node-count 2 --nemesis kill --rate 20 --out out").expect(0)
@@ -297,7 +296,7 @@ struct MaelstromProgramTests {
     }
 
     @Test(
-        "Nodes differ in their process ids and start times, as real processes do",
+        "In a replay, nodes differ in their process ids and start times, as real processes do",
         arguments: ["os.getpid()", "start"])
     func distinctNodes(value: String) throws {
         let folder = try TestFolder(
@@ -305,19 +304,19 @@ struct MaelstromProgramTests {
                 if not count: start = __import__("time").time_ns() // 1000
                 else: r["id"] = [\(value), count]
                 """)
-        try folder.test("-w unique-ids --node-count 3").expect(0)
+        try folder.test("-w unique-ids --node-count 3 --out out").expect(0)
+        try folder.run("replay out/scenario.mesh").expect(0)
     }
 
-    @Test("A program that cannot start under virtual time is tested in real time", .enabled(if: hasVirtualTime))
-    func fallback() throws {
-        // A virtual host does not see the processes of this machine.
+    @Test("A test runs its programs as real processes of this machine")
+    func realProcesses() throws {
+        // A virtual host would not see this process.
         let folder = try TestFolder(change: "os.kill(\(getpid()), 0)")
-        try folder.test("-w echo --node-count 1 --time-limit 0.2").expect(0, "starts again in real time")
+        try folder.test("-w echo --node-count 1 --time-limit 0.2").expect(0)
     }
 
-    @Test(
-        "A node gets nothing before its init_ok, and its log is complete across restarts", arguments: [false, true])
-    func restarts(isInRealTime: Bool) throws {
+    @Test("A node gets nothing before its init_ok, and its log is complete across restarts")
+    func restarts() throws {
         let folder = try TestFolder(
             change: """
                 if kind == "init":
@@ -327,7 +326,6 @@ struct MaelstromProgramTests {
                 if kind == "hello": continue
                 for peer in peers: send(peer, type="hello")
                 """)
-        if isInRealTime { folder.environment["MESH_REAL_TIME"] = "1" }
         let result = try folder.test("-w echo --node-count 2 --nemesis crash --time-limit 2 --out out")
         result.expect(0, "is killed")
         let starts = 2 + result.output.ranges(of: "restarted").count

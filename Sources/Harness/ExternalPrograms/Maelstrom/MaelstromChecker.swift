@@ -12,8 +12,6 @@ struct MaelstromChecker: Checker {
         case finished
         /// The test is cut short for this reason.
         case aborted(String)
-        /// Virtual time does not suit the program, for this reason.
-        case needsRealTime(String)
     }
 
     static let workload: Property = Property("maelstrom-workload", "the history is as the workload demands")
@@ -22,8 +20,6 @@ struct MaelstromChecker: Checker {
 
     /// How often, in real time, logs are copied and progress is shown.
     static let tickInterval: Interval = .milliseconds(50)
-    /// How far virtual time may fall behind real time: as long as a client waits for a reply.
-    private static let lagLimit: Interval = .seconds(5)
 
     private(set) var violations: [Violation] = []
     private(set) var isOver: Bool = false
@@ -43,7 +39,8 @@ struct MaelstromChecker: Checker {
     private var errors: [NodeID: [UInt8]] = [:]
     private var violation: (node: NodeID, found: ContractViolation)?
 
-    init() { isInRealTime = test?.options.isInRealTime == true || !VirtualProgram.isAvailable }
+    /// `mesh test` uses real time, because virtual time hides races between threads and the cost of computing.
+    init() { isInRealTime = test != nil || !VirtualProgram.isAvailable }
 
     /// The real time since the run began.
     var wallTime: Instant { .zero + Interval(origin.duration(to: .now)) }
@@ -140,12 +137,8 @@ extension MaelstromChecker {
         }
         test?.log.workloadStart = simulation[clientsNode].clients?.start
         if test?.console.isInterrupted == true { return .aborted("the test was interrupted") }
-        let isVirtualTest = test != nil && !isInRealTime
         if let (node, found) = violation {
             let hasFailed = simulation[node].node?.virtualProgram?.hasFailed == true
-            // A program may need something that virtual hosts lack, such as a server on this machine.
-            let isUnfit = hasFailed || (phase == .starting && [.exited, .silent].contains(found.kind))
-            if isVirtualTest, isUnfit { return .needsRealTime("the program \(found.text)") }
             return hasFailed ? .aborted("the program of \(node) \(found.text)") : .finished
         }
         if phase == .over { return .finished }
@@ -155,11 +148,7 @@ extension MaelstromChecker {
         nextTick = wallTime + Self.tickInterval
         for node in simulation.nodes { log(simulation[node].node?.process?.takeErrors() ?? [], of: node) }
         test?.tick(phase.rawValue, requestCount: simulation[clientsNode].clients?.history.operations.count ?? 0)
-        guard isVirtualTest else { return nil }
-        // Computing takes no virtual time, so a program that is too slow for its timeouts shows only in real time.
-        let lag = wallTime - simulation.now
-        skipped = min(lag, phase == .starting ? TestClients.setupTimeout : skipped)
-        return lag - skipped > Self.lagLimit ? .needsRealTime("the test is slower than in real time") : nil
+        return nil
     }
 
     /// Stops the programs and checks the history.
@@ -169,14 +158,7 @@ extension MaelstromChecker {
         let found = violation.map { explained($0.found, of: $0.node, simulation) }
         for node in simulation.nodes where simulation.status(of: node) != .crashed { stop(node, simulation) }
         isOver = true
-        var reason: String?
-        switch ending {
-        case .needsRealTime(let text):
-            test?.realTimeReason = text
-            return text
-        case .aborted(let text): reason = text
-        case .finished: break
-        }
+        let reason: String? = if case .aborted(let text) = ending { text } else { nil }
         guard let clients = simulation[simulation.clientsNode].clients else { return reason }
         var outcome = TestOutcome(clients, faults: test?.faults ?? [], at: simulation.now)
         if var found, let node = violation?.node, reason == nil {

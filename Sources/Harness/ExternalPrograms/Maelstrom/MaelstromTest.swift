@@ -11,8 +11,6 @@ package final class MaelstromTest: @unchecked Sendable {
     package let seed: UInt64
     package let scenario: Scenario
     package let log: MessageLog
-    /// Why the test has no outcome, and must be repeated in real time.
-    package internal(set) var realTimeReason: String?
     let console: any TestConsole
     /// The faults of the timeline, with times from the start of the workload.
     let faults: [TestFault]
@@ -33,7 +31,7 @@ package final class MaelstromTest: @unchecked Sendable {
 
     /// Records the run of ``scenario`` that `body` performs.
     ///
-    /// - Returns: `nil` if there is a ``realTimeReason``.
+    /// - Returns: `nil` if the run ended before its test.
     package func record(_ body: () -> Void) -> TestOutcome? {
         Self.current.withLock { $0 = self }
         defer { Self.current.withLock { $0 = nil } }

@@ -34,8 +34,6 @@ package struct TestOptions: Sendable {
     package var showsReceived: Bool = false
     package var isJSON: Bool = false
     package var out: String?
-    /// Whether the programs run in real time even where virtual time is available.
-    package var isInRealTime: Bool = false
     /// How long a client waits for a reply.
     var requestTimeout: Interval = .seconds(5)
     /// How long each kind of request has to succeed again after the time limit.

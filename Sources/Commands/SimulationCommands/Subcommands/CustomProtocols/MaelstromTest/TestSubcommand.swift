@@ -6,13 +6,13 @@ enum TestSubcommand {
     static let definition: Subcommand = Subcommand(
         name: "test",
         group: .customProtocols,
-        summary: "test programs written for Maelstrom, without a JVM",
+        summary: "test programs written for Maelstrom, in real time and without a JVM",
         operands: "-w WORKLOAD --bin FILE [-- ARGUMENT...]",
         options: options + ignoredOptions,
         details: """
             The options and defaults are Maelstrom's. The results are in store/latest: open index.html in a browser.
-            Each test is a generated scenario, which "mesh replay store/latest/scenario.mesh" repeats.
-            The programs run under virtual time where they can, and otherwise, or with MESH_REAL_TIME=1, in real time.
+            The programs run in real time, so a seed reproduces the faults but not the order of events.
+            Each test is a generated scenario; "mesh replay store/latest/scenario.mesh" runs it deterministically.
             Programs can use the services lin-kv, seq-kv, lww-kv and lin-tso.
             """,
         exitStatuses: [
@@ -83,7 +83,7 @@ enum TestSubcommand {
     ].map { Option(name: $0, value: $1, summary: "an option of Jepsen, accepted and ignored") }
 
     private static func run(_ arguments: Arguments) throws -> ExitStatus {
-        var options = try TestOptions(arguments)
+        let options = try TestOptions(arguments)
         // Some web pages print "--" as a dash, which silently turns an option into an argument of the program.
         if let word = arguments.operands.first(where: { $0.hasPrefix("\u{2013}") || $0.hasPrefix("\u{2014}") }) {
             Terminal.error("note: \"\(word)\" is passed to the program; an option starts with two plain hyphens")
@@ -98,18 +98,21 @@ enum TestSubcommand {
         try CampaignRunner.runInTurn(MaelstromKind.plan(options)) { job in
             "mesh test \(hasSeed ? "" : "--seed \(job.seed) ")\(words)"
         } _: { job, run in
-            status = try runOnce(&options, job, run, stop: stop)
+            status = try runOnce(options, job, run, stop: stop)
             return status == .success
         }
         return status
     }
 
     private static func runOnce(
-        _ options: inout TestOptions, _ job: CampaignPlan.Job, _ run: () -> Void, stop: StopFlag
+        _ options: TestOptions, _ job: CampaignPlan.Job, _ run: () -> Void, stop: StopFlag
     ) throws -> ExitStatus {
         let folder = try options.out.map { try ResultFolder(out: $0) } ?? store(options.workload)
         let console = TerminalConsole(folder: folder, stop: stop)
-        let (test, outcome) = try record(&options, job, run, console)
+        let test = try MaelstromTest(options, job, console: console)
+        let outcome = test.record(run)
+        console.clearProgress()
+        guard let outcome else { throw UsageError("the scenario ended before its test") }
         let report = TestReport(result: TestResult(test, outcome, isInterrupted: stop.isRaised))
         // The verdict comes first, so that it survives a full disk.
         if options.isJSON {
@@ -124,20 +127,6 @@ enum TestSubcommand {
             Terminal.print("  results in \(folder.path)/index.html\(diagram)")
         }
         return report.result.status
-    }
-
-    /// Runs the scenario of a test; if virtual time does not suit the program, this and all later ones use real time.
-    private static func record(
-        _ options: inout TestOptions, _ job: CampaignPlan.Job, _ run: () -> Void, _ console: TerminalConsole
-    ) throws -> (test: MaelstromTest, outcome: TestOutcome) {
-        let test = try MaelstromTest(options, job, console: console)
-        let outcome = test.record(run)
-        console.clearProgress()
-        if let outcome { return (test, outcome) }
-        guard let reason = test.realTimeReason else { throw UsageError("the scenario ended before its test") }
-        Terminal.error("note: under virtual time \(reason); the test starts again in real time")
-        options.isInRealTime = true
-        return try record(&options, job, run, console)
     }
 
     /// The folder in `store`; `nil` if it cannot be created, which must not prevent a test in a read-only folder.
