@@ -42,7 +42,7 @@ enum LintRules {
                 rule: "no existentials", path: "Sources/Node/MeshDriver/Compatibility.swift",
                 reason: "the observer's released name does not exist in Embedded Swift"),
             Exception(
-                rule: "no @testable", path: "Sources/Harness/Starter/Tests/starterTests/ScenarioTests.swift",
+                rule: "no @testable", path: "Sources/Harness/Swift/Starter/Tests/starterTests/ScenarioTests.swift",
                 reason: "a new package has a single executable target, whose tests need its internals"),
             Exception(
                 rule: "no Dictionary or Set", path: "Sources/Scenarios/Exports/JSONObject.swift",

@@ -122,31 +122,31 @@ static const unsigned char playground_worker_js[] = {
 
 // The package that `mesh new` writes.
 static const unsigned char starter_package[] = {
-#embed "../../Harness/Starter/Package.swift"
+#embed "../../Harness/Swift/Starter/Package.swift"
 };
 static const unsigned char starter_readme[] = {
-#embed "../../Harness/Starter/README.md"
+#embed "../../Harness/Swift/Starter/README.md"
 };
 static const unsigned char starter_gitignore[] = {
-#embed "../../Harness/Starter/.gitignore"
+#embed "../../Harness/Swift/Starter/.gitignore"
 };
 static const unsigned char starter_workflow[] = {
-#embed "../../Harness/Starter/.github/workflows/test.yml"
+#embed "../../Harness/Swift/Starter/.github/workflows/test.yml"
 };
 static const unsigned char starter_machine[] = {
-#embed "../../Harness/Starter/Sources/starter/Starter.swift"
+#embed "../../Harness/Swift/Starter/Sources/starter/Starter.swift"
 };
 static const unsigned char starter_subject[] = {
-#embed "../../Harness/Starter/Sources/starter/Starter+Subject.swift"
+#embed "../../Harness/Swift/Starter/Sources/starter/Starter+Subject.swift"
 };
 static const unsigned char starter_tests[] = {
-#embed "../../Harness/Starter/Tests/starterTests/ScenarioTests.swift"
+#embed "../../Harness/Swift/Starter/Tests/starterTests/ScenarioTests.swift"
 };
 static const unsigned char starter_calm[] = {
-#embed "../../Harness/Starter/scenarios/calm.mesh"
+#embed "../../Harness/Swift/Starter/scenarios/calm.mesh"
 };
 static const unsigned char starter_crashes[] = {
-#embed "../../Harness/Starter/scenarios/crashes.mesh"
+#embed "../../Harness/Swift/Starter/scenarios/crashes.mesh"
 };
 
 #define FILE_OF(name, bytes) { name, bytes, sizeof bytes }

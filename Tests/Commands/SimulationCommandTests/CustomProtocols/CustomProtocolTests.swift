@@ -5,7 +5,7 @@ import Testing
 /// The package that `mesh new` writes, whose program adds the protocol `starter` to the commands.
 @Suite("An application with a custom protocol")
 struct CustomProtocolTests {
-    private static let folder = MeshCommand.root.appendingPathComponent("Sources/Harness/Starter")
+    private static let folder = MeshCommand.root.appendingPathComponent("Sources/Harness/Swift/Starter")
 
     private func run(_ arguments: String..., input: String? = nil) throws -> MeshCommand.Result {
         try MeshCommand.run(arguments, folder: Self.folder, input: input, program: "starter")
@@ -102,7 +102,7 @@ struct CustomProtocolTests {
     }
 }
 
-/// `mesh new` writes the files under Sources/Harness/Starter, which the tests compile.
+/// `mesh new` writes the files under Sources/Harness/Swift/Starter, which the tests compile.
 @Suite("mesh new")
 struct NewTests {
     private func withFolder(_ body: (URL) throws -> Void) throws {
@@ -118,7 +118,7 @@ struct NewTests {
 
     @Test("The package has every file of the starter, with its own name")
     func files() throws {
-        let starter = MeshCommand.root.appendingPathComponent("Sources/Harness/Starter")
+        let starter = MeshCommand.root.appendingPathComponent("Sources/Harness/Swift/Starter")
         let names = try FileManager.default.subpathsOfDirectory(atPath: starter.path).filter { name in
             var isFolder: ObjCBool = false
             _ = unsafe FileManager.default.fileExists(

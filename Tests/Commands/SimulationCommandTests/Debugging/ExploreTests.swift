@@ -7,7 +7,7 @@ struct ExploreCommandTests {
     private static let raft = "scenario \"Raft\"\nformat 2\ncluster\n nodes 2\n run raft\nexpect\n always raft-safety\n"
 
     private func starter(_ arguments: String..., input: String? = nil) throws -> MeshCommand.Result {
-        let folder = MeshCommand.root.appendingPathComponent("Sources/Harness/Starter")
+        let folder = MeshCommand.root.appendingPathComponent("Sources/Harness/Swift/Starter")
         return try MeshCommand.run(arguments, folder: folder, input: input, program: "starter")
     }
 
