@@ -30,7 +30,7 @@ enum HubSubcommand {
         guard arguments.operands.isEmpty else {
             throw UsageError("\"mesh hub\" takes no operand", hint: "write \"mesh hub --listen HOST:PORT\"")
         }
-        let options = CompanionProgram.options(of: definition, in: arguments)
-        try CompanionProgram.execute("mesh-hub", options, for: "\"mesh hub\"")
+        let options = CompanionExecutable.options(of: definition, in: arguments)
+        try CompanionExecutable.execute("mesh-hub", options, for: "\"mesh hub\"")
     }
 }

@@ -40,14 +40,14 @@ enum AttachSubcommand {
         let folder = NodeFolder(arguments.operands[0])
         // This tells a folder without a node from one that the user may not open.
         if !Files.exists(folder.keyPath) { _ = try folder.identity() }
-        guard let path = CompanionProgram.find(program) else {
+        guard let path = CompanionExecutable.find(program) else {
             throw UsageError(
                 "\"mesh attach\" needs the program \(program), which is neither beside mesh nor in PATH",
                 hint: "build it with \"apt-get install libsqlite3-dev && swift build -c release --product \(program)\"")
         }
         let words =
             [program, folder.path] + arguments.operands.dropFirst()
-            + CompanionProgram.options(of: definition, in: arguments)
+            + CompanionExecutable.options(of: definition, in: arguments)
         throw UsageError("\(path): \(Platform.replaceProcess(by: path, words))")
     }
 }

@@ -110,7 +110,7 @@ extension CommandLineTool {
         // An abandoned run may still have programs.
         defer { ProcessGroups.killAll() }
         let status = try await subcommand.run(Arguments(rest, subcommand: subcommand))
-        ProgramPool.endAll()
+        ExternalPool.endAll()
         if ExternalCallLog.report() { return .notDeterministic }
         if status == .success, Interruption.hasOccurred {
             Terminal.error("interrupted")

@@ -29,6 +29,6 @@ enum TabRecording {
         if let other = paths.first(where: { Files.exists($0) && !isAt($0) }) {
             throw UsageError("\(other) is not a tab's recording", hint: "run the command once for each kind of file")
         }
-        try CompanionProgram.execute("mesh-hub", [verb] + paths + options, for: "a tab's recording")
+        try CompanionExecutable.execute("mesh-hub", [verb] + paths + options, for: "a tab's recording")
     }
 }

@@ -15,7 +15,7 @@ enum CheckSubcommand {
                 name: "--program", value: "COMMAND",
                 summary: "run a program in any language and show its first contract violation"
             ),
-            ProgramTrial.options[0], ProgramTrial.options[1],
+            ExternalTrial.options[0], ExternalTrial.options[1],
         ],
         details: """
             Also warns about settings and expectations that the file's network, disks or duration rule out.
@@ -36,7 +36,7 @@ enum CheckSubcommand {
         run: { try run($0) })
 
     static func run(_ arguments: Arguments) throws -> ExitStatus {
-        try ProgramTrial.validate(arguments)
+        try ExternalTrial.validate(arguments)
         if let command = arguments.value("--program") { return try ContractCheck.run(command, arguments) }
         guard !arguments.operands.isEmpty else { throw UsageError("\"mesh check\" needs a scenario file") }
         var invalidCount = 0

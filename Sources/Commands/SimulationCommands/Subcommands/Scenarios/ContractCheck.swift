@@ -64,14 +64,14 @@ enum ContractCheck {
     ]
 
     static func run(_ command: String, _ arguments: Arguments) throws -> ExitStatus {
-        if RealTimeProgram.isStarted(by: command) {
+        if MaelstromProcess.isStarted(by: command) {
             Terminal.print("\(Terminal.green("right")) it answers \"init\" like a Maelstrom program")
             Terminal.print("  nothing else was checked: \"mesh test -w WORKLOAD --bin PROGRAM\" tests what it does")
             return .success
         }
-        let trial = try ProgramTrial(
+        let trial = try ExternalTrial(
             command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
-        for workload in trial.workloads.isEmpty ? [nil] : trial.workloads as [ProgramWorkload?] {
+        for workload in trial.workloads.isEmpty ? [nil] : trial.workloads as [ExternalWorkload?] {
             for (title, text) in scenarios {
                 var scenario = try SubjectCatalog.current.parse(Array("scenario \"\(title)\"\n\(text)\n".utf8))
                 scenario.cluster.custom?.operand = Bytes(command)
@@ -118,7 +118,7 @@ enum ContractCheck {
             return printViolation(violation, in: title)
         }
         // Nodes that share a process must not share any state, so separate processes must give the same run.
-        var second = Programs.withSeparateProcesses {
+        var second = ExternalContract.withSeparateProcesses {
             var run = scenario.run(seed: 1, trace: .jsonLines)
             _ = run.advance()
             return run
@@ -163,6 +163,6 @@ enum ContractCheck {
         Terminal.print("\(Terminal.red("wrong")) \(title)")
         Terminal.print("  \(violation.text)")
         for evidence in violation.evidence { Terminal.print("    \(evidence.text)") }
-        return violation.property == Programs.contract ? .contractViolation : .failure
+        return violation.property == ExternalContract.contract ? .contractViolation : .failure
     }
 }

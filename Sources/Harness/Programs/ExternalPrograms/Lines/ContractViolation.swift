@@ -63,7 +63,7 @@ extension ContractViolation {
     /// Says why a line is not a Maelstrom message.
     static func malformedMessage(_ line: [UInt8]) -> ContractViolation {
         guard let message = try? JSON(parsing: line, allowsTrailingCommas: true), case .object = message else {
-            return ProgramProcess.invalidOutput(line[...])
+            return ExternalProcess.invalidOutput(line[...])
         }
         let name = ["src", "dest"].first { message[$0]?.string == nil } ?? "body"
         let kind = name == "body" ? "an object" : "a string"

@@ -15,7 +15,7 @@ struct MaelstromChecker: Checker {
     }
 
     static let workload: Property = Property("maelstrom-workload", "the history is as the workload demands")
-    static var properties: [Property] { [ProgramChecker.contract, workload] }
+    static var properties: [Property] { [ExternalChecker.contract, workload] }
     static var alwaysCheckedProperties: [Property] { properties }
 
     /// How often, in real time, logs are copied and progress is shown.
@@ -30,7 +30,7 @@ struct MaelstromChecker: Checker {
 
     /// `nil` if the scenario is not run by `mesh test`.
     private let test: MaelstromTest? = MaelstromTest.running
-    private let folder: ProgramFolder = ProgramFolder(isStepped: false)
+    private let folder: ExternalFolder = ExternalFolder(isStepped: false)
     private let origin: ContinuousClock.Instant = .now
     private var nextTick: Instant = .zero
     private var commands: [(command: MaelstromMachine.Command, node: NodeID)] = []
@@ -40,7 +40,7 @@ struct MaelstromChecker: Checker {
     private var violation: (node: NodeID, found: ContractViolation)?
 
     /// `mesh test` uses real time, because virtual time hides races between threads and the cost of computing.
-    init() { isInRealTime = test != nil || !VirtualProgram.isAvailable }
+    init() { isInRealTime = test != nil || !VirtualProcess.isAvailable }
 
     /// The real time since the run began.
     var wallTime: Instant { .zero + Interval(origin.duration(to: .now)) }
@@ -165,7 +165,7 @@ extension MaelstromChecker {
             found.errors = String(decoding: errors[node, default: []].suffix(1 << 14), as: UTF8.self)
             outcome.violation = (clients.options.nodes[Int(node.rawValue) - 1], found)
             violations.append(
-                ProgramChecker.violation(found, by: "the program of \(node)", simulation.eventContext(at: node)))
+                ExternalChecker.violation(found, by: "the program of \(node)", simulation.eventContext(at: node)))
         } else {
             outcome.check(hadFault: hadFault, hasLoss: simulation.network.base.loss > .zero, console: test?.console)
             outcome.unknownReason = reason ?? outcome.unknownReason

@@ -11,7 +11,7 @@ package struct MaelstromKind: SubjectKind {
 
     /// The policy for any program that was written for Maelstrom.
     static var policy: CampaignPolicy {
-        VirtualProgram.isAvailable
+        VirtualProcess.isAvailable
             ? CampaignPolicy(faults: [], branching: .byRepeating, cost: .processes)
             : CampaignPolicy(faults: [], branching: .impossible, cost: .realTime)
     }

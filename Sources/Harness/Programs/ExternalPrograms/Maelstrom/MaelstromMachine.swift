@@ -15,7 +15,7 @@ struct MaelstromMachine: StateMachine {
 
     enum Command: Traceable {
         /// Starts the program of a node; `number` counts the starts in the run.
-        case launch(in: ProgramFolder, number: Int, isInRealTime: Bool)
+        case launch(in: ExternalFolder, number: Int, isInRealTime: Bool)
         /// A program that runs in real time has output, or room for more input.
         case poll
         /// Tells the clients what they would learn from their connections to a node.
@@ -46,7 +46,7 @@ struct MaelstromMachine: StateMachine {
 
         var description: String {
             switch self {
-            case .log(let bytes): "logs \(ProgramMessage(Bytes(bytes)))"
+            case .log(let bytes): "logs \(ExternalMessage(Bytes(bytes)))"
             case .violation(let violation, let node): "n\(node + 1) \(violation.text)"
             }
         }

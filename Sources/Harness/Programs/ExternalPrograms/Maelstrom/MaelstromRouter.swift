@@ -10,7 +10,7 @@ struct MaelstromEnvelope: NetworkMessage {
     /// The message without a line break, as its sender wrote it.
     let line: Bytes
 
-    var description: String { "\(source) to \(destination) \(ProgramMessage(Bytes(body.encoded(.minimal))))" }
+    var description: String { "\(source) to \(destination) \(ExternalMessage(Bytes(body.encoded(.minimal))))" }
     func digest(into digest: inout Digest) { digest.mix(line) }
 }
 

@@ -15,7 +15,7 @@ package final class MaelstromTest: @unchecked Sendable {
     /// The faults of the timeline, with times from the start of the workload.
     let faults: [TestFault]
     private var outcome: TestOutcome?
-    private var folder: ProgramFolder?
+    private var folder: ExternalFolder?
 
     private static let current: Mutex<MaelstromTest?> = Mutex(nil)
     /// The test whose run is in progress; a scenario cannot refer to a terminal or to open files.
@@ -49,5 +49,5 @@ package final class MaelstromTest: @unchecked Sendable {
         console.showProgress(phase, requestCount: requestCount)
     }
 
-    func finish(with outcome: TestOutcome, files: ProgramFolder) { (self.outcome, folder) = (outcome, files) }
+    func finish(with outcome: TestOutcome, files: ExternalFolder) { (self.outcome, folder) = (outcome, files) }
 }

@@ -5,7 +5,7 @@ struct TestNode: Sendable {
     /// The messages that wait until the program has answered its setup requests.
     private(set) var held: [MaelstromEnvelope] = []
     /// At most one of the two is set.
-    private(set) var virtualProgram: VirtualProgram?
+    private(set) var virtualProgram: VirtualProcess?
     private(set) var process: RealTimeProcess?
     private(set) var router: MaelstromRouter
 
@@ -46,12 +46,12 @@ struct TestNode: Sendable {
     }
 
     private mutating func launch(
-        in folder: ProgramFolder, number: Int, isInRealTime: Bool, at now: Instant
+        in folder: ExternalFolder, number: Int, isInRealTime: Bool, at now: Instant
     ) throws(ContractViolation) {
         // After a restart, the other nodes are not waiting for this one to get its second request.
         if number >= options.nodes.count, let setupKind { awaitedReply = setupKind + "_ok" }
         guard !isInRealTime else { return process = try RealTimeProcess(options.command, in: folder) }
-        virtualProgram = try VirtualProgram(options.command, number: number, seed: random.bits(), in: folder)
+        virtualProgram = try VirtualProcess(options.command, number: number, seed: random.bits(), in: folder)
         // Real processes do not start at the same instant, so programs seed their generators with the time.
         launchTime = now + .nanoseconds(Int64(random.number(20_000_000)))
     }

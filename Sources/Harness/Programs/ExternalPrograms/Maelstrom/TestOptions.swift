@@ -34,6 +34,7 @@ package struct TestOptions: Sendable {
     package var showsReceived: Bool = false
     package var isJSON: Bool = false
     package var out: String?
+
     /// How long a client waits for a reply.
     var requestTimeout: Interval = .seconds(5)
     /// How long each kind of request has to succeed again after the time limit.

@@ -3,7 +3,7 @@ import MeshCore
 
 /// A node's process with buffers for non-blocking, line-based input and output.
 package struct BufferedProcess {
-    let process: ProgramProcess
+    let process: ExternalProcess
     /// The input, of which the first `sentCount` bytes have been written.
     private var unsent: [UInt8] = []
     private var sentCount: Int = 0
@@ -14,12 +14,12 @@ package struct BufferedProcess {
     /// The length of the latest read.
     private var lastCount: Int = 0
 
-    init(_ command: String, in folder: ProgramFolder) throws(ContractViolation) {
-        process = try ProgramProcess(command, in: folder)
+    init(_ command: String, in folder: ExternalFolder) throws(ContractViolation) {
+        process = try ExternalProcess(command, in: folder)
     }
 
     /// Takes over a process together with its unread output.
-    init(_ process: ProgramProcess) { (self.process, arrived, hasLines) = (process, process.rest, true) }
+    init(_ process: ExternalProcess) { (self.process, arrived, hasLines) = (process, process.rest, true) }
 
     var output: Int32 { process.output }
     var input: Int32 { process.input }
@@ -69,7 +69,7 @@ package struct BufferedProcess {
         }
         guard isOpen else { throw process.termination() }
         guard endsLine else {
-            guard arrived.count > ProgramProcess.byteLimit else { return [] }
+            guard arrived.count > ExternalProcess.byteLimit else { return [] }
             throw ContractViolation(.rubbish, "wrote more than 64 MiB without the end of a line")
         }
         let (lines, rest) = Self.lines(in: arrived, keepsEmpty: false)

@@ -1,12 +1,12 @@
 import Foundation
 import Synchronization
 
-/// The process of a test's node in real time; unlike ``RealTimeProgram``, it keeps no past.
+/// The process of a test's node in real time; unlike ``MaelstromProcess``, it keeps no past.
 final class RealTimeProcess: Sendable {
     /// The process until it is killed, and how much of its standard error has been taken.
     private let state: Mutex<(process: BufferedProcess?, errorCount: off_t)>
 
-    init(_ command: String, in folder: ProgramFolder) throws(ContractViolation) {
+    init(_ command: String, in folder: ExternalFolder) throws(ContractViolation) {
         state = Mutex((try BufferedProcess(command, in: folder), 0))
     }
 

@@ -39,7 +39,7 @@ final class SharedProcess: Sendable {
     }
 
     private struct State {
-        var process: ProgramProcess?
+        var process: ExternalProcess?
         /// The run of the latest instance.
         var run: UInt64?
         /// The buffer for inputs.
@@ -77,12 +77,12 @@ final class SharedProcess: Sendable {
     /// Whether new incarnations may share a process.
     static let isEnabled: Atomic<Bool> = Atomic(true)
 
-    private init(_ process: ProgramProcess, run: UInt64?) { state = Mutex(State(process: process, run: run)) }
+    private init(_ process: ExternalProcess, run: UInt64?) { state = Mutex(State(process: process, run: run)) }
 
     deinit { state.withLock { $0.end() } }
 
     /// Takes over a process that has offered to be shared, and returns the instance that it has started.
-    static func adopt(_ process: ProgramProcess, run: UInt64?) -> Instance {
+    static func adopt(_ process: ExternalProcess, run: UInt64?) -> Instance {
         let shared = SharedProcess(process, run: run)
         current.withLock { $0[Key(command: process.command)] = shared }
         return Instance(0, of: shared)

@@ -6,7 +6,7 @@ package import Scenarios
 package struct ExternalKind: ProfileSource {
     package init() {}
 
-    package var subject: any Subject.Type { ProgramSubject.self }
+    package var subject: any Subject.Type { ExternalSubject.self }
     package var nondeterminismHint: String? { "does the program keep files between runs?" }
 
     package func policy(for scenario: Scenario) -> CampaignPolicy {
@@ -15,14 +15,14 @@ package struct ExternalKind: ProfileSource {
 
     /// A stepped program is a state machine in another process, and one for Maelstrom keeps its own time.
     package static func policy(ofCommand command: String) -> CampaignPolicy {
-        RealTimeProgram.isStarted(by: command) ? MaelstromKind.policy : .stateMachines
+        MaelstromProcess.isStarted(by: command) ? MaelstromKind.policy : .stateMachines
     }
 
     // MARK: - Profiles
 
     /// The profile for the program that a command starts.
     package static func profile(_ command: String, workload: String?, consistency: String?) throws -> ScenarioProfile {
-        let trial = try ProgramTrial(command, workload: workload, consistency: consistency)
+        let trial = try ExternalTrial(command, workload: workload, consistency: consistency)
         let head = ["program", workload, consistency].compactMap { $0 }.joined(separator: ":")
         return ScenarioProfile(
             name: "\(head) \(command)", policy: policy(ofCommand: command), warnings: { trial.warnings },

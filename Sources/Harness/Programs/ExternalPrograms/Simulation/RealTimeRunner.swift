@@ -4,43 +4,43 @@ import Scenarios
 import Simulator
 
 /// An observer that plays the nodes' environment: clients and Maelstrom services.
-protocol ProgramObserver: Observer where Machine == ProgramNode {
-    var environment: ProgramChecker { get set }
+protocol ExternalObserver: Observer where Machine == ExternalNode {
+    var environment: ExternalChecker { get set }
 }
 
-extension RunObservers<ProgramSubject>: ProgramObserver {
-    var environment: ProgramChecker {
+extension RunObservers<ExternalSubject>: ExternalObserver {
+    var environment: ExternalChecker {
         get { propertyChecker }
         set { propertyChecker = newValue }
     }
 }
 
 /// Observes the period after the end of a run, in which clients make their final reads.
-struct FinalReadObserver: ProgramObserver {
-    var environment: ProgramChecker
+struct FinalReadObserver: ExternalObserver {
+    var environment: ExternalChecker
 
     mutating func didStep(
-        _ effects: borrowing Outbox<Effect<ProgramNode>>, at node: NodeID,
-        in simulation: borrowing Simulation<ProgramNode>
+        _ effects: borrowing Outbox<Effect<ExternalNode>>, at node: NodeID,
+        in simulation: borrowing Simulation<ExternalNode>
     ) { environment.didStep(effects, at: node, in: simulation) }
 
     mutating func twinDidStep(
-        _ effects: borrowing Outbox<Effect<ProgramNode>>, at node: NodeID,
-        in simulation: borrowing Simulation<ProgramNode>
+        _ effects: borrowing Outbox<Effect<ExternalNode>>, at node: NodeID,
+        in simulation: borrowing Simulation<ExternalNode>
     ) { environment.twinDidStep(effects, at: node, in: simulation) }
 
     mutating func willRelease(
-        _ effect: borrowing Effect<ProgramNode>, at node: NodeID, in simulation: borrowing Simulation<ProgramNode>
+        _ effect: borrowing Effect<ExternalNode>, at node: NodeID, in simulation: borrowing Simulation<ExternalNode>
     ) {
         environment.willRelease(effect, at: node, in: simulation)
         if case .output(let output) = copy effect { environment.didOutput(output, simulation.eventContext(at: node)) }
     }
 }
 
-extension ProgramSubject {
+extension ExternalSubject {
     static func simulate(
-        _ simulation: inout Simulation<ProgramNode>, until end: Instant,
-        observing observers: inout RunObservers<ProgramSubject>
+        _ simulation: inout Simulation<ExternalNode>, until end: Instant,
+        observing observers: inout RunObservers<ExternalSubject>
     ) -> Bool {
         // This is called for every event, and looking for real-time programs would cost more than a step.
         guard !observers.propertyChecker.isStepped else { return simulation.run(until: end, observing: &observers) }
@@ -57,13 +57,13 @@ enum RealTimeRunner {
         let node: NodeID
         /// The number of the twin; `nil` for the original.
         let twin: UInt64?
-        let program: RealTimeProgram
+        let program: MaelstromProcess
         /// The number of its events that the node has received.
         let eventCount: Int
     }
 
-    static func run<Environment: ProgramObserver>(
-        _ simulation: inout Simulation<ProgramNode>, until end: Instant, observing observer: inout Environment
+    static func run<Environment: ExternalObserver>(
+        _ simulation: inout Simulation<ExternalNode>, until end: Instant, observing observer: inout Environment
     ) -> Bool {
         let origin = (real: ContinuousClock.now, virtual: simulation.now)
         while !observer.wantsStop {
@@ -99,7 +99,7 @@ enum RealTimeRunner {
 
     /// Stops the programs of paused nodes, and returns those that are running.
     private static func running(
-        _ simulation: borrowing Simulation<ProgramNode>, _ checker: ProgramChecker
+        _ simulation: borrowing Simulation<ExternalNode>, _ checker: ExternalChecker
     ) -> [Source] {
         var running: [Source] = []
         for node in simulation.nodes {
@@ -121,10 +121,10 @@ enum RealTimeRunner {
     private static func nextEvent(
         of sources: [Source], at now: Instant, since origin: (real: ContinuousClock.Instant, virtual: Instant),
         before next: Instant
-    ) -> (source: Source, time: Instant, event: RealTimeProgram.Event)? {
+    ) -> (source: Source, time: Instant, event: MaelstromProcess.Event)? {
         while !sources.isEmpty {
             var streams: [pollfd] = []
-            var found: (source: Source, time: Instant, event: RealTimeProgram.Event)?
+            var found: (source: Source, time: Instant, event: MaelstromProcess.Event)?
             var isRepeated = false
             let present = origin.virtual + Interval(origin.real.duration(to: .now))
             for source in sources {

@@ -11,7 +11,7 @@ enum StoreOperations {
 
     static func served(by command: String) -> [Scenario.Operation] {
         // Maelstrom's lin-kv requires a compare-and-set, and has no deletion.
-        if RealTimeProgram.isStarted(by: command) { return [.cas] }
+        if MaelstromProcess.isStarted(by: command) { return [.cas] }
         return known.withLock { known in
             let served = known[command] ?? probe(command)
             known[command] = served
@@ -33,11 +33,11 @@ enum StoreOperations {
             expect
               always linearizable
             """
-        guard var scenario = try? Scenario.parse(Array(text.utf8), knowing: ProgramSubject.vocabulary) else {
+        guard var scenario = try? Scenario.parse(Array(text.utf8), knowing: ExternalSubject.vocabulary) else {
             return []
         }
         scenario.cluster.custom?.operand = Bytes(command)
-        var run = BasicRun<ProgramSubject>(scenario, seed: 1)
+        var run = BasicRun<ExternalSubject>(scenario, seed: 1)
         while !run.advance() {}
         let coverage = run.report.outcomes[0].operations
         return optional.filter { coverage.untestedReason(for: $0) == nil }

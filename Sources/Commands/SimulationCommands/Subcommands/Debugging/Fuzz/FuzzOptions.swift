@@ -51,7 +51,7 @@ struct FuzzOptions: Sendable {
     private mutating func readProfile(_ arguments: Arguments) throws {
         var profile = try arguments.value("--profile").map(ScenarioProfile.named) ?? campaign.profile
         campaign.requestedExploration = try arguments.value("--explore").map(Self.exploration)
-        try ProgramTrial.validate(arguments)
+        try ExternalTrial.validate(arguments)
         if let command = try Self.program(arguments) {
             profile = try ExternalKind.profile(
                 command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))

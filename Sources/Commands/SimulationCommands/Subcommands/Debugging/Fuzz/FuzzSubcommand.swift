@@ -44,7 +44,7 @@ enum FuzzSubcommand {
             Option(
                 name: "--program", value: "COMMAND",
                 summary: "generate scenarios for a program in any language; see docs/guides/external-programs.md"),
-            ProgramTrial.options[0], ProgramTrial.options[1],
+            ExternalTrial.options[0], ExternalTrial.options[1],
             Option(
                 name: "--out", value: "FOLDER",
                 summary: "write the campaign's record, and a failure bundle for each failure"),

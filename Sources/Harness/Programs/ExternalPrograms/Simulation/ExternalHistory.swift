@@ -3,13 +3,13 @@ import MeshCore
 import Simulator
 
 /// The calls of one workload in a run, which it checks with the library of history checkers.
-struct ProgramHistory {
-    private let workload: ProgramWorkload
+struct ExternalHistory {
+    private let workload: ExternalWorkload
     /// The calls, each with its index among all calls of the run.
     private var calls: [(index: Int, recorded: RecordedCall, operation: TestOperation)] = []
 
     /// - Parameter running: The nodes that got final reads.
-    init(_ all: [RecordedCall], of workload: ProgramWorkload, running: [NodeID]) {
+    init(_ all: [RecordedCall], of workload: ExternalWorkload, running: [NodeID]) {
         self.workload = workload
         let functions = workload.model.map { $0.operations + [$0.finalOperation].compactMap { $0 } }
         let isEventual = workload.model.map { $0.finalOperation != nil } ?? true
@@ -117,6 +117,6 @@ struct ProgramHistory {
             let node = NodeID(UInt64(operation.node.dropFirst()) ?? 0)
             return Evidence(event: operation.event, time: operation.called, node: node, operation.text + remark)
         }
-        return .broken(Violation(ProgramChecker.workload, "\(name): \(text)", evidence: evidence).labeled(Bytes(name)))
+        return .broken(Violation(ExternalChecker.workload, "\(name): \(text)", evidence: evidence).labeled(Bytes(name)))
     }
 }

@@ -3,9 +3,9 @@ import Scenarios
 import Synchronization
 
 /// What a stepped program states about itself with the effect `declare`.
-struct ProgramDeclaration: Equatable, Sendable {
+struct ExternalDeclaration: Equatable, Sendable {
     /// The workloads that the program serves; `nil` if it does not say.
-    var workloads: [ProgramWorkload]?
+    var workloads: [ExternalWorkload]?
     /// The names of the published values that must end up equal on all nodes; empty for all values.
     var converging: [Bytes]?
     /// The properties of all nodes' states that the program checks after every change.
@@ -27,7 +27,7 @@ struct ProgramDeclaration: Equatable, Sendable {
     var operations: [Bytes] { (workloads ?? []).flatMap { $0.operations.map(\.name) } }
 
     /// Returns the declaration of a program, which is started once as one of three nodes to find out.
-    static func of(_ command: String) throws(ContractViolation) -> ProgramDeclaration {
+    static func of(_ command: String) throws(ContractViolation) -> ExternalDeclaration {
         // The lock keeps parallel runs from starting the program at the same time for the same answer.
         try known.withLock { known in
             let result = known[command] ?? Result { () throws(ContractViolation) in try probe(command) }
@@ -36,20 +36,20 @@ struct ProgramDeclaration: Equatable, Sendable {
         }.get()
     }
 
-    private static let known: Mutex<[String: Result<ProgramDeclaration, ContractViolation>]> = Mutex([:])
+    private static let known: Mutex<[String: Result<ExternalDeclaration, ContractViolation>]> = Mutex([:])
 
-    private static func probe(_ command: String) throws(ContractViolation) -> ProgramDeclaration {
-        guard !RealTimeProgram.isKnown(command) else { return ProgramDeclaration() }
-        let response = ProgramIncarnation(command, among: [NodeID(1), NodeID(2), NodeID(3)]).start()
+    private static func probe(_ command: String) throws(ContractViolation) -> ExternalDeclaration {
+        guard !MaelstromProcess.isKnown(command) else { return ExternalDeclaration() }
+        let response = ExternalIncarnation(command, among: [NodeID(1), NodeID(2), NodeID(3)]).start()
         if let fault = response.fault { throw fault }
-        for case .declare(let text) in response.effects { return try ProgramDeclaration(text) }
-        return ProgramDeclaration()
+        for case .declare(let text) in response.effects { return try ExternalDeclaration(text) }
+        return ExternalDeclaration()
     }
 }
 
 // MARK: - Parsing
 
-extension ProgramDeclaration {
+extension ExternalDeclaration {
     /// - Parameter text: A JSON object.
     init(_ text: Bytes) throws(ContractViolation) {
         guard case .object(let members)? = CanonicalForm.parse(text.storage) else { return }
@@ -81,12 +81,12 @@ extension ProgramDeclaration {
         }
     }
 
-    private static func workloads(_ json: JSON) throws(ContractViolation) -> [ProgramWorkload] {
-        var workloads: [ProgramWorkload] = []
+    private static func workloads(_ json: JSON) throws(ContractViolation) -> [ExternalWorkload] {
+        var workloads: [ExternalWorkload] = []
         if case .object(let members) = json {
-            for (name, options) in members { workloads.append(try ProgramWorkload(name, options)) }
+            for (name, options) in members { workloads.append(try ExternalWorkload(name, options)) }
         } else {
-            for name in try names(json, of: "workloads") { workloads.append(try ProgramWorkload("\(name)", [:])) }
+            for name in try names(json, of: "workloads") { workloads.append(try ExternalWorkload("\(name)", [:])) }
         }
         return workloads
     }
@@ -104,7 +104,7 @@ extension ProgramDeclaration {
     }
 
     static func requireWord(_ name: String) throws(ContractViolation) {
-        guard !ProgramMessageKinds.isWord(name) || name.hasSuffix("-") || name.count > 64 else { return }
+        guard !ExternalMessageKinds.isWord(name) || name.hasSuffix("-") || name.count > 64 else { return }
         throw error("the name \"\(ContractViolation.short(name))\"; write up to 64 letters, digits, \"_\" and \"-\"")
     }
 

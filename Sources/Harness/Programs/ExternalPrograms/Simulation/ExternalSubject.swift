@@ -6,36 +6,36 @@ import Simulator
 /// The subject for `run program "python3 node.py"`, where each node is an external process in any language.
 ///
 /// The process reads one line per input and responds with its effects. The manual specifies this contract.
-enum ProgramSubject: Subject {
-    typealias Machine = ProgramNode
-    typealias PropertyChecker = ProgramChecker
+enum ExternalSubject: Subject {
+    typealias Machine = ExternalNode
+    typealias PropertyChecker = ExternalChecker
 
     static var name: StaticString { "program" }
     static var operand: StaticString? { "the command that starts a node, such as \"python3 node.py\"," }
 
     static let openKinds: DynamicMessageKinds? = {
         var open = DynamicMessageKinds(
-            names: { ProgramMessageKinds.names }, kind: { ProgramMessageKinds.kind(named: $0) })
+            names: { ExternalMessageKinds.names }, kind: { ExternalMessageKinds.kind(named: $0) })
         open.defaultMix = { defaultMix(of: "\($0)") }
-        open.modelError = { ProgramWorkload.modelError($0) }
-        open.checksReplies = { $0.expectations.contains { $0.claim == .always(ProgramChecker.workload.key) } }
-        open.replyProperty = ProgramChecker.workload
-        open.makeRunNumber = { ProgramFolder.makeNumber() }
+        open.modelError = { ExternalWorkload.modelError($0) }
+        open.checksReplies = { $0.expectations.contains { $0.claim == .always(ExternalChecker.workload.key) } }
+        open.replyProperty = ExternalChecker.workload
+        open.makeRunNumber = { ExternalFolder.makeNumber() }
         return open
     }()
 
     /// Equal shares of the workloads that a program declares; a program that cannot start fails in the run instead.
     private static func defaultMix(of command: String) -> [Scenario.CustomShare] {
-        guard let workloads = (try? ProgramDeclaration.of(command))?.workloads?.filter({ !$0.isKeyValue }) else {
+        guard let workloads = (try? ExternalDeclaration.of(command))?.workloads?.filter({ !$0.isKeyValue }) else {
             return []
         }
-        guard !workloads.isEmpty else { return [Scenario.CustomShare(ProgramWorkload.undeclared, .one)] }
+        guard !workloads.isEmpty else { return [Scenario.CustomShare(ExternalWorkload.undeclared, .one)] }
         return workloads.map { Scenario.CustomShare($0.name, Ratio(millionths: 1_000_000 / Int64(workloads.count))) }
     }
 
-    static func makeMachine(_ plan: NodePlan<NoSettings>) -> ProgramNode { ProgramNode(plan) }
+    static func makeMachine(_ plan: NodePlan<NoSettings>) -> ExternalNode { ExternalNode(plan) }
 
-    static func command(for request: KeyValueStore.Request) -> ProgramNodeInput? { .request(request) }
+    static func command(for request: KeyValueStore.Request) -> ExternalNodeInput? { .request(request) }
 
     /// The workloads of `mesh test` except `lin-kv`, which is `workload kv`.
     static var operations: [StaticString] {
@@ -44,9 +44,11 @@ enum ProgramSubject: Subject {
             "kafka",
         ]
     }
-    static func command(for operation: CustomOperation) -> ProgramNodeInput? { .operation(ProgramOperation(operation)) }
+    static func command(for operation: CustomOperation) -> ExternalNodeInput? {
+        .operation(ExternalOperation(operation))
+    }
 
-    static func answer(in output: ProgramOutput) -> (request: UInt64, result: KeyValueStore.Result?)? {
+    static func answer(in output: ExternalOutput) -> (request: UInt64, result: KeyValueStore.Result?)? {
         if case .answer(let reply) = output { return (reply.request, reply.result) }
         guard case .answered(let id, let body) = output else { return nil }
         guard case .object(let members)? = CanonicalForm.parse(body.storage),
@@ -56,13 +58,13 @@ enum ProgramSubject: Subject {
         return (id, type == "error" ? nil : type.hasSuffix("_ok") ? .value(Bytes(type)) : .done)
     }
 
-    static func leads(_ machine: borrowing ProgramNode) -> UInt64? { machine.term }
-    static func facts(of machine: borrowing ProgramNode) -> [Fact] { machine.state?.facts ?? [] }
-    static func reseed(_ machine: inout ProgramNode, _ random: Random) { machine.random = random }
+    static func leads(_ machine: borrowing ExternalNode) -> UInt64? { machine.term }
+    static func facts(of machine: borrowing ExternalNode) -> [Fact] { machine.state?.facts ?? [] }
+    static func reseed(_ machine: inout ExternalNode, _ random: Random) { machine.random = random }
 }
 
 /// The values that a program has published with `state`.
-struct ProgramState: Equatable, Sendable {
+struct ExternalState: Equatable, Sendable {
     /// A canonical JSON object.
     var text: Bytes
 
@@ -86,7 +88,7 @@ struct ProgramState: Equatable, Sendable {
 }
 
 /// An output from a program to the harness.
-enum ProgramOutput: Traceable, FieldListable {
+enum ExternalOutput: Traceable, FieldListable {
     case answer(KeyValueStore.Reply)
     /// A free-form note for readers of the trace.
     case note(Bytes)
@@ -97,28 +99,28 @@ enum ProgramOutput: Traceable, FieldListable {
     /// The program violated the contract and has been terminated.
     case fault(ContractViolation)
     /// A client calls the program.
-    case asked(ProgramCall)
+    case asked(ClientCall)
     /// The response to a call.
     case answered(UInt64, Bytes)
     /// The program sent a line to a Maelstrom service, or to a client that called another node.
     case external(Bytes)
     /// What a program declared, with the JSON text of it.
-    case declared(ProgramDeclaration, Bytes)
+    case declared(ExternalDeclaration, Bytes)
     /// A program that has declared properties of its state published another state.
-    case published(ProgramState)
+    case published(ExternalState)
 
     var description: String {
         switch self {
         case .answer(let reply): "answer \(reply)"
-        case .note(let text): "\(ProgramMessage(text))"
+        case .note(let text): "\(ExternalMessage(text))"
         case .agree(let subject, let value): "\(subject): \(value)"
         case .broken(let text): "broken: \(text)"
         case .fault(let fault): fault.text
         case .asked(let call): "asked by c\(call.client + 1)"
-        case .answered(_, let body): "answer \(ProgramMessage(body))"
-        case .external(let line): "\(ProgramMessage(line))"
-        case .declared(_, let text): "declare \(ProgramMessage(text))"
-        case .published(let state): "state \(ProgramMessage(state.text))"
+        case .answered(_, let body): "answer \(ExternalMessage(body))"
+        case .external(let line): "\(ExternalMessage(line))"
+        case .declared(_, let text): "declare \(ExternalMessage(text))"
+        case .published(let state): "state \(ExternalMessage(state.text))"
         }
     }
 

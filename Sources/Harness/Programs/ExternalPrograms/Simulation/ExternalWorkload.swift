@@ -3,7 +3,7 @@ package import MeshCore
 import Scenarios
 
 /// A workload that a program serves: `kv`, one of Maelstrom's, or a mix of the program's own operations.
-package struct ProgramWorkload: Equatable, Sendable {
+package struct ExternalWorkload: Equatable, Sendable {
     struct Operation: Equatable, Sendable {
         var name: Bytes
         var weight: Int
@@ -23,7 +23,7 @@ package struct ProgramWorkload: Equatable, Sendable {
     var isChecked: Bool { isOwn ? model != nil : !isKeyValue }
 
     /// The names of Maelstrom's workloads, except `lin-kv`, which is `kv`.
-    static var maelstromNames: [Bytes] { ProgramSubject.operations.map { Bytes(stringLiteral: $0) } }
+    static var maelstromNames: [Bytes] { ExternalSubject.operations.map { Bytes(stringLiteral: $0) } }
 
     /// The default `mix` for a program that declares no workload for it; no scenario can spell this name.
     static let undeclared: Bytes = "(no workload)"
@@ -69,13 +69,13 @@ package struct ProgramWorkload: Equatable, Sendable {
 
 // MARK: - Parsing
 
-extension ProgramWorkload {
+extension ExternalWorkload {
     /// Parses a member of the declaration's `workloads`.
     init(_ name: String, _ options: JSON) throws(ContractViolation) {
         func error(_ text: String) -> ContractViolation {
-            ProgramDeclaration.error("the workload \(name), but \(text)")
+            ExternalDeclaration.error("the workload \(name), but \(text)")
         }
-        try ProgramDeclaration.requireWord(name)
+        try ExternalDeclaration.requireWord(name)
         self.name = name == "lin-kv" ? "kv" : Bytes(name)
         guard case .object(let members) = options else { throw error("not as an object") }
         for (option, value) in members {
@@ -101,13 +101,13 @@ extension ProgramWorkload {
     /// Parses a list of names, or an object that maps names to weights.
     private static func operations(_ json: JSON) throws(ContractViolation) -> [Operation] {
         guard case .object(let members) = json else {
-            return try ProgramDeclaration.names(json, of: "operations").map { Operation(name: $0, weight: 1) }
+            return try ExternalDeclaration.names(json, of: "operations").map { Operation(name: $0, weight: 1) }
         }
         var operations: [Operation] = []
         for (name, value) in members {
-            try ProgramDeclaration.requireWord(name)
+            try ExternalDeclaration.requireWord(name)
             guard let weight = value.int, (1...1_000_000).contains(weight) else {
-                throw ProgramDeclaration.error(
+                throw ExternalDeclaration.error(
                     "the weight \(value) for \(name); write a whole number from 1 to 1000000")
             }
             operations.append(Operation(name: Bytes(name), weight: weight))

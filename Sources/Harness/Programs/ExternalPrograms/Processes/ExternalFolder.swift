@@ -5,7 +5,7 @@ import Synchronization
 /// A temporary folder for the files of programs, so that no run finds those of another.
 ///
 /// It is created when the first process needs it, and lasts as long as this object.
-final class ProgramFolder: Sendable {
+final class ExternalFolder: Sendable {
     private struct Place {
         let root: String
         var directory: WorkingDirectory
@@ -92,15 +92,15 @@ final class ProgramFolder: Sendable {
     private static let parent: Result<String, POSIXError> = {
         var name = Array((FileManager.default.temporaryDirectory.path + "/mesh-programs-XXXXXX").utf8CString)
         guard unsafe mkdtemp(&name) != nil else { return .failure(POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO)) }
-        atexit { try? FileManager.default.removeItem(atPath: ProgramFolder.parent.get()) }
+        atexit { try? FileManager.default.removeItem(atPath: ExternalFolder.parent.get()) }
         return .success(String(decoding: name.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self))
     }()
 }
 
 // MARK: - Runs
 
-extension ProgramFolder {
-    private struct Reference { weak var folder: ProgramFolder? }
+extension ExternalFolder {
+    private struct Reference { weak var folder: ExternalFolder? }
 
     private static let runs: Mutex<[UInt64: Reference]> = Mutex([:])
     private static let count: Atomic<UInt64> = Atomic(0)
@@ -109,10 +109,10 @@ extension ProgramFolder {
     static func makeNumber() -> UInt64 { count.add(1, ordering: .relaxed).newValue }
 
     /// The folder that all nodes of a run share, across their restarts; it lasts as long as one of them keeps it.
-    static func of(run: UInt64) -> ProgramFolder {
+    static func of(run: UInt64) -> ExternalFolder {
         runs.withLock { runs in
             if let folder = runs[run]?.folder { return folder }
-            let folder = ProgramFolder(isStepped: false, run: run)
+            let folder = ExternalFolder(isStepped: false, run: run)
             runs[run] = Reference(folder: folder)
             return folder
         }

@@ -1,7 +1,7 @@
 import MeshCore
 import ExternalPrograms
 
-extension ProgramTrial {
+extension ExternalTrial {
     /// The options that choose a workload, for `mesh fuzz` and `mesh check`.
     static let options: [Option] = [
         Option(

@@ -1,7 +1,7 @@
 import Foundation
 
 /// A separate executable that does the work of a subcommand.
-package enum CompanionProgram {
+package enum CompanionExecutable {
     /// Looks for a program next to this executable, then in `PATH`, where packages may install it.
     package static func find(_ program: String) -> String? {
         let beside = Platform.executable.map { [$0.deletingLastPathComponent().path] } ?? []

@@ -3,7 +3,7 @@ import MeshCore
 import VirtualHosts
 
 /// A Maelstrom program as a node of a scenario, on a virtual host.
-struct VirtualProgram: Sendable {
+struct VirtualProcess: Sendable {
     /// Whether Maelstrom programs run under virtual time; otherwise they run in real time.
     static var isAvailable: Bool {
         ProcessInfo.processInfo.environment["MESH_REAL_TIME"] != "1" && VirtualHost.unavailableReason == nil
@@ -16,7 +16,7 @@ struct VirtualProgram: Sendable {
 
     private var host: VirtualHost
     /// Keeps the files of the run.
-    private let folder: ProgramFolder
+    private let folder: ExternalFolder
     private var actions: [HostAction]
     private(set) var partialLine: [UInt8] = []
     private var errors: [UInt8] = []
@@ -32,7 +32,7 @@ struct VirtualProgram: Sendable {
     /// Whether it is a node of a test, which gives a program what it would find in real time.
     private var isOfTest: Bool = false
 
-    init(_ command: String, start: [UInt8], node: NodeID, seed: UInt64, in folder: ProgramFolder)
+    init(_ command: String, start: [UInt8], node: NodeID, seed: UInt64, in folder: ExternalFolder)
         throws(ContractViolation)
     {
         let (directory, variables) = try folder.prepare()
@@ -49,7 +49,7 @@ struct VirtualProgram: Sendable {
     /// Prepares a program for a test, whose clients send `init` and whose nodes share one host name.
     ///
     /// - Parameter number: Gives the processes other ids than those of other nodes and incarnations.
-    init(_ command: String, number: Int, seed: UInt64, in folder: ProgramFolder) throws(ContractViolation) {
+    init(_ command: String, number: Int, seed: UInt64, in folder: ExternalFolder) throws(ContractViolation) {
         try self.init(command, start: [], node: NodeID(1), seed: seed, in: folder)
         var settings = host.settings
         settings.lastProcessID = 1_000 + number * 31 % 30_000
@@ -71,13 +71,13 @@ struct VirtualProgram: Sendable {
     /// Runs the program for a moment.
     ///
     /// - Parameter date: The node's own clock.
-    mutating func run(at time: Int, date: Instant) -> [RealTimeProgram.Event] {
+    mutating func run(at time: Int, date: Instant) -> [MaelstromProcess.Event] {
         var request = HostRequest(time: time, actions: actions)
         request.conditions.epoch = Int(date.nanoseconds) - time
         (actions, latestErrors) = ([], [])
         let response = host.step(request)
         wakeTime = response.wakeTime
-        var events: [RealTimeProgram.Event] = []
+        var events: [MaelstromProcess.Event] = []
         for event in response.events {
             switch event {
             case .output(_, .output, let bytes): events += lines(ending: bytes).map { .line($0) }
@@ -94,7 +94,7 @@ struct VirtualProgram: Sendable {
             case .packet, .sync, .fault, .transferFault, .needsInput, .crashed, .lastProcessExited, .call: break
             }
         }
-        if partialLine.count > ProgramProcess.byteLimit {
+        if partialLine.count > ExternalProcess.byteLimit {
             events.append(end(.rubbish, "wrote more than 64 MiB without the end of a line"))
         }
         return events
@@ -112,7 +112,7 @@ struct VirtualProgram: Sendable {
         return lines
     }
 
-    private func end(_ kind: ContractViolation.Kind, _ text: String) -> RealTimeProgram.Event {
+    private func end(_ kind: ContractViolation.Kind, _ text: String) -> MaelstromProcess.Event {
         var fault = ContractViolation(kind, text)
         fault.input = "\(lastInput)"
         fault.errors = String(decoding: errors, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)

@@ -2,7 +2,7 @@ import MeshCore
 import Synchronization
 
 /// An arbitrary JSON value that a program sends to a peer.
-struct ProgramMessage: Equatable, NetworkMessage, FieldListable {
+struct ExternalMessage: Equatable, NetworkMessage, FieldListable {
     /// Canonical JSON with sorted keys, so that equal messages have equal bytes.
     var text: Bytes
     /// The client whose request the node forwards unchanged; empty for the node's own messages.
@@ -18,14 +18,14 @@ struct ProgramMessage: Equatable, NetworkMessage, FieldListable {
 
     /// - Parameter type: The member `type` of the message, if it is a string.
     init(_ text: Bytes, type: String?, from source: Bytes = Bytes()) {
-        (self.text, self.source, kind) = (text, source, ProgramMessageKinds.kind(ofType: type))
+        (self.text, self.source, kind) = (text, source, ExternalMessageKinds.kind(ofType: type))
     }
 }
 
 /// The message kinds of external programs: each message's `type`, which filters name as `program.TYPE`.
 ///
 /// Kinds are numbered in order of first appearance in this process, so no digest or decision may depend on the numbers.
-enum ProgramMessageKinds {
+enum ExternalMessageKinds {
     private static let known: Mutex<[Bytes]> = Mutex(["message"])
 
     static var names: [Bytes] { known.withLock { $0 } }
@@ -55,7 +55,7 @@ enum ProgramMessageKinds {
 }
 
 /// A timer, identified by the name that the program gave it.
-struct ProgramTimer: Hashable, Traceable, FieldListable {
+struct ExternalTimer: Hashable, Traceable, FieldListable {
     var name: Bytes
 
     var description: String { name.description }
@@ -64,12 +64,12 @@ struct ProgramTimer: Hashable, Traceable, FieldListable {
 }
 
 /// A record on the disk of a node.
-struct ProgramRecord: Equatable, Traceable, FieldListable, WireCodable {
+struct ExternalRecord: Equatable, Traceable, FieldListable, WireCodable {
     var text: Bytes
     /// Whether it replaces all records before it.
     var replacesAll: Bool
 
-    var description: String { "\(replacesAll ? "save" : "append") \(ProgramMessage(text))" }
+    var description: String { "\(replacesAll ? "save" : "append") \(ExternalMessage(text))" }
     func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(replacesAll, text) }
     func digest(into digest: inout Digest) { list(into: &digest) }
 
@@ -81,12 +81,12 @@ struct ProgramRecord: Equatable, Traceable, FieldListable, WireCodable {
 }
 
 /// The records since the last one that replaced all earlier records.
-struct ProgramDisk: StableState {
-    private(set) var records: [ProgramRecord] = []
+struct ExternalDisk: StableState {
+    private(set) var records: [ExternalRecord] = []
 
     init() {}
 
-    mutating func apply(_ record: consuming ProgramRecord) {
+    mutating func apply(_ record: consuming ExternalRecord) {
         if record.replacesAll { records = [] }
         records.append(record)
     }

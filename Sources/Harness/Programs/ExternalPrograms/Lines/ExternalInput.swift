@@ -1,10 +1,10 @@
 import MeshCore
 
 /// An input of a stepped program; docs/guides/external-programs.md specifies the lines.
-enum ProgramInput {
-    case start(NodeID, among: [NodeID], ProgramDisk)
-    case message(ProgramMessage, from: NodeID)
-    case timer(ProgramTimer)
+enum ExternalInput {
+    case start(NodeID, among: [NodeID], ExternalDisk)
+    case message(ExternalMessage, from: NodeID)
+    case timer(ExternalTimer)
     case request(KeyValueStore.Request)
     case call(UInt64, body: Bytes)
     case durable(ticket: Int64)

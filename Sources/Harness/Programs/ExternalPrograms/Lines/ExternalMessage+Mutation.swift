@@ -1,11 +1,11 @@
 import MeshCore
 
-extension ProgramMessage {
+extension ExternalMessage {
     /// The message with one value changed slightly; `nil` if it has none that can change.
     ///
     /// An integer changes by one, another number in its last digit, and a string in one letter or digit. A Boolean is
     /// negated. The names of members, and the message's `type`, stay the same.
-    func mutated(by bits: UInt64) -> ProgramMessage? {
+    func mutated(by bits: UInt64) -> ExternalMessage? {
         guard let json = CanonicalForm.parse(text.storage) else { return nil }
         let variants = Self.variants(of: json, bits, isMessage: true)
         guard !variants.isEmpty else { return nil }

@@ -2,10 +2,10 @@ import Foundation
 import MeshCore
 
 /// An effect as a stepped program wrote it, with canonical JSON values and relative timer deadlines.
-enum ProgramEffect: Sendable, Equatable {
-    case send(ProgramMessage, to: NodeID)
-    case timer(ProgramTimer, after: Interval?)
-    case persist(ProgramRecord, ticket: Int64?)
+enum ExternalEffect: Sendable, Equatable {
+    case send(ExternalMessage, to: NodeID)
+    case timer(ExternalTimer, after: Interval?)
+    case persist(ExternalRecord, ticket: Int64?)
     /// An answer without a value; `nil` refuses the request.
     case answer(UInt64, KeyValueStore.Result?)
     /// An answer with a value, and the result for a key-value client unless the value is neither a string nor null.
@@ -37,7 +37,7 @@ enum StepError: Error {
 struct ResponseParser: Sendable {
     private let nodes: [NodeID]
     /// The latest lines that set timers, most of which recur unchanged.
-    private var timers: [(line: [UInt8], effect: ProgramEffect)] = []
+    private var timers: [(line: [UInt8], effect: ExternalEffect)] = []
     /// Whether the first response said that the process can serve another incarnation.
     private(set) var isReusable: Bool?
     /// Whether it said that the process can serve several incarnations at a time.
@@ -46,8 +46,8 @@ struct ResponseParser: Sendable {
     init(among nodes: [NodeID]) { self.nodes = nodes }
 
     /// Parses the output of a step, whose last line ends it.
-    mutating func effects(in lines: [ArraySlice<UInt8>]) throws(StepError) -> [ProgramEffect] {
-        var effects: [ProgramEffect] = []
+    mutating func effects(in lines: [ArraySlice<UInt8>]) throws(StepError) -> [ExternalEffect] {
+        var effects: [ExternalEffect] = []
         for line in lines.dropLast() { effects.append(try effect(in: line)) }
         guard let last = lines.last, isReusable == nil || !Self.usualEnds.contains(where: { $0[...] == last })
         else { return effects }
@@ -58,7 +58,7 @@ struct ResponseParser: Sendable {
         return effects
     }
 
-    private mutating func effect(in line: ArraySlice<UInt8>) throws(StepError) -> ProgramEffect {
+    private mutating func effect(in line: ArraySlice<UInt8>) throws(StepError) -> ExternalEffect {
         for timer in timers where timer.line[...] == line {
             return timer.effect
         }
@@ -96,7 +96,7 @@ private struct EffectReader {
         return nil
     }
 
-    func effect() throws(StepError) -> ProgramEffect {
+    func effect() throws(StepError) -> ExternalEffect {
         guard let form = Self.forms.first(where: { self[$0[0]] != nil }), let value = self[form[0]] else {
             throw .unknownEffect(line)
         }
@@ -105,10 +105,10 @@ private struct EffectReader {
             throw malformed("has a member \"\(name)\"; \"\(form[0])\" takes \(others)")
         }
         switch (form[0], value) {
-        case ("send", _): return .send(ProgramMessage(Self.text(value), type: value["type"]?.string), to: try peer())
+        case ("send", _): return .send(ExternalMessage(Self.text(value), type: value["type"]?.string), to: try peer())
         case ("timer", _): return try timer(value)
         case ("save", _), ("append", _):
-            let record = ProgramRecord(Self.text(value), replacesAll: form[0] == "save")
+            let record = ExternalRecord(Self.text(value), replacesAll: form[0] == "save")
             return .persist(record, ticket: self["ticket"].flatMap(Self.number)?.int64Value)
         case ("answer", _): return try answer(value)
         case ("agree", .text(let subject)):
@@ -142,9 +142,9 @@ private struct EffectReader {
         return node
     }
 
-    private func timer(_ name: JSON) throws(StepError) -> ProgramEffect {
+    private func timer(_ name: JSON) throws(StepError) -> ExternalEffect {
         guard let name = name.string else { throw malformed("needs a text as name") }
-        let timer = ProgramTimer(name: Bytes(name))
+        let timer = ExternalTimer(name: Bytes(name))
         guard let after = self["after"], !after.isNull else { return .timer(timer, after: nil) }
         guard let milliseconds = after.int.map({ Double($0) }) ?? Self.number(after)?.doubleValue, milliseconds >= 0,
             milliseconds < 1e12
@@ -152,7 +152,7 @@ private struct EffectReader {
         return .timer(timer, after: Interval(nanoseconds: Int64((milliseconds * 1e6).rounded())))
     }
 
-    private func answer(_ request: JSON) throws(StepError) -> ProgramEffect {
+    private func answer(_ request: JSON) throws(StepError) -> ExternalEffect {
         guard let id = request.string.flatMap({ UInt64($0) }) else {
             throw malformed("needs the \"id\" of a request, as it was given")
         }

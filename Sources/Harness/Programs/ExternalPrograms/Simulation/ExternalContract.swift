@@ -4,8 +4,8 @@ package import Simulator
 import Synchronization
 
 /// What `mesh check --program` needs to test the contract of external programs.
-package enum Programs {
-    package static var contract: Property { ProgramChecker.contract }
+package enum ExternalContract {
+    package static var contract: Property { ExternalChecker.contract }
 
     /// Gives each node that starts meanwhile a process of its own, even if the program offers to share one.
     package static func withSeparateProcesses<Result>(_ body: () -> Result) -> Result {

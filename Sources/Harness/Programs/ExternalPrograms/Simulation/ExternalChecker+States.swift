@@ -4,11 +4,11 @@ import Simulator
 
 /// What the checker knows about the states that the nodes of a program with declared properties publish.
 struct PublishedStates: Sendable {
-    var declaration: ProgramDeclaration
+    var declaration: ExternalDeclaration
     /// An extra process of the program, which answers the `check` inputs so that they cannot affect a node.
-    let checkingProcess: ProgramIncarnation
+    let checkingProcess: ExternalIncarnation
     /// The latest state of each node that is not down.
-    var latest: SortedMap<NodeID, ProgramState> = SortedMap()
+    var latest: SortedMap<NodeID, ExternalState> = SortedMap()
     /// For each honest node that has published a state, the names in its states that must converge.
     private var namesByNode = SortedMap<NodeID, [Bytes]>()
     /// The honest nodes on which a value that must converge has changed, each with the nodes whose values differed.
@@ -17,7 +17,7 @@ struct PublishedStates: Sendable {
     var hasCheckedInvariants: Bool { !namesByNode.isEmpty }
     var hasChanged: Bool { changes.values.contains { !$0.isEmpty } }
 
-    init(declaration: ProgramDeclaration, checkingProcess: ProgramIncarnation) {
+    init(declaration: ExternalDeclaration, checkingProcess: ExternalIncarnation) {
         (self.declaration, self.checkingProcess) = (declaration, checkingProcess)
     }
 
@@ -30,12 +30,12 @@ struct PublishedStates: Sendable {
     }
 
     /// Returns the values of a state that must converge.
-    func convergingValues(of state: ProgramState?) -> [(name: Bytes, value: Bytes)] {
+    func convergingValues(of state: ExternalState?) -> [(name: Bytes, value: Bytes)] {
         let wanted = declaration.converging ?? []
         return (state?.values ?? []).filter { wanted.isEmpty || wanted.contains($0.name) }
     }
 
-    mutating func record(_ state: ProgramState, of node: NodeID) {
+    mutating func record(_ state: ExternalState, of node: NodeID) {
         defer { latest[node] = state }
         var names = namesByNode[node] ?? []
         guard changes[node]?.contains(node) != true || names.count < declaration.converging?.count ?? 0 else { return }
@@ -53,15 +53,15 @@ struct PublishedStates: Sendable {
     func violation(
         of name: Bytes, as property: Property, _ states: [(node: NodeID, state: Bytes)], _ context: EventContext
     ) -> Violation? {
-        let line = ProgramInput.check(property: name, states: states).line(now: context.time, random: 0)
+        let line = ExternalInput.check(property: name, states: states).line(now: context.time, random: 0)
         let start = checkingProcess.start()
         let response = start.fault == nil ? checkingProcess.query(line) : start
-        if let fault = response.fault { return ProgramChecker.violation(fault, by: "the checking process", context) }
+        if let fault = response.fault { return ExternalChecker.violation(fault, by: "the checking process", context) }
         for case .broken(let text) in response.effects {
             let evidence = states.map { node, state in
-                Evidence(event: context.event, time: context.time, node: node, "state \(ProgramMessage(state))")
+                Evidence(event: context.event, time: context.time, node: node, "state \(ExternalMessage(state))")
             }
-            return Violation(property, "\(name) does not hold: \(ProgramChecker.quoted(text))", evidence: evidence)
+            return Violation(property, "\(name) does not hold: \(ExternalChecker.quoted(text))", evidence: evidence)
                 .labeled(name)
         }
         return nil
@@ -69,22 +69,22 @@ struct PublishedStates: Sendable {
 }
 
 /// Checks the properties that concern the published states of all nodes.
-extension ProgramChecker {
+extension ExternalChecker {
     mutating func declare(
-        _ declaration: ProgramDeclaration, _ context: EventContext, _ simulation: borrowing Simulation<ProgramNode>
+        _ declaration: ExternalDeclaration, _ context: EventContext, _ simulation: borrowing Simulation<ExternalNode>
     ) {
         guard let known = published?.declaration else {
-            let process = ProgramIncarnation(simulation[context.node].command, among: simulation.nodes)
+            let process = ExternalIncarnation(simulation[context.node].command, among: simulation.nodes)
             published = PublishedStates(declaration: declaration, checkingProcess: process)
             needsOrderedLinks = declaration.needsOrderedLinks
             return
         }
         guard known != declaration else { return }
-        let fault = ProgramDeclaration.error("something other than it or another node did before")
+        let fault = ExternalDeclaration.error("something other than it or another node did before")
         violations.append(Self.violation(fault, by: "the program of \(context.node)", context))
     }
 
-    mutating func publish(_ state: ProgramState, _ context: EventContext) {
+    mutating func publish(_ state: ExternalState, _ context: EventContext) {
         published?.record(state, of: context.node)
         guard let published, !published.declaration.invariants.isEmpty else { return }
         let states = published.latest.map { (node: $0.key, state: $0.value.text) }
@@ -95,7 +95,7 @@ extension ProgramChecker {
     }
 
     /// Checks `program-convergence`, on a branch that continues for as long as the program may need.
-    func convergenceViolation(atEndOf simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+    func convergenceViolation(atEndOf simulation: borrowing Simulation<ExternalNode>) -> Violation? {
         guard let declaration = published?.declaration, declaration.hasFinalState else { return nil }
         var branch = copy simulation
         var observer = FinalReadObserver(environment: self)
@@ -112,7 +112,7 @@ extension ProgramChecker {
         return nil
     }
 
-    private func finalStateViolation(in simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+    private func finalStateViolation(in simulation: borrowing Simulation<ExternalNode>) -> Violation? {
         guard let published else { return nil }
         if published.declaration.converging != nil, let violation = divergence(in: simulation) { return violation }
         let states = Self.runningStates(simulation).compactMap { node, state in state.map { (node, $0.text) } }
@@ -124,7 +124,7 @@ extension ProgramChecker {
     }
 
     /// Reports a value that must converge and differs between two running nodes.
-    func divergence(in simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+    func divergence(in simulation: borrowing Simulation<ExternalNode>) -> Violation? {
         let nodes = Self.runningStates(simulation).map { node, state in
             (id: node, values: published?.convergingValues(of: state) ?? state?.values ?? [])
         }
@@ -148,8 +148,8 @@ extension ProgramChecker {
     }
 
     /// The states of the running nodes that were never Byzantine.
-    static func runningStates(_ simulation: borrowing Simulation<ProgramNode>) -> [(NodeID, ProgramState?)] {
-        var states: [(NodeID, ProgramState?)] = []
+    static func runningStates(_ simulation: borrowing Simulation<ExternalNode>) -> [(NodeID, ExternalState?)] {
+        var states: [(NodeID, ExternalState?)] = []
         for node in simulation.nodes where simulation.status(of: node) == .running {
             guard !simulation.wasEverByzantine(node) else { continue }
             states.append((node, simulation[node].state))

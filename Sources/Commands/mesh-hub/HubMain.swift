@@ -6,7 +6,7 @@ import MeshWebSocket
 
 /// The program behind `mesh hub`.
 @main
-enum HubProgram {
+enum HubMain {
     static func main() {
         let words = Array(CommandLine.arguments.dropFirst())
         guard !words.contains("--help") else {

@@ -8,8 +8,8 @@ import Synchronization
 ///
 /// Of a node that is or was Byzantine, it checks only the contract. It does not check the linearizability of
 /// `workload kv`, which a scenario requests with `always linearizable`.
-struct ProgramChecker: Checker {
-    typealias Machine = ProgramNode
+struct ExternalChecker: Checker {
+    typealias Machine = ExternalNode
 
     static let contract = Property(
         "program-contract", "a program answers every input as docs/guides/external-programs.md says")
@@ -21,7 +21,7 @@ struct ProgramChecker: Checker {
     static var alwaysCheckedProperties: [Property] { properties }
     static var conditionalProperties: [Property] { [agreement, invariants] }
 
-    /// Checked at the end of a run; see `ProgramChecker+Workloads.swift`.
+    /// Checked at the end of a run; see `ExternalChecker+Workloads.swift`.
     static let workload = Property("program-workload", "answers are as the workload or its model demands")
     static let convergence: Property = Property(
         "program-convergence", "the nodes end in the states that the program declares")
@@ -34,7 +34,7 @@ struct ProgramChecker: Checker {
     var calls: [RecordedCall] = []
     var callIndices: [UInt64: Int] = [:]
     /// The workloads that can be checked, in order of their first call.
-    var workloads: [ProgramWorkload] = []
+    var workloads: [ExternalWorkload] = []
     let undecided: UndecidedCheck = UndecidedCheck()
     /// `nil` unless the program has written `declare`.
     var published: PublishedStates?
@@ -60,11 +60,11 @@ struct ProgramChecker: Checker {
     private var comparisons = SortedMap<NodeID, [NodeID]>()
 
     mutating func didStep(
-        _ effects: borrowing Outbox<Effect<ProgramNode>>, at node: NodeID,
-        in simulation: borrowing Simulation<ProgramNode>
+        _ effects: borrowing Outbox<Effect<ExternalNode>>, at node: NodeID,
+        in simulation: borrowing Simulation<ExternalNode>
     ) {
         // Inspect the effects immediately, because a crash can lose an output that is waiting for the disk.
-        var outputs: [ProgramOutput]?
+        var outputs: [ExternalOutput]?
         effects.forEach { effect in
             switch effect {
             case .output(let output): outputs = (outputs ?? []) + [output]
@@ -77,7 +77,7 @@ struct ProgramChecker: Checker {
         exemptByzantineNodes(of: simulation)
         guard let outputs else { return }
         let context = simulation.eventContext(at: node)
-        var state: ProgramState?
+        var state: ExternalState?
         for output in outputs {
             switch output {
             case .fault(let fault): violations.append(Self.violation(fault, by: "the program of \(node)", context))
@@ -91,13 +91,13 @@ struct ProgramChecker: Checker {
     }
 
     mutating func willInject(
-        _ message: ProgramMessage, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
-        in simulation: borrowing Simulation<ProgramNode>
+        _ message: ExternalMessage, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<ExternalNode>
     ) { exempt(from) }
 
     mutating func twinDidStep(
-        _ effects: borrowing Outbox<Effect<ProgramNode>>, at node: NodeID,
-        in simulation: borrowing Simulation<ProgramNode>
+        _ effects: borrowing Outbox<Effect<ExternalNode>>, at node: NodeID,
+        in simulation: borrowing Simulation<ExternalNode>
     ) {
         exempt(node)
         let context = simulation.eventContext(at: node)
@@ -112,7 +112,7 @@ struct ProgramChecker: Checker {
     }
 
     /// Exempts a node from the start of its fault, even if it takes no step for a while.
-    mutating func exemptByzantineNodes(of simulation: borrowing Simulation<ProgramNode>) {
+    mutating func exemptByzantineNodes(of simulation: borrowing Simulation<ExternalNode>) {
         for node in simulation.everByzantineNodes { exempt(node) }
     }
 
@@ -143,7 +143,7 @@ struct ProgramChecker: Checker {
         try? FileHandle.standardError.write(contentsOf: Data(text.utf8))
     }
 
-    func violation(of property: Property, atEndOf simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+    func violation(of property: Property, atEndOf simulation: borrowing Simulation<ExternalNode>) -> Violation? {
         if property == Self.convergence { return convergenceViolation(atEndOf: simulation) }
         if property == CodeProperties.converged, Self.runningStates(simulation).contains(where: { $1 != nil }) {
             return divergence(in: simulation)
@@ -151,7 +151,7 @@ struct ProgramChecker: Checker {
         return workloadViolation(atEndOf: simulation)
     }
 
-    mutating func didOutput(_ output: ProgramOutput, _ context: EventContext) {
+    mutating func didOutput(_ output: ExternalOutput, _ context: EventContext) {
         switch output {
         case .note, .fault, .asked, .external, .declared, .published: break
         case .answer(let reply):

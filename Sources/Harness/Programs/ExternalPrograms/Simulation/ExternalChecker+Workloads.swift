@@ -7,7 +7,7 @@ import Synchronization
 
 /// A client call with its response, if any.
 struct RecordedCall: Sendable {
-    var call: ProgramCall
+    var call: ClientCall
     var context: EventContext
     /// The response, and the number of calls that began before it.
     var answer: (body: Bytes, time: Instant, callCount: Int)?
@@ -31,14 +31,14 @@ final class UndecidedCheck: Sendable {
 
 // MARK: - Clients
 
-extension ProgramChecker {
-    mutating func record(_ call: ProgramCall, _ context: EventContext) {
+extension ExternalChecker {
+    mutating func record(_ call: ClientCall, _ context: EventContext) {
         callIndices[call.id] = calls.count
         calls.append(RecordedCall(call: call, context: context))
         if call.workload.isChecked, !workloads.contains(call.workload) { workloads.append(call.workload) }
     }
 
-    func workloadViolation(atEndOf simulation: borrowing Simulation<ProgramNode>) -> Violation? {
+    func workloadViolation(atEndOf simulation: borrowing Simulation<ExternalNode>) -> Violation? {
         // The final reads happen in a separate branch of the run.
         var branch = copy simulation
         for machine in branch.nodes.flatMap({ [branch[$0], branch.twin(of: $0)] }) {
@@ -67,7 +67,7 @@ extension ProgramChecker {
 extension FinalReadObserver {
     private var calls: [RecordedCall] { environment.calls }
 
-    fileprivate mutating func checkWorkloads(_ simulation: inout Simulation<ProgramNode>) -> Violation? {
+    fileprivate mutating func checkWorkloads(_ simulation: inout Simulation<ExternalNode>) -> Violation? {
         let (end, count, lastCall) = (simulation.now, calls.count, calls.last?.context.time ?? .zero)
         let first = environment.undecided.firstCallCount.withLock { first in
             if first == nil { first = count }
@@ -81,14 +81,14 @@ extension FinalReadObserver {
         if !environment.workloads.contains(where: { $0.model == .totalQueue }) {
             environment.calls.removeSubrange(count...)
         }
-        let recovery = (environment.published?.declaration ?? ProgramDeclaration()).settlingTime
-        let later = max(end + recovery - ProgramChecker.settlingTime, lastCall + recovery, simulation.now)
+        let recovery = (environment.published?.declaration ?? ExternalDeclaration()).settlingTime
+        let later = max(end + recovery - ExternalChecker.settlingTime, lastCall + recovery, simulation.now)
         _ = RealTimeRunner.run(&simulation, until: later, observing: &self)
         return checkResponses(&simulation)
     }
 
-    private mutating func checkResponses(_ simulation: inout Simulation<ProgramNode>) -> Violation? {
-        let running = ProgramChecker.runningStates(simulation).map { $0.0 }
+    private mutating func checkResponses(_ simulation: inout Simulation<ExternalNode>) -> Violation? {
+        let running = ExternalChecker.runningStates(simulation).map { $0.0 }
         let known = environment.violations.count
         var undecided: String?
         for workload in environment.workloads {
@@ -96,9 +96,9 @@ extension FinalReadObserver {
                 if environment.violations.count > known { return environment.violations[known] }
                 let evidence = simulation.eventContext(at: node).evidence("is silent")
                 return Violation(
-                    ProgramChecker.workload, "\(node) \(ContractViolation.noFinalResponse)", evidence: [evidence])
+                    ExternalChecker.workload, "\(node) \(ContractViolation.noFinalResponse)", evidence: [evidence])
             }
-            switch ProgramHistory(calls, of: workload, running: running).check() {
+            switch ExternalHistory(calls, of: workload, running: running).check() {
             case .broken(let violation): return violation
             case .unknown(let reason):
                 undecided = undecided ?? "in \(workload.model?.name ?? "\(workload.name)"), \(reason)"
@@ -111,7 +111,7 @@ extension FinalReadObserver {
 
     /// Returns whether a node answers the final reads of a workload.
     private mutating func makeFinalReads(
-        of workload: ProgramWorkload, at node: NodeID, _ simulation: inout Simulation<ProgramNode>
+        of workload: ExternalWorkload, at node: NodeID, _ simulation: inout Simulation<ExternalNode>
     ) -> Bool {
         if let model = workload.model {
             guard let name = model.finalOperation else { return true }
@@ -131,11 +131,11 @@ extension FinalReadObserver {
     ///
     /// - Returns: The successful operation; `nil` if there is none.
     private mutating func finalRead(
-        _ node: NodeID, _ body: Bytes, _ workload: ProgramWorkload, _ simulation: inout Simulation<ProgramNode>
+        _ node: NodeID, _ body: Bytes, _ workload: ExternalWorkload, _ simulation: inout Simulation<ExternalNode>
     ) -> TestOperation? {
         for _ in 0..<3 {
             let id = UInt64.max - UInt64(calls.count)
-            let call = ProgramCall(workload: workload, client: 0, id: id, body: body, isFinal: true)
+            let call = ClientCall(workload: workload, client: 0, id: id, body: body, isFinal: true)
             simulation.command(.call(call), at: node, observing: &self)
             guard let index = environment.callIndices[id] else { return nil }
             for _ in 0..<40 where calls[index].answer == nil {
@@ -149,9 +149,9 @@ extension FinalReadObserver {
 
 // MARK: - Services and crashes
 
-extension ProgramChecker {
+extension ExternalChecker {
     mutating func willRelease(
-        _ effect: borrowing Effect<ProgramNode>, at node: NodeID, in simulation: borrowing Simulation<ProgramNode>
+        _ effect: borrowing Effect<ExternalNode>, at node: NodeID, in simulation: borrowing Simulation<ExternalNode>
     ) {
         exemptByzantineNodes(of: simulation)
         guard case .output(.external(let text)) = copy effect, let line = MaelstromMessage(text) else { return }
@@ -169,7 +169,7 @@ extension ProgramChecker {
     }
 
     mutating func didChange(
-        _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<ProgramNode>
+        _ change: HostChange, at node: NodeID, in simulation: borrowing Simulation<ExternalNode>
     ) {
         guard case .crashed = change else { return }
         simulation[node].program?.end()

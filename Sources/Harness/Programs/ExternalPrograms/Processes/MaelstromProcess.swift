@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// Copies of the node's state machine share it. All lines in both directions are kept, so that a debugger can step back
 /// and see them again. A copy that sends different input from an earlier point loses the program.
-package final class RealTimeProgram: Sendable {
+package final class MaelstromProcess: Sendable {
     /// A line that the program wrote, or its termination.
     enum Event: Sendable {
         case line(Bytes)
@@ -27,14 +27,14 @@ package final class RealTimeProgram: Sendable {
     private let state: Mutex<State>
 
     /// - Parameter lines: The lines that the process has already written.
-    init(_ process: ProgramProcess, after lines: [ArraySlice<UInt8>]) {
+    init(_ process: ExternalProcess, after lines: [ArraySlice<UInt8>]) {
         var state = State(process: BufferedProcess(process))
         state.events = lines.map { (nil, .line(Bytes(Array($0)))) }
         self.state = Mutex(state)
     }
 
     /// Wraps a new process and sends it its first line.
-    init(_ process: ProgramProcess, sent line: [UInt8]) {
+    init(_ process: ExternalProcess, sent line: [UInt8]) {
         var state = State(process: BufferedProcess(process))
         state.process?.send(line)
         self.state = Mutex(state)
@@ -62,7 +62,7 @@ package final class RealTimeProgram: Sendable {
     /// Whether a command starts a real-time program; the command is run once to find out.
     package static func isStarted(by command: String) -> Bool {
         let nodes = [NodeID(1), NodeID(2), NodeID(3)]
-        let start = ProgramInput.start(nodes[0], among: nodes, ProgramDisk())
+        let start = ExternalInput.start(nodes[0], among: nodes, ExternalDisk())
         return isStarted(by: command, start: start.line(now: .zero, random: 0))
     }
 
@@ -70,10 +70,10 @@ package final class RealTimeProgram: Sendable {
     static func isStarted(by command: String, start: [UInt8]) -> Bool {
         known.withLock { known in
             if let answer = known[command] { return answer }
-            var process = try? ProgramProcess(command, in: ProgramFolder(isStepped: true))
-            let lines = try? process?.exchange(start, timeout: ProgramIncarnation.startTimeout)
+            var process = try? ExternalProcess(command, in: ExternalFolder(isStepped: true))
+            let lines = try? process?.exchange(start, timeout: ExternalIncarnation.startTimeout)
             process?.end()
-            known[command] = lines?.last.map(ProgramProcess.isMessage) ?? false
+            known[command] = lines?.last.map(ExternalProcess.isMessage) ?? false
             return known[command] == true
         }
     }
@@ -121,7 +121,7 @@ package final class RealTimeProgram: Sendable {
     var streams: [pollfd] { state.withLock { $0.process?.streams ?? [] } }
 }
 
-extension RealTimeProgram.State {
+extension MaelstromProcess.State {
     /// Reads what the program has written so far.
     fileprivate mutating func readOutput() {
         guard process != nil else { return }

@@ -7,7 +7,7 @@ import Scenarios
 /// A request that a program has not answered yet.
 enum PendingRequest: Sendable {
     case request(KeyValueStore.Request)
-    case call(ProgramCall)
+    case call(ClientCall)
 
     /// The client and its `msg_id`, which a program may forward so that another node replies.
     struct Key: Hashable {
@@ -35,8 +35,8 @@ enum PendingRequest: Sendable {
     }
 }
 
-extension ProgramNode {
-    mutating func stepMaelstrom(_ input: consuming Input<ProgramNode>, _ outbox: inout Effects) {
+extension ExternalNode {
+    mutating func stepMaelstrom(_ input: consuming Input<ExternalNode>, _ outbox: inout Effects) {
         switch input {
         case .receive(let message, from: let peer):
             send(message.source.isEmpty ? "\(peer)" : "\(message.source)", message.text, &outbox)
@@ -79,7 +79,7 @@ extension ProgramNode {
         }
     }
 
-    private mutating func ask(_ call: ProgramCall, _ outbox: inout Effects) {
+    private mutating func ask(_ call: ClientCall, _ outbox: inout Effects) {
         outbox.output(.asked(call))
         let body = CanonicalJSON.object(call.body.storage) ?? [:]
         ask(.call(call), call.id, by: call.client + 1, body, &outbox)
@@ -120,7 +120,7 @@ extension ProgramNode {
         let body = Bytes(Array(CanonicalJSON.text(line.body)))
         if let node = node(line.destination) {
             let source = line.source == "\(id)" ? Bytes() : Bytes(line.source)
-            return outbox.send(ProgramMessage(body, type: line.body["type"] as? String, from: source), to: node)
+            return outbox.send(ExternalMessage(body, type: line.body["type"] as? String, from: source), to: node)
         }
         if MaelstromServices.names.contains(line.destination) { return outbox.output(.external(text)) }
         guard line.isForClient else {
@@ -134,7 +134,7 @@ extension ProgramNode {
             return isOfAnother ? outbox.output(.external(text)) : ()
         }
         if let defect = pending.defect(of: line) {
-            let shown = ContractViolation.short("\(ProgramMessage(body))")
+            let shown = ContractViolation.short("\(ExternalMessage(body))")
             return fail(ContractViolation(.rubbish, "wrote a reply that \(defect): \(shown)"), &outbox)
         }
         switch pending {

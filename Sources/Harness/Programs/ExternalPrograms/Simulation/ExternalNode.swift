@@ -2,41 +2,41 @@ import MeshCore
 import Scenarios
 
 /// A node that delegates its steps to an external program over standard input and output.
-struct ProgramNode: StateMachine {
-    typealias Message = ProgramMessage
-    typealias Timer = ProgramTimer
-    typealias Command = ProgramNodeInput
-    typealias Output = ProgramOutput
-    typealias Stable = ProgramDisk
+struct ExternalNode: StateMachine {
+    typealias Message = ExternalMessage
+    typealias Timer = ExternalTimer
+    typealias Command = ExternalNodeInput
+    typealias Output = ExternalOutput
+    typealias Stable = ExternalDisk
 
     let id: NodeID
     let nodes: [NodeID]
     /// The workloads of the scenario.
     let operations: [Bytes]
     var random: Random
-    private var incarnation: ProgramIncarnation
+    private var incarnation: ExternalIncarnation
     /// The number of inputs so far.
     private var position = 0
-    private var disk = ProgramDisk()
+    private var disk = ExternalDisk()
     /// The ticket of the latest record, and the tickets that the program awaits, each with the program's name for it.
     private var ticket: UInt64 = 0
     private var awaited: [(ticket: UInt64, name: Int64)] = []
     private(set) var term: UInt64?
-    private(set) var state: ProgramState?
-    private(set) var declaration: ProgramDeclaration?
+    private(set) var state: ExternalState?
+    private(set) var declaration: ExternalDeclaration?
     /// Whether the program has violated the contract.
     private var isDead = false
     /// The request generators, by workload name.
     var workloads: [String: any TestWorkload] = [:]
     /// The pending client calls.
-    var calls: [UInt64: ProgramCall] = [:]
+    var calls: [UInt64: ClientCall] = [:]
     /// The `workload kv` requests that this node received, and its results, to detect conflicting answers.
     private var requests: [UInt64: (operation: KeyValueStore.Operation, isRepeated: Bool)] = [:]
     private var results: [UInt64: KeyValueStore.Result?] = [:]
 
     /// The program, if it was written for Maelstrom: under virtual time or, where that is impossible, in real time.
-    var virtualProgram: VirtualProgram?
-    private(set) var program: RealTimeProgram?
+    var virtualProgram: VirtualProcess?
+    private(set) var program: MaelstromProcess?
     /// The number of lines sent to the program.
     var sentCount = 0
     var pendingRequests: [PendingRequest.Key: PendingRequest] = [:]
@@ -46,15 +46,15 @@ struct ProgramNode: StateMachine {
         nodes = plan.nodes
         operations = plan.operations
         random = plan.random
-        incarnation = ProgramIncarnation(plan.operand.description, among: plan.nodes, in: .of(run: plan.run))
+        incarnation = ExternalIncarnation(plan.operand.description, among: plan.nodes, in: .of(run: plan.run))
     }
 
     /// The command that starts the program.
     var command: String { incarnation.command }
 
-    mutating func restore(_ stable: ProgramDisk) { disk = stable }
+    mutating func restore(_ stable: ExternalDisk) { disk = stable }
 
-    mutating func step(_ input: consuming Input<ProgramNode>, at now: Instant, into outbox: inout Effects) {
+    mutating func step(_ input: consuming Input<ExternalNode>, at now: Instant, into outbox: inout Effects) {
         guard !isDead else { return }
         if case .restarted = copy input { startVirtualProgram(at: now, &outbox) }
         guard !isDead else { return }
@@ -69,7 +69,7 @@ struct ProgramNode: StateMachine {
         do throws(ContractViolation) {
             guard let input = try translate(input, &outbox) else { return }
             let line = input.line(now: now, random: random.bits(.programInput, UInt64(position)) >> 11)
-            let response: ProgramResponse
+            let response: ExternalResponse
             // Do not wait for a restarting node, because the other nodes keep running in real time.
             (response, incarnation) = incarnation.response(line, after: position, isAwaited: now.nanoseconds == 0)
             position += 1
@@ -85,10 +85,10 @@ struct ProgramNode: StateMachine {
     var isStepped: Bool { program == nil && virtualProgram == nil }
 
     private mutating func startVirtualProgram(at now: Instant, _ outbox: inout Effects) {
-        let start = ProgramInput.start(id, among: nodes, disk).line(now: now, random: 0)
-        guard RealTimeProgram.isStarted(by: command, start: start), VirtualProgram.isAvailable else { return }
+        let start = ExternalInput.start(id, among: nodes, disk).line(now: now, random: 0)
+        guard MaelstromProcess.isStarted(by: command, start: start), VirtualProcess.isAvailable else { return }
         do {
-            virtualProgram = try VirtualProgram(
+            virtualProgram = try VirtualProcess(
                 command, start: start, node: id, seed: random.bits(.programInput), in: incarnation.folder)
         } catch {
             return fail(error, &outbox)
@@ -107,7 +107,7 @@ struct ProgramNode: StateMachine {
             }
         } while virtualProgram?.hasInput == true && !isDead
         guard let wakeTime = virtualProgram?.wakeTime else { return }
-        outbox.setTimer(ProgramTimer(name: "run"), at: now + .nanoseconds(Int64(max(wakeTime - time, 1))))
+        outbox.setTimer(ExternalTimer(name: "run"), at: now + .nanoseconds(Int64(max(wakeTime - time, 1))))
     }
 
     mutating func fail(_ fault: ContractViolation, _ outbox: inout Effects) {
@@ -117,8 +117,8 @@ struct ProgramNode: StateMachine {
 
     /// Returns the input for the program; `nil` if it does not need one.
     private mutating func translate(
-        _ input: consuming Input<ProgramNode>, _ outbox: inout Effects
-    ) throws(ContractViolation) -> ProgramInput? {
+        _ input: consuming Input<ExternalNode>, _ outbox: inout Effects
+    ) throws(ContractViolation) -> ExternalInput? {
         switch input {
         case .restarted: return .start(id, among: nodes, disk)
         case .receive(let message, from: let peer): return .message(message, from: peer)
@@ -137,14 +137,14 @@ struct ProgramNode: StateMachine {
         }
     }
 
-    private mutating func begin(_ call: ProgramCall, _ outbox: inout Effects) -> ProgramInput {
+    private mutating func begin(_ call: ClientCall, _ outbox: inout Effects) -> ExternalInput {
         calls[call.id] = call
         outbox.output(.asked(call))
         return .call(call.id, body: call.body)
     }
 
     private mutating func perform(
-        _ effect: ProgramEffect, at now: Instant, _ outbox: inout Effects
+        _ effect: ExternalEffect, at now: Instant, _ outbox: inout Effects
     ) throws(ContractViolation) {
         switch effect {
         case .send(let message, to: let peer): outbox.send(message, to: peer)
@@ -157,7 +157,8 @@ struct ProgramNode: StateMachine {
         case .answer(let id, let result): try answer(id, with: result, &outbox)
         case .value(let id, let json, let result):
             guard requests[id] == nil || result != nil else {
-                let text = "answered the request \(id) with \(ProgramMessage(json)), but it needs a value as it was put"
+                let text =
+                    "answered the request \(id) with \(ExternalMessage(json)), but it needs a value as it was put"
                 throw ContractViolation(.unknown, text + ": a text or null")
             }
             if let call = calls[id] { return answer(id, call.reply(value: json), &outbox) }
@@ -170,13 +171,13 @@ struct ProgramNode: StateMachine {
         case .leads(let term): self.term = term
         case .state(let text):
             guard text != state?.text else { return }
-            state = ProgramState(text: text)
-            if declaration?.sharesState == true { outbox.output(.published(ProgramState(text: text))) }
+            state = ExternalState(text: text)
+            if declaration?.sharesState == true { outbox.output(.published(ExternalState(text: text))) }
         case .declare(let text):
             guard position == 1, declaration == nil else {
                 throw ContractViolation(.unknown, "may write \"declare\" only once, in its response to \"start\"")
             }
-            let declared = try ProgramDeclaration(text)
+            let declared = try ExternalDeclaration(text)
             declaration = declared
             outbox.output(.declared(declared, text))
             if declared.sharesState, let state { outbox.output(.published(state)) }

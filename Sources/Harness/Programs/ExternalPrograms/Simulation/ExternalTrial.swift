@@ -4,22 +4,22 @@ import Simulator
 import UsageErrors
 
 /// Fits the scenarios that Mesh makes up for a program, which are written for `workload kv`, to its declaration.
-package struct ProgramTrial: Sendable {
+package struct ExternalTrial: Sendable {
     private let command: String
-    private let declaration: ProgramDeclaration
+    private let declaration: ExternalDeclaration
     /// The workloads that a user can choose; `nil` if the program fails to start, which its runs then report.
-    package let choices: [ProgramWorkload]?
+    package let choices: [ExternalWorkload]?
     /// The workloads to run, each in scenarios of its own; empty if the program has no clients.
-    package var workloads: [ProgramWorkload]
+    package var workloads: [ExternalWorkload]
 
     /// Starts the program to read its declaration.
     package init(_ command: String) {
-        let declared = try? ProgramDeclaration.of(command)
-        (self.command, declaration) = (command, declared ?? ProgramDeclaration())
-        workloads = declaration.workloads ?? [ProgramWorkload(name: "kv")]
+        let declared = try? ExternalDeclaration.of(command)
+        (self.command, declaration) = (command, declared ?? ExternalDeclaration())
+        workloads = declaration.workloads ?? [ExternalWorkload(name: "kv")]
         var choices = declaration.workloads ?? []
-        for name in ["kv"] + ProgramWorkload.maelstromNames where !choices.contains(where: { $0.name == name }) {
-            choices.append(ProgramWorkload(name: name))
+        for name in ["kv"] + ExternalWorkload.maelstromNames where !choices.contains(where: { $0.name == name }) {
+            choices.append(ExternalWorkload(name: name))
         }
         self.choices = declared == nil ? nil : choices
     }
@@ -39,7 +39,7 @@ package struct ProgramTrial: Sendable {
     /// Generates the scenario of a seed; the seeds use the workloads in turn.
     package func scenario(seed: UInt64) throws -> Scenario {
         // The command is not set yet, so no program can run to show whether it has leaders.
-        var scenario = try ProgramSubject.fuzzed(seed: seed) { nil }
+        var scenario = try ExternalSubject.fuzzed(seed: seed) { nil }
         scenario.cluster.custom?.operand = Bytes(command)
         scenario.workloads.removeAll { $0.kind == .own }
         var faultEnd = scenario.end
@@ -57,7 +57,7 @@ package struct ProgramTrial: Sendable {
 
     /// What the generated scenarios leave unchecked.
     package var warnings: [String] {
-        guard choices != nil, workloads.contains(where: \.isKeyValue), !RealTimeProgram.isKnown(command) else {
+        guard choices != nil, workloads.contains(where: \.isKeyValue), !MaelstromProcess.isKnown(command) else {
             return []
         }
         let served = StoreOperations.served(by: command)
@@ -67,30 +67,30 @@ package struct ProgramTrial: Sendable {
     }
 
     /// Whether the scenarios of a workload need a fault-free period at their end.
-    package func needsQuietEnd(_ workload: ProgramWorkload?) -> Bool {
+    package func needsQuietEnd(_ workload: ExternalWorkload?) -> Bool {
         declaration.hasFinalState || workload?.isChecked == true
     }
 
     /// Replaces the clients, and adds the expectations that apply.
     ///
     /// - Parameter faultEnd: The time at which the scenario heals everything.
-    package func fit(_ scenario: inout Scenario, to workload: ProgramWorkload?, faultEnd: Interval) {
+    package func fit(_ scenario: inout Scenario, to workload: ExternalWorkload?, faultEnd: Interval) {
         func expect(_ property: Property) { scenario.expectations.append(Scenario.Expectation(.always(property.key))) }
         if workload?.isKeyValue != true {
             scenario.expectations.removeAll { $0.claim == .always(LinearizabilityProperties.linearizable.key) }
             scenario.workloads = scenario.workloads.compactMap { stated in workload.map { Self.clients(stated, $0) } }
         }
         if declaration.needsOrderedLinks { scenario.keepLinksOrdered() }
-        if !declaration.invariants.isEmpty { expect(ProgramChecker.invariants) }
-        if declaration.hasFinalState { expect(ProgramChecker.convergence) }
-        if workload?.isChecked == true { expect(ProgramChecker.workload) }
+        if !declaration.invariants.isEmpty { expect(ExternalChecker.invariants) }
+        if declaration.hasFinalState { expect(ExternalChecker.convergence) }
+        if workload?.isChecked == true { expect(ExternalChecker.workload) }
         guard needsQuietEnd(workload) else { return }
         for index in scenario.workloads.indices { scenario.workloads[index].until = .fixed(faultEnd) }
         // The margin covers faults that take a while to end.
-        scenario.duration = .fixed(faultEnd + ProgramChecker.settlingTime + .seconds(2))
+        scenario.duration = .fixed(faultEnd + ExternalChecker.settlingTime + .seconds(2))
     }
 
-    private static func clients(_ stated: Scenario.Workload, _ workload: ProgramWorkload) -> Scenario.Workload {
+    private static func clients(_ stated: Scenario.Workload, _ workload: ExternalWorkload) -> Scenario.Workload {
         var clients = Scenario.Workload(.own)
         (clients.clients, clients.keys) = (stated.clients, stated.keys)
         // These clients do not wait for replies, so they would reach rates that key-value clients do not.

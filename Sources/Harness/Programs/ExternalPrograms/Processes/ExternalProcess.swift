@@ -5,15 +5,15 @@ import Synchronization
 
 /// A running program with its standard streams.
 ///
-/// The value is a handle: its owner must call ``end()`` or hand it to ``ProgramPool``.
-struct ProgramProcess: Sendable {
+/// The value is a handle: its owner must call ``end()`` or hand it to ``ExternalPool``.
+struct ExternalProcess: Sendable {
     let command: String
     let process: pid_t
     let input: Int32
     let output: Int32
     /// An unlinked temporary file that collects its standard error.
     let errors: Int32
-    let folder: ProgramFolder
+    let folder: ExternalFolder
     private var pipes: StepPipes
     private var stepCount = 0
 
@@ -21,7 +21,7 @@ struct ProgramProcess: Sendable {
     private static let starting = Mutex(())
 
     /// Runs a shell command; the program replaces the shell where possible.
-    init(_ command: String, in folder: ProgramFolder) throws(ContractViolation) {
+    init(_ command: String, in folder: ExternalFolder) throws(ContractViolation) {
         guard !command.isEmpty else { throw ContractViolation(.cannotStart, "has no command") }
         (self.command, self.folder) = (command, folder)
         let (directory, variables) = try folder.prepare()
@@ -123,7 +123,7 @@ struct ProgramProcess: Sendable {
 
 // MARK: - Lines
 
-extension ProgramProcess {
+extension ExternalProcess {
     /// The maximum output of one step, in bytes.
     static let byteLimit: Int = StepPipes.byteLimit
 
@@ -209,16 +209,16 @@ extension ProgramProcess {
 }
 
 /// A pool of idle processes that can reset themselves and serve another node.
-package enum ProgramPool {
-    private static let idle = Mutex<[ProgramProcess]>([])
+package enum ExternalPool {
+    private static let idle = Mutex<[ExternalProcess]>([])
 
-    static func take(_ command: String) -> ProgramProcess? {
+    static func take(_ command: String) -> ExternalProcess? {
         idle.withLock { idle in
             idle.lastIndex { $0.command == command }.map { idle.remove(at: $0) }
         }
     }
 
-    static func put(_ process: ProgramProcess) {
+    static func put(_ process: ExternalProcess) {
         process.clearErrors()
         guard process.folder.empty() else { return process.end() }
         idle.withLock { $0.append(process) }

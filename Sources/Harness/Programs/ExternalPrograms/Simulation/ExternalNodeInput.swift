@@ -2,24 +2,24 @@ import MeshCore
 import Scenarios
 
 /// An input to a node that comes from neither a peer, a timer nor the disk.
-enum ProgramNodeInput: Traceable, FieldListable {
+enum ExternalNodeInput: Traceable, FieldListable {
     /// A request from a client of `workload kv`.
     case request(KeyValueStore.Request)
     /// An operation of `workload program`, for which the node generates the request.
-    case operation(ProgramOperation)
-    case call(ProgramCall)
+    case operation(ExternalOperation)
+    case call(ClientCall)
     /// A reply from a service to the program, or from another node to a client of this one.
     case reply(Bytes)
     /// The program wrote a line or terminated.
-    case event(RealTimeProgram.Event)
+    case event(MaelstromProcess.Event)
 
     var description: String {
         switch self {
         case .request(let request): "\(request)"
         case .operation(let operation): "\(operation.name)"
-        case .call(let call): "\(ProgramMessage(call.body))"
-        case .reply(let line): "\(ProgramMessage(line))"
-        case .event(.line(let line)): "writes \(ProgramMessage(line))"
+        case .call(let call): "\(ExternalMessage(call.body))"
+        case .reply(let line): "\(ExternalMessage(line))"
+        case .event(.line(let line)): "writes \(ExternalMessage(line))"
         case .event(.end(let fault)): fault.text
         }
     }
@@ -38,7 +38,7 @@ enum ProgramNodeInput: Traceable, FieldListable {
 }
 
 /// An operation of `workload program`.
-struct ProgramOperation: Sendable {
+struct ExternalOperation: Sendable {
     /// The word in the `mix`: an own operation, or a workload such as `broadcast`.
     var name: Bytes
     var key: Bytes
@@ -62,8 +62,8 @@ struct ProgramOperation: Sendable {
 }
 
 /// A request in Maelstrom's format, and the client that sent it.
-struct ProgramCall: Sendable {
-    var workload: ProgramWorkload
+struct ClientCall: Sendable {
+    var workload: ExternalWorkload
     var client: Int
     var id: UInt64
     /// A JSON object with a `type`.

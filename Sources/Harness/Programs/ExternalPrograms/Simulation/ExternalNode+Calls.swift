@@ -4,35 +4,35 @@ import MeshCore
 import Scenarios
 
 /// Generates the requests of `workload program`, and takes their replies.
-extension ProgramNode {
+extension ExternalNode {
     /// Generates the client request for an operation.
-    mutating func call(for operation: ProgramOperation) throws(ContractViolation) -> ProgramCall {
+    mutating func call(for operation: ExternalOperation) throws(ContractViolation) -> ClientCall {
         let workload = try workload(of: operation)
         if let text = workload.consistencyError {
             throw ContractViolation(.unknown, "cannot be checked for \(workload.consistency ?? ""): \(text)")
         }
         let body = workload.isOwn ? ownRequest(operation, workload) : maelstromRequest(operation)
-        return ProgramCall(workload: workload, client: operation.client, id: operation.id, body: body)
+        return ClientCall(workload: workload, client: operation.client, id: operation.id, body: body)
     }
 
     /// Finds the workload that a name in a `mix` denotes or belongs to; what the scenario states takes precedence.
-    private func workload(of operation: ProgramOperation) throws(ContractViolation) -> ProgramWorkload {
+    private func workload(of operation: ExternalOperation) throws(ContractViolation) -> ExternalWorkload {
         let (name, declared) = (operation.name, declaration?.workloads ?? [])
-        guard name != ProgramWorkload.undeclared else {
-            throw ProgramDeclaration.error("no workload for \"workload program\"; declare one, or write a \"mix\"")
+        guard name != ExternalWorkload.undeclared else {
+            throw ExternalDeclaration.error("no workload for \"workload program\"; declare one, or write a \"mix\"")
         }
         let model = operation.model.flatMap { History.Model(programModel: "\($0)") }
         let isOfModel = model?.operations.contains("\(name)") == true
         let owners = declared.filter { $0.operations.contains { $0.name == name } }
-        var workload: ProgramWorkload
+        var workload: ExternalWorkload
         if let named = declared.first(where: { $0.name == name && !$0.isKeyValue }) {
             workload = named
         } else if let owner = owners.first {
             workload = owner
-        } else if ProgramWorkload.maelstromNames.contains(name) {
-            workload = ProgramWorkload(name: name)
+        } else if ExternalWorkload.maelstromNames.contains(name) {
+            workload = ExternalWorkload(name: name)
         } else if isOfModel || !declared.contains(where: \.isOwn) {
-            workload = ProgramWorkload(name: "own", operations: [.init(name: "own", weight: 1)])
+            workload = ExternalWorkload(name: "own", operations: [.init(name: "own", weight: 1)])
         } else {
             let names = (declaration?.operations ?? []).map { "\($0)" }.joined(separator: ", ")
             throw ContractViolation(
@@ -46,7 +46,7 @@ extension ProgramNode {
         return workload
     }
 
-    private func ownRequest(_ operation: ProgramOperation, _ workload: ProgramWorkload) -> Bytes {
+    private func ownRequest(_ operation: ExternalOperation, _ workload: ExternalWorkload) -> Bytes {
         // The choices depend only on the operation, so they stay the same when the shrinker removes others.
         let bits = (name: Random.further(operation.bits, 1), arguments: Random.further(operation.bits, 2))
         let name = "\(operation.name == workload.name ? workload.operation(from: bits.name) : operation.name)"
@@ -61,7 +61,7 @@ extension ProgramNode {
         return Bytes(body.encoded(.minimal))
     }
 
-    private mutating func maelstromRequest(_ operation: ProgramOperation) -> Bytes {
+    private mutating func maelstromRequest(_ operation: ExternalOperation) -> Bytes {
         var generator = TestRandom(seed: random.bits(.programCall, operation.id))
         let name = "\(operation.name)"
         guard var workload = workloads[name] ?? (try? TestWorkloads.make(name)) else { return "{}" }
