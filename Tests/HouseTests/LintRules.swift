@@ -2,7 +2,7 @@
 enum LintRules {
     static let rules: [Rule] = [
         // Module dependencies.
-        .imports, .targetDependencies, .noTestable, .noDecisionsInRuntime,
+        .imports, .targetDependencies, .noCirclesOfGroups, .noTestable, .noDecisionsInRuntime,
         // Determinism: the same seed must give the same run on every machine.
         .noDictionaryOrSet, .noSystemRandomness, .noClock, .noTasksAndLocks, .noPrinting, .noFloatingPoint,
         .noProcessDependentHashes, .no128BitArithmetic, .noExistentials, .noKeyPaths, .noClasses, .noUnsafe,
@@ -10,9 +10,10 @@ enum LintRules {
         .noAssertOrPrecondition, .uniqueRandomPurposes,
         // Readability.
         .lineLength, .fileLength, .functionLength, .standardProtocolFiles, .noDefaultInStep, .documentation,
-        .noTodoComments,
+        .noTodoComments, .programMeansAsyncProgram,
         // Files other than Swift sources.
-        .scenariosHaveDescription, .noMachinePaths, .noSiblingFolder, .noBrokenLinks, .quotedMessagesExist,
+        .scenariosHaveDescription, .noMachinePaths, .noSiblingFolder, .noBrokenLinks, .namedPagesExist,
+        .quotedMessagesExist,
     ]
 
     /// The files that are exempt from a rule.
@@ -20,6 +21,9 @@ enum LintRules {
     /// Each exception gives a reason, and a test rejects exceptions that are not needed.
     static let exceptions: [Exception] =
         [
+            Exception(
+                rule: Rule.fileLength.name, path: "Package.swift",
+                reason: "SwiftPM reads a manifest from one file, which has to list every target"),
             Exception(
                 rule: "unsafe", path: "Sources/MeshCore/Machine/Outbox.swift",
                 reason: "the borrowed buffer reuses its memory across steps, which no safe collection allows"),
@@ -55,7 +59,7 @@ enum LintRules {
                 reason: "the literals have type `JSON`, which preserves the order of its members"),
             Exception(
                 rule: "no process-dependent hashes",
-                path: "Sources/Harness/HistoryCheckers/Orders/SequentialModel.swift",
+                path: "Sources/HistoryCheckers/Orders/SequentialModel.swift",
                 reason: "hashes only find a user's equal states; no order, count or verdict depends on them"),
         ] + injectedNondeterminism + timingInRuntime
 

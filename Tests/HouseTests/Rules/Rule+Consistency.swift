@@ -88,6 +88,25 @@ extension Rule {
         }
     }
 
+    /// Messages, help texts and comments name pages by their paths in the repository.
+    static let namedPagesExist = Rule(
+        name: "named pages exist",
+        advice: "name the page by its present path",
+        scope: Scope { !$0.path.hasPrefix("Tests/") },
+        rejects: [Snippet("Sources/MeshCore/A.swift", "let hint = \"see docs/guides/gone.md.\"")],
+        accepts: [Snippet("docs/guides/a.md", "see docs/guides/a.md, or https://b.org/docs/c.md")]
+    ) { files -> [(SourceFile, Int, String)] in
+        let paths = Set(files.map(\.path))
+        return files.filter { $0.text.contains("docs/") }.flatMap { file in
+            file.lines.enumerated().flatMap { offset, line in
+                line.split { !$0.isLetter && !$0.isNumber && !"/.-_".contains($0) }
+                    .map { String($0.hasSuffix(".") ? $0.dropLast() : $0) }
+                    .filter { $0.hasPrefix("docs/") && $0.hasSuffix(".md") && !paths.contains($0) }
+                    .map { (file, offset + 1, "there is no page \($0)") }
+            }
+        }
+    }
+
     static let quotedMessagesExist = Rule(
         name: "quoted messages exist",
         advice: "quote the message as the sources print it, with … for the parts that vary",

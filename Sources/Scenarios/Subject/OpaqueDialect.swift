@@ -1,5 +1,5 @@
 package import MeshCore
-package import Scenarios
+package import ScenarioLanguage
 package import Simulator
 
 /// The dialect of a subject whose state the simulator cannot read, and which brings its own clients.
