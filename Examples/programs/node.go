@@ -1,4 +1,4 @@
-// A store whose primary n1 copies every write to backups. docs/guides/external-programs.md explains the lines.
+// A store whose primary n1 copies every write to backups. docs/guides/writing-a-stepped-program.md explains the lines.
 //
 // Planted bug: backups answer reads from their copy, which may be old. The option --ask-primary is the cure.
 package main

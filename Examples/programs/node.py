@@ -1,4 +1,4 @@
-"""A store on all nodes: a majority answers every read and every write. docs/guides/external-programs.md explains the lines.
+"""A store on all nodes: a majority answers every read and every write. docs/guides/writing-a-stepped-program.md explains the lines.
 
 Source: Attiya, Bar-Noy and Dolev, "Sharing Memory Robustly in Message-Passing Systems", 1995.
 Planted bug: a read returns what it found, though a majority may not have it. The option --write-back is the cure.

@@ -1,6 +1,6 @@
 """The line protocol of stepped programs, for Python. Copy this file next to your program.
 
-docs/guides/external-programs.md explains the inputs and the effects.
+docs/guides/writing-a-stepped-program.md explains the inputs and the effects.
 """
 
 import json

@@ -306,7 +306,8 @@ extension Scenario.ActionKind {
                 "run", .run, .change, of: .nodes, needs: [.own], onProcesses: "it is for simulated processes",
                 (
                     .operate(.run("make check", status: 0, output: "ok"), on: n3),
-                    "runs a command on the [hosts](../guides/processes.md); `status N` or `status any` replaces 0"
+                    "runs a command on the [hosts](../guides/unmodified-programs.md); "
+                        + "`status N` or `status any` replaces 0"
                 ),
                 (.operate(.saveDisk, on: n3), "saves a copy of the disks of hosts"))
         case .hostRestart:

@@ -24,7 +24,7 @@ enum RunSubcommand {
             The program and its children run one thread at a time, on a host without a network. They use the real
             files, and the same seed and files give the same output. With one seed, the output and the exit status
             are the program's. With several, they are those of the first seed that fails.
-            This is not a sandbox. It needs Linux on x86-64; see docs/guides/processes.md.
+            This is not a sandbox. It needs Linux on x86-64; see docs/guides/unmodified-programs.md.
             """,
         exitStatuses: [
             .success: "the program succeeded with every seed",

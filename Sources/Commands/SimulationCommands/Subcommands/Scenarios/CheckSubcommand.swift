@@ -19,7 +19,7 @@ enum CheckSubcommand {
         ],
         details: """
             Also warns about settings and expectations that the file's network, disks or duration rule out.
-            docs/guides/external-programs.md describes the contract for --program.
+            docs/guides/writing-a-stepped-program.md describes the contract for --program.
             """,
         exitStatuses: [
             .success: "all files are valid, or the program passed",

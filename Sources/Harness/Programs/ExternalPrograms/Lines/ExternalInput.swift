@@ -1,6 +1,6 @@
 import MeshCore
 
-/// An input of a stepped program; docs/guides/external-programs.md specifies the lines.
+/// An input of a stepped program; docs/guides/writing-a-stepped-program.md specifies the lines.
 enum ExternalInput {
     case start(NodeID, among: [NodeID], ExternalDisk)
     case message(ExternalMessage, from: NodeID)

@@ -12,7 +12,7 @@ struct ExternalChecker: Checker {
     typealias Machine = ExternalNode
 
     static let contract = Property(
-        "program-contract", "a program answers every input as docs/guides/external-programs.md says")
+        "program-contract", "a program answers every input as docs/guides/writing-a-stepped-program.md says")
     static let agreement = Property("program-agreement", "nodes agree on what they name with \"agree\"")
     static let claims = Property("program-claims", "no program reports \"broken\"")
     static let invariants: Property = Property(

@@ -43,7 +43,8 @@ enum FuzzSubcommand {
                 summary: "keep the scenarios that reach new states or code in this folder, and mutate them"),
             Option(
                 name: "--program", value: "COMMAND",
-                summary: "generate scenarios for a program in any language; see docs/guides/external-programs.md"),
+                summary:
+                    "generate scenarios for a program in any language; see docs/guides/writing-a-stepped-program.md"),
             ExternalTrial.options[0], ExternalTrial.options[1],
             Option(
                 name: "--out", value: "FOLDER",

@@ -13,7 +13,7 @@ enum DeterminismCheck {
         if let file = files.first(where: { !$0.scenario.policy.isDeterministic }) {
             throw UsageError(
                 "\(file.path) runs a program in real time, so its runs are not deterministic",
-                hint: "see docs/guides/processes.md for what virtual time needs")
+                hint: "see docs/guides/unmodified-programs.md for what virtual time needs")
         }
         for file in files {
             let seeds = options.seeds ?? file.scenario.seeds

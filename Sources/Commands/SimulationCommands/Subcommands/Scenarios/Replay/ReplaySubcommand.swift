@@ -36,7 +36,7 @@ package enum ReplaySubcommand {
             Option(
                 name: "--real", value: nil,
                 summary:
-                    "run one seed with real local processes, in real time; see docs/guides/real-processes.md"),
+                    "run one seed with real local processes, in real time; see docs/guides/replaying-in-real-time.md"),
             Option(name: "--keep", value: "FOLDER", summary: "with --real: save the nodes' disks and recordings here"),
             Option(
                 name: "--output", value: nil, summary: "print what the processes of one run print, with virtual times"),
