@@ -8,6 +8,17 @@ import { temporaryFolder } from "./process.js";
 
 const TYPES = { ".js": "text/javascript", ".wasm": "application/wasm" };
 
+const usedPorts = new Set();
+
+/** The system may offer a port again, whose origin would still have an earlier test's data in the browsers. */
+async function listenOnNewPort(server) {
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const { port } = server.address();
+    if (!usedPorts.has(port)) return void usedPorts.add(port);
+    await once(server.close(), "close");
+    await listenOnNewPort(server);
+}
+
 /** Serves the files that `locate` finds for a path, and `page` for `/`. `requests` lists the files. */
 export async function serve(page, locate) {
     const requests = [];
@@ -21,7 +32,7 @@ export async function serve(page, locate) {
             response.setHeader("content-type", TYPES[extname(file)] ?? "text/plain").end(content);
         });
     });
-    await once(server.listen(0, "127.0.0.1"), "listening");
+    await listenOnNewPort(server);
     return {
         url: `http://localhost:${server.address().port}/`,
         requests,
