@@ -188,6 +188,7 @@ extension Simulation {
         let node = id(host)
         observer.willStep(input, at: node, in: self)
         let local = hosts[host].clock.local(at: now)
+        outbox.clockOffset = hosts[host].clock.offset
         if isProbing {
             stepProbed(input, at: host, local, &outbox)
         } else {

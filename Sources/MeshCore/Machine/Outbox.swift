@@ -13,6 +13,8 @@ public struct Outbox<Element>: ~Copyable {
     @usableFromInline var scratch: Scratch
     /// The simulation's probe for fault points and assertions; `nil` in production.
     @usableFromInline var probe: UnsafeMutablePointer<Probe>?
+    /// How far the node's wall clock is ahead of its monotonic clock; the driver sets it before each step.
+    @usableFromInline package var clockOffset: Interval
 
     /// The end index of the pending elements.
     @usableFromInline var endIndex: Int
@@ -28,6 +30,7 @@ public struct Outbox<Element>: ~Copyable {
         self.byteCount = roundedUp * MemoryLayout<Element>.stride
         unsafe self.scratch = Scratch(memory: nil, byteCount: 0)
         unsafe self.probe = nil
+        self.clockOffset = .zero
         self.endIndex = 0
         self.startIndex = 0
     }
@@ -149,6 +152,7 @@ extension Outbox {
     public mutating func lend<Inner>(_ element: Inner.Type) -> Outbox<Inner> {
         var inner = unsafe Outbox<Inner>(over: scratch)
         unsafe inner.probe = probe
+        inner.clockOffset = clockOffset
         unsafe scratch = Scratch(memory: nil, byteCount: 0)
         return inner
     }
@@ -198,6 +202,7 @@ extension Outbox {
         }
         unsafe self.scratch = Scratch(memory: nil, byteCount: 0)
         unsafe self.probe = nil
+        self.clockOffset = .zero
         self.endIndex = 0
         self.startIndex = 0
     }
@@ -221,6 +226,12 @@ extension Outbox {
             unsafe scratch = returned
         }
     }
+
+    /// Returns the node's monotonic clock, which may drift but never jumps, for the `now` of this step.
+    ///
+    /// Its origin is arbitrary, so compare only readings that one node has taken since it last started.
+    @inlinable
+    public func monotonicTime(at now: Instant) -> Instant { now - clockOffset }
 
     /// Appends ``Effect/send(_:to:)``.
     @inlinable

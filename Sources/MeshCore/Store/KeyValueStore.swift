@@ -121,6 +121,14 @@ public struct KeyValueStore: Sendable, Hashable {
             self.commandID = commandID
         }
 
+        /// The key that the operation reads or writes; `nil` if it opens or closes a session.
+        public var key: Bytes? {
+            switch operation {
+            case .put(let key, _), .get(let key), .compareAndSwap(let key, _, _), .delete(let key): key
+            case .openSession, .closeSession: nil
+            }
+        }
+
         public var command: Bytes { encoded }
 
         public var description: String { "\(operation)" }

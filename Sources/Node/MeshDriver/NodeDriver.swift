@@ -166,6 +166,7 @@ where Log.Stable == Machine.Stable {
     @inlinable
     mutating func step(_ input: consuming Input<Machine>, at now: ClockReading) {
         observer?.willStep(input, at: now)
+        outbox.clockOffset = now.wall - now.elapsed
         node.step(input, at: now.wall, into: &outbox)
         observer?.didStep(outbox)
         while !outbox.isEmpty {

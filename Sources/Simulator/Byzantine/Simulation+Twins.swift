@@ -99,6 +99,7 @@ extension Simulation {
         let host = byzantineNodes[index].host
         let local = hosts[host].clock.local(at: now)
         var outbox = Outbox<Effect<Machine>>()
+        outbox.clockOffset = hosts[host].clock.offset
         var probe = Probe()
         probe.time = now
         outbox.probe(&probe) { outbox in twin.step(input, at: local, into: &outbox) }

@@ -12,7 +12,7 @@ public struct NodeClock: Hashable, Sendable {
     /// The clock's rate above virtual time, in parts per million; negative when it is slow.
     public private(set) var driftPartsPerMillion: Int64 = 0
     /// The sum of all jumps.
-    package private(set) var offset: Interval = .zero
+    @usableFromInline package private(set) var offset: Interval = .zero
     private var virtualBase: Int64 = 0
     private var localBase: Int64 = NodeClock.epoch
 
