@@ -246,7 +246,7 @@ function paintEvidence({ context, story, axis, layout, colours, fonts }) {
     context.moveTo(x, layout.top);
     context.lineTo(x, layout.height);
     context.stroke();
-    for (const [place, { node, time }] of violation.evidence.entries()) {
+    for (const [place, { node, time }] of violation.evidence.filter(({ isRemark }) => !isRemark).entries()) {
       const y = layout.y(node) ?? layout.top + 12;
       const at = axis.x(time);
       context.fillStyle = colours.broken;

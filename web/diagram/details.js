@@ -132,6 +132,13 @@ export function showRun(panel, story, go) {
     parts.push(element("p", {}, `${verdictOf(story)}, digest `, digest));
   }
   for (const violation of story.violations) parts.push(broken(story, violation, go));
+  for (const { title, lines } of story.sections) {
+    const items = lines.map(([time, text]) =>
+      time === null ? remark(text) : link(text, moment(time, 1e6), Math.min(story.firstEvent(time), story.eventCount - 1), go),
+    );
+    parts.push(...section(title, ...items));
+  }
+  panel.classList.toggle("report", story.sections.length > 0);
   const moments = story.notices.slice(0, momentLimit).map((notice) =>
     link(notice.text, moment(notice.time, 1e6), Math.max(0, notice.event), go),
   );
@@ -141,11 +148,17 @@ export function showRun(panel, story, go) {
   panel.replaceChildren(...parts, ...section("Moments", ...moments));
 }
 
+function remark(text) {
+  return element("p", { class: "code remark" }, text);
+}
+
 function broken(story, violation, go) {
-  const items = violation.evidence.map(({ number, time, node, text }, place) => {
+  let place = 0;
+  const items = violation.evidence.map(({ number, time, node, text, isRemark }) => {
+    if (isRemark) return remark(text);
     const event = number - story.head.event - 1;
     const name = node > 0 ? `${story.name(node)} ` : "";
-    return link(`${place + 1}  ${name}${text}`, moment(time, 1e6), event < story.eventCount ? event : -1, go);
+    return link(`${++place}  ${name}${text}`, moment(time, 1e6), event < story.eventCount ? event : -1, go);
   });
   const circumstances = violation.circumstances.map((text) => element("li", {}, text));
   return element("section", { class: "broken" }, element("h3", {}, `Broken: ${violation.promise}`),

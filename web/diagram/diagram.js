@@ -166,7 +166,7 @@ export class Diagram {
   showViolation() {
     const violation = this.story.violations[0];
     if (!violation) return;
-    const { number } = violation.evidence.at(-1) ?? { number: 0 };
+    const { number } = violation.evidence.findLast(({ isRemark }) => !isRemark) ?? { number: 0 };
     this.look(number - this.story.head.event - 1, violation.time);
   }
 

@@ -61,6 +61,7 @@ export class Story {
     this.deeds = []; // {time, text}
     this.operations = []; // of each client: [{node, text, from, to, outcome, answer}]
     this.violations = [];
+    this.sections = []; // of the report of a failure: {title, lines: [[time or null, text]..]}
     this.outcome = null; // {verdict, digest, events}
     this.notices = []; // times of what "next fault" stops at, with a few words
   }
@@ -353,9 +354,12 @@ const readers = {
     if (last) Object.assign(last, { to: story.now, outcome, answer });
   },
   v(story, [, promise, sentence, text, evidence, isDemanded, circumstances = []]) {
-    const parts = evidence.map(([number, time, node, text]) => ({ number, time, node, text }));
+    const parts = evidence.map(([number, time, node, text]) => ({ number, time, node, text, isRemark: !number && !node }));
     const time = parts.at(-1)?.time ?? story.now;
     story.violations.push({ promise, sentence, text, evidence: parts, isDemanded, circumstances, time });
+  },
+  w(story, [, title, lines]) {
+    story.sections.push({ title, lines });
   },
   end(story, [, verdict, digest, events]) {
     story.outcome = { verdict, digest, events };

@@ -38,10 +38,20 @@ extension History {
 }
 
 extension ValueStore {
+    /// How many elements of a long list a report shows on each side of the one that matters.
+    private static var margin: Int { 3 }
+
     /// A value in EDN for a report, shortened to about `limit` bytes and safe to print on a terminal.
-    func text(_ value: Value, limit: Int = 200) -> String {
+    ///
+    /// - Parameter focus: The index around which a long list is shown. By default that is its end, where two versions
+    ///   of a growing list differ.
+    func text(_ value: Value, limit: Int = 200, focus: Int = .max) -> String {
         var text: [UInt8] = []
         write(value, to: &text, limit: limit)
+        if text.count > limit {
+            text = []
+            write(value, to: &text, limit: limit, focus: focus)
+        }
         guard text.count > limit else { return Bytes(text).description }
         var end = limit
         while end > 0, text[end] & 0xc0 == 0x80 { end -= 1 }
@@ -54,7 +64,9 @@ extension ValueStore {
     }
 
     /// Appends a value in EDN, and may stop once `text` is longer than `limit`.
-    func write(_ value: Value, to text: inout [UInt8], limit: Int = .max) {
+    ///
+    /// - Parameter focus: If given, long lists keep only their ends and the elements around this index.
+    func write(_ value: Value, to text: inout [UInt8], limit: Int = .max, focus: Int? = nil) {
         switch value.kind {
         case .null: text += "nil".utf8
         case .bool: text += (value.index == 1 ? "true" : "false").utf8
@@ -65,16 +77,32 @@ extension ValueStore {
             guard !name.isEmpty, name.allSatisfy({ !ValueReader.endsWord($0) }) else { return quote(name, to: &text) }
             text.append(UInt8(ascii: ":"))
             text += name
-        case .string: quote(spelling(value), to: &text)
+        case .string:
+            let bytes = spelling(value)
+            guard focus != nil, bytes.count > limit else { return quote(bytes, to: &text) }
+            quote(Array("...".utf8)[...] + bytes.suffix(limit / 2).drop { $0 & 0xc0 == 0x80 }, to: &text)
         case .list, .set, .map:
             text += (value.kind == .list ? "[" : value.kind == .set ? "#{" : "{").utf8
+            let gaps = focus.map { self.gaps(in: value, around: $0) } ?? []
             for (offset, word) in contents(value).enumerated() {
                 if text.count > limit { return }
+                if let gap = gaps.first(where: { $0.contains(offset) }) {
+                    if offset == gap.lowerBound { text += " ...".utf8 }
+                    continue
+                }
                 if offset > 0 { text += (value.kind == .map && offset % 2 == 0 ? ", " : " ").utf8 }
-                write(word, to: &text, limit: limit)
+                write(word, to: &text, limit: limit, focus: focus)
             }
             text.append(UInt8(ascii: value.kind == .list ? "]" : "}"))
         }
+    }
+
+    /// The elements that a shortened list leaves out; a list of lists, such as a transaction, keeps all.
+    private func gaps(in value: Value, around focus: Int) -> [Range<Int>] {
+        guard let list = elements(value), list.count > 4 * Self.margin, list[0].kind != .list else { return [] }
+        let last = list.count - 1
+        let middle = min(focus, last - Self.margin)
+        return [1..<max(middle - Self.margin, 1), min(middle + Self.margin + 1, last)..<last]
     }
 
     private func quote(_ bytes: ArraySlice<UInt8>, to text: inout [UInt8]) {

@@ -23,12 +23,28 @@ extension TransactionTable {
     private func isUsableRead(_ index: Int32) -> Bool { !self[index].isWrite && !isAmbiguous[Int(self[index].key)] }
 
     /// The words for a read, such as `read key 7 as [1 2]`.
-    func describe(read: Int32) -> String { "read \(name(ofKey: self[read].key)) as \(text(self[read].value))" }
+    func describe(read: Int32, focus: Int? = nil) -> String {
+        "read \(name(ofKey: self[read].key)) as \(text(self[read].value, focus: focus))"
+    }
+
+    /// The same, with a long list shown around one of its elements.
+    private func describe(read: Int32, showing element: Value) -> String {
+        describe(read: read, focus: areLists ? elements(read).lastIndex(of: element) : nil)
+    }
+
+    /// The first index at which two reads of a list have different elements.
+    private func firstDifference(_ read: Int32, _ other: Int32) -> Int? {
+        guard areLists, !self[other].isWrite else { return nil }
+        let (left, right) = (elements(read), elements(other))
+        return (0..<min(left.count, right.count)).first { left[$0] != right[$0] }
+    }
 
     private mutating func reportInternal(_ read: Int32, expected: Int32) {
         report("internal", .snapshotIsolation, [self[read].transaction]) { table in
             let verb = !table[expected].isWrite ? "read it as" : table.areLists ? "appended" : "written"
-            return "T1 \(table.describe(read: read)) after it had \(verb) \(table.text(table[expected].value))"
+            let index = table.firstDifference(read, expected)
+            return "T1 \(table.describe(read: read, focus: index)) after it had \(verb) "
+                + table.text(table[expected].value, focus: index)
         }
     }
 
@@ -37,14 +53,15 @@ extension TransactionTable {
         let reader = self[read].transaction
         guard let write = write(of: value, to: self[read].key) else {
             report("unwritten-value", .readUncommitted, [reader]) {
-                "T1 \($0.describe(read: read)), but no transaction wrote \($0.text(value)) to that key"
+                "T1 \($0.describe(read: read, showing: value)), but no transaction wrote \($0.text(value)) to that key"
             }
             return nil
         }
         let writer = self[write].transaction
         if outcomes[Int(writer)] == .fail {
             report("G1a", .readCommitted, [reader, writer]) {
-                "aborted read: T1 \($0.describe(read: read)), but T2, which wrote \($0.text(value)), failed"
+                "aborted read: T1 \($0.describe(read: read, showing: value)), "
+                    + "but T2, which wrote \($0.text(value)), failed"
             }
         } else {
             isCommitted[Int(writer)] = true
@@ -54,7 +71,8 @@ extension TransactionTable {
 
     private mutating func reportFutureRead(_ read: Int32, of write: Int32) {
         report("future-read", .readCommitted, [self[read].transaction]) {
-            "T1 \($0.describe(read: read)) before it wrote \($0.text($0[write].value)) itself"
+            "T1 \($0.describe(read: read, showing: $0[write].value)) "
+                + "before it wrote \($0.text($0[write].value)) itself"
         }
     }
 
@@ -156,8 +174,9 @@ extension TransactionTable {
         report("incompatible-order", .readCommitted, [step.transaction] + (isAlone ? [] : [self[longest].transaction]))
         {
             let (left, right) = ($0.elements(read), $0.elements(longest))
-            let index = left.indices.first { left[$0] != right[$0] } ?? 0
-            return "T1 \($0.describe(read: read)) and \(isAlone ? "also" : "T2") as \($0.text($0[longest].value)); "
+            let index = $0.firstDifference(read, longest) ?? 0
+            return "T1 \($0.describe(read: read, focus: index)) and \(isAlone ? "also" : "T2") "
+                + "as \($0.text($0[longest].value, focus: index)); "
                 + "element \(index + 1) cannot be both \($0.text(left[index])) and \($0.text(right[index]))"
         }
         let appends = findAppends(in: read, &seenBy)
@@ -187,7 +206,7 @@ extension TransactionTable {
                 aborted = nil
                 report("dirty-update", .readCommitted, [writer, self[dirty].transaction, reader]) {
                     "T1 appended \($0.text(value)) after \($0.text($0[dirty].value)) of T2, which failed; "
-                        + "a transaction \($0.describe(read: read))"
+                        + "a transaction \($0.describe(read: read, showing: value))"
                 }
             }
         }
@@ -197,7 +216,7 @@ extension TransactionTable {
     private mutating func reportDuplicate(_ value: Value, in read: Int32) {
         isOrdered[Int(self[read].key)] = false
         report("duplicate-elements", .readUncommitted, [self[read].transaction]) {
-            "T1 \($0.describe(read: read)), but \($0.text(value)) was appended only once"
+            "T1 \($0.describe(read: read, showing: value)), but \($0.text(value)) was appended only once"
         }
     }
 
@@ -213,7 +232,7 @@ extension TransactionTable {
             let base: IsolationLevel.Base = outcomes[Int(step.transaction)] == .ok ? .readUncommitted : .readCommitted
             report("cyclic-versions", base, [step.transaction, self[read].transaction]) {
                 "T1 appended \($0.text($0[step.previousWrite].value)) before \($0.text(step.value)), "
-                    + "but a transaction \($0.describe(read: read))"
+                    + "but a transaction \($0.describe(read: read, showing: step.value))"
             }
         }
     }

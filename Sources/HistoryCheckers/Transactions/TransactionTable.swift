@@ -79,7 +79,9 @@ struct TransactionTable {
         return low < range.upperBound && self[writes.members[low]].value == value ? writes.members[low] : nil
     }
 
-    func text(_ value: Value) -> String { history.values.text(value, limit: 100) }
+    func text(_ value: Value, focus: Int? = nil) -> String {
+        history.values.text(value, limit: 100, focus: focus ?? .max)
+    }
 
     /// The words for a key, such as `key 7`.
     func name(ofKey key: Int32) -> String { "key " + text(keys.entries[Int(key)].first) }

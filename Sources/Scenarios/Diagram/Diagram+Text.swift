@@ -1,14 +1,24 @@
-import MeshCore
+package import MeshCore
 import Simulator
 
 extension Diagram {
     /// Encodes records as text, one per line.
     ///
     /// The text can be embedded in a `<script>`, because `<` is written as `\u003c`.
-    public static func text(_ records: [Record]) -> [UInt8] {
+    public static func text(_ records: [Record]) -> [UInt8] { text(rows: records.lazy.map { $0.json }) }
+
+    /// Encodes a section of the report of a failure; a line without a time continues the one before it.
+    package static func text(section title: String, _ lines: [(time: Instant?, text: String)]) -> [UInt8] {
+        let lines = lines.map { time, text in
+            JSON.list([time.map { .digits("\($0.nanoseconds)") } ?? .null, .text(text)])
+        }
+        return text(rows: [row("w", [], .text(title), .list(lines))])
+    }
+
+    private static func text(rows: some Sequence<JSON>) -> [UInt8] {
         var bytes: [UInt8] = []
-        for record in records {
-            for byte in record.json.description.utf8 {
+        for row in rows {
+            for byte in row.description.utf8 {
                 if byte == 0x3c { bytes += "\\u003c".utf8 } else { bytes.append(byte) }
             }
             bytes.append(10)

@@ -25,6 +25,7 @@ public import Simulator
 /// ["a",CLIENT,"ok"|"refused",".."]  the response; another request without one means the client gave up
 /// ["v",PROPERTY,SENTENCE,HOW,[[EVENT,TIME,NODE,".."]..],DEMANDED]  a violated property with its evidence
 /// ["end",VERDICT,DIGEST,EVENTS]     the run is over
+/// ["w",TITLE,[[TIME,".."]..]]       on a page, a section of the report of a failure of external programs
 /// ```
 ///
 /// Nodes are numbered as in their names, from 1. Evidence uses the event numbers of the run; the first event of the

@@ -60,11 +60,20 @@ extension BasicRun {
 
 extension BasicRun {
     /// Adds the faults that began or ended to the diagram and the trace.
-    mutating func recordFaultChanges() {
-        guard recorder.hasDiagram || recorder.hasTrace else { return }
-        let current = faults.entries.flatMap { shown($0.fault) }
+    mutating func recordFaultChanges(adding others: [FaultChangeTracker.Key] = []) {
+        guard recordsFaults else { return }
+        let current = faults.entries.flatMap { shown($0.fault) } + others
         recorder.note(current, event: simulation.eventCount, at: simulation.now)
     }
+
+    /// Records a fault that has no duration, such as bit rot.
+    mutating func recordFault(_ kind: Diagram.Fault.Kind, at node: NodeID, _ text: @autoclosure () -> String) {
+        guard recordsFaults else { return }
+        recordFaultChanges(adding: [.init(kind: kind, text: text(), groups: [[node]])])
+        recordFaultChanges()
+    }
+
+    private var recordsFaults: Bool { recorder.hasDiagram || recorder.hasTrace || recorder.faultLog != nil }
 
     /// The description of a cut or clog.
     func key(of cut: Cut, _ id: FaultID, isClog: Bool) -> FaultChangeTracker.Key {

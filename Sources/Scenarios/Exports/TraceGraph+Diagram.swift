@@ -137,6 +137,8 @@ extension Exports.TraceGraph {
                 let line = text.part(5..<text.count).description
                 return records.append(.state(node, [Diagram.Fact(name: "log", value: .text(line))]))
             }
+            // A system call or a warning about a process is no change of its node's status.
+            if text.hasPrefix(Bytes("\(node): ")) { return }
             let kind: Diagram.HostKind =
                 text.hasPrefix("starts")
                 ? .up : text == "is paused" ? .paused : text == "goes on" ? .resumed : .down

@@ -35,7 +35,9 @@ extension RunObservers {
     }
 
     /// Whether a trace is being written for programs to compare, rather than for people to read.
-    package var tracesDetails: Bool { recorder.hasTrace && recorder.trace?.format == .jsonLines }
+    package var tracesDetails: Bool {
+        recorder.hasTrace && recorder.trace?.format == .jsonLines && recorder.tracesSystemCalls
+    }
 
     /// When the latest fault began; `nil` if no node is stopped and at most clocks are faulty.
     package var faultStart: Instant? { recorder.latestFault?.start }

@@ -20,6 +20,9 @@ public struct RunRecorder: Sendable {
     @usableFromInline var hasNewState = false
     @usableFromInline var trace: TraceLog? { didSet { hasTrace = trace != nil } }
     var tracedFaults = FaultChangeTracker()
+    var tracesSystemCalls: Bool = true
+    /// `nil` unless the nodes are external programs.
+    var faultLog: FaultLog?
     @usableFromInline var diagram: DiagramRecorder? { didSet { hasDiagram = diagram != nil } }
     /// Whether there is a trace, and a diagram; comparing those with `nil` would copy them at every event.
     @usableFromInline var hasTrace: Bool = false
@@ -141,8 +144,9 @@ extension RunRecorder {
             emit(.refused, to: node, time)
         case .salvaged: break
         }
-        guard trace != nil || diagram != nil else { return }
-        let text = Self.describe(change)
+        guard trace != nil || diagram != nil || faultLog != nil else { return }
+        let text = Self.describe(change, isProgram: faultLog != nil)
+        faultLog?.add(change, text, of: node, at: time)
         trace?.note(text, event: simulation.eventCount, at: time, node: node)
         diagram?.add(change, text, at: node, time)
     }
@@ -185,6 +189,7 @@ extension RunRecorder {
     /// Records the faults that began or ended in the diagram and the trace.
     mutating func note(_ present: [FaultChangeTracker.Key], event: UInt64, at time: Instant) {
         diagram?.recordFaultChanges(present, at: time)
+        faultLog?.recordFaultChanges(present, at: time)
         guard trace != nil else { return }
         for change in tracedFaults.changes(to: present) {
             let text: String
@@ -198,11 +203,12 @@ extension RunRecorder {
     }
 
     /// Describes a status change for the trace and the diagram.
-    private static func describe(_ change: HostChange) -> String {
+    private static func describe(_ change: HostChange, isProgram: Bool) -> String {
         switch change {
         case .started: "starts"
-        case .crashed(.clean): "stops cleanly"
-        case .crashed(.losingUnsynced): "crashes, losing unsynced writes"
+        case .crashed(.clean): isProgram ? "is killed" : "stops cleanly"
+        case .crashed(.losingUnsynced):
+            isProgram ? "loses power, and its unsynced writes" : "crashes, losing unsynced writes"
         case .crashed(.wiped): "crashes, its disk is wiped"
         case .paused: "is paused"
         case .resumed: "goes on"
@@ -233,6 +239,7 @@ extension RunRecorder {
         if let leader, leader != context.node { previousLeader = leader }
         leader = context.node
         leaderTerm = term
+        faultLog?.add(FaultLog.Entry(.leader, "becomes the leader", of: context.node, at: context.time))
         emit(.elected(isChange: isChange), context.node, context.time)
         noteStep(.roleChange, at: context.node)
     }

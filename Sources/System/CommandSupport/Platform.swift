@@ -84,6 +84,18 @@ package enum Platform {
         return file
     }
 
+    /// Reads a file in pieces, so that its content is in memory only once.
+    static func read(_ file: FileHandle, expecting size: Int, upTo limit: Int) throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(size)
+        while bytes.count < limit, let piece = try file.read(upToCount: min(1 << 20, limit - bytes.count)),
+            !piece.isEmpty
+        {
+            bytes.append(contentsOf: piece)
+        }
+        return bytes
+    }
+
     /// Flushes a file so that its content survives a power failure, as far as the file system can guarantee.
     static func synchronize(_ file: FileHandle) throws(SystemError) {
         #if canImport(Darwin)

@@ -281,7 +281,7 @@ class VerdictTests(MeshTest):
             for timeline in ("", "timeline\n  at 1s clock n1 skew +1ms"):
                 self.store(sync=hang, client=client, timeline=timeline)
                 self.assertIn("no operation succeeded after", self.mesh("replay", "test.mesh", status=3))
-        self.assertIn("--output", self.mesh("trace", "test.mesh", "--format", "jepsen", status=2))
+        self.assertIn('"invoke"', self.mesh("trace", "test.mesh", "--format", "jepsen"))
         self.store(timeline="  until 4s\ntimeline\n  at 5s crash n1 wiped for 1s")
         self.assertIn("no read succeeded after n1 stopped", self.mesh("replay", "test.mesh", status=3))
         for line in ('INFO {"type": "ok", "f": "read"}', '{"type": "OK", "f": "read"}', '{"type": "ok", "f": "re'):

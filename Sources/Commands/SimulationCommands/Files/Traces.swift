@@ -8,13 +8,14 @@ enum Traces {
     static func isScenario(_ path: String) -> Bool { path.hasSuffix(".mesh") }
 
     /// Reads a trace file, or runs a scenario to get its trace.
-    static func trace(of path: String, seed: UInt64?, until: Instant?) throws -> [UInt8] {
+    static func trace(of path: String, seed: UInt64?, until: Instant?, hasSystemCalls: Bool = true) throws -> [UInt8] {
         guard isScenario(path) else {
             guard seed == nil else { throw UsageError("\(path) is a trace with a fixed seed", hint: "omit --seed") }
             return try Files.bytes(path)
         }
         let file = try Files.read(path)
         var run = file.scenario.run(seed: seed ?? file.scenario.seeds[0], trace: .jsonLines, until: until)
+        if !hasSystemCalls { run.omitSystemCalls() }
         _ = run.advance()
         return run.takeTrace()
     }

@@ -204,12 +204,13 @@ extension TextPrinter {
         Terminal.print("")
         Terminal.print("\(label(report.verdict)) \(file.path), seed \(report.seed), at \(report.end)")
         var known: [FailureContext] = []
+        let isOfPrograms = file.scenario.kind is any ProgramInspector
         for outcome in report.outcomes where isShown(outcome, report.verdict) {
             let line = outcome.expectation.location.line
             Terminal.print("  line \(line): \(Terminal.bold(outcome.expectation.claim.description))")
             switch outcome.result {
             case .broken(let violation):
-                explain(violation, outcome.failureContext.filter { !known.contains($0) })
+                explain(violation, outcome.failureContext.filter { !known.contains($0) }, isOfPrograms: isOfPrograms)
                 known += outcome.failureContext
             case .unknown(let reason): Terminal.print("    unknown: \(reason)")
             case .holds: break
@@ -221,8 +222,12 @@ extension TextPrinter {
         if report.verdict == .broken {
             // Properties that every run must satisfy do not appear as expectations in the file.
             let isListed = report.outcomes.contains { if case .broken = $0.result { true } else { false } }
-            if !isListed, let violation = report.violation { explain(violation, []) }
-            lastEvents(of: file.scenario.run(seed: report.seed, trace: .text, until: options.until), report)
+            if !isListed, let violation = report.violation { explain(violation, [], isOfPrograms: isOfPrograms) }
+            let explanation = FailureExplanation(report, of: file.scenario, until: options.until)
+            for line in explanation?.context ?? [] { Terminal.print("  " + line) }
+            if explanation?.record.showsLastEvents ?? true {
+                lastEvents(of: file.scenario.run(seed: report.seed, trace: .text, until: options.until), report)
+            }
         }
         for warning in file.scenario.advice { Terminal.print("  \(Terminal.yellow("!")) \(warning.message)") }
         var command = "mesh replay \(file.path.shellWord) --seed \(report.seed)"
@@ -244,17 +249,22 @@ extension TextPrinter {
         for line in FailureText.lines(of: circumstances) { Terminal.print("\(indent)- \(line)") }
     }
 
-    private static func explain(_ violation: Violation, _ circumstances: [FailureContext]) {
+    private static func explain(_ violation: Violation, _ circumstances: [FailureContext], isOfPrograms: Bool) {
         if violation.property != ScenarioProperties.expectation {
             Terminal.print("    \(violation.property): \(violation.property.sentence)")
         }
         Terminal.print("    \(Terminal.red(violation.text))")
         self.circumstances(circumstances, indent: "    ")
-        evidence(violation)
+        guard isOfPrograms else { return evidence(violation) }
+        for line in FailureExplanation.lines(of: violation) { Terminal.print("  " + line) }
     }
 
     private static func evidence(_ violation: Violation) {
         for evidence in violation.evidence {
+            guard evidence.event != 0 || evidence.node != NodeID(0) else {
+                Terminal.print("      \(evidence.text)")
+                continue
+            }
             let nodePrefix = evidence.node.rawValue == 0 ? "" : "\(evidence.node) "
             Terminal.print("      event \(evidence.event) at \(evidence.time): \(nodePrefix)\(evidence.text)")
         }

@@ -15,7 +15,7 @@ enum TabRecording {
     /// Replaces this process by the one that draws a period of the replay.
     static func view(_ arguments: Arguments, from: Instant?, to: Instant?) throws -> Never {
         guard !arguments.has("--seed") else { throw UsageError("--seed does not apply to a tab's recording") }
-        guard !arguments.has("--svg") else {
+        guard !ViewSubcommand.wantsSVG(arguments) else {
             throw UsageError(
                 "--svg does not apply to a tab's recording", hint: "draw the file from \"mesh replay --trace\" instead")
         }

@@ -10,7 +10,11 @@ package struct ViewPage {
     package private(set) var events: UInt64
 
     /// Executes and renders a run that has not started, optionally beginning at a virtual time.
-    package init<Tested: Subject>(_ fresh: BasicRun<Tested>, from: Instant? = nil) {
+    ///
+    /// - Parameter epilogue: Returns further lines of the diagram, given the run at the end of the page.
+    package init<Tested: Subject>(
+        _ fresh: BasicRun<Tested>, from: Instant? = nil, epilogue: (BasicRun<Tested>) -> [UInt8] = { _ in [] }
+    ) {
         var run = fresh
         if let from { _ = run.advance(to: from) }
         var before = run.eventCount
@@ -25,7 +29,7 @@ package struct ViewPage {
             run.beginDiagram()
             _ = run.advance()
         }
-        bytes = Self.page(run.takeDiagram())
+        bytes = Self.page(run.takeDiagram() + epilogue(run))
         events = run.eventCount - before
     }
 

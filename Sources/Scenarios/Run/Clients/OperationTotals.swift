@@ -1,4 +1,4 @@
-import MeshCore
+package import MeshCore
 
 /// What became of the operations of the clients of some runs.
 package struct OperationTotals: Equatable, Sendable {
@@ -11,8 +11,22 @@ package struct OperationTotals: Equatable, Sendable {
     package var unobserved: UInt64 = 0
     /// The replies that a client ignored because it had not asked the node that sent them.
     package var misrouted: UInt64 = 0
+    /// In one run of processes, what each host has invoked and got an answer to; the nodes precede the clients.
+    private(set) var hosts: [HostCounts] = []
+
+    struct HostCounts: Equatable, Sendable {
+        var invoked: UInt64 = 0
+        var answered: UInt64 = 0
+    }
 
     package init() {}
+
+    /// Counts an event of a history by its type, such as `invoke`.
+    package mutating func count(_ type: Bytes, ofHost host: Int) {
+        while hosts.count <= host { hosts.append(HostCounts()) }
+        if type == "invoke" { hosts[host].invoked += 1 }
+        if type == "ok" || type == "fail" { hosts[host].answered += 1 }
+    }
 
     package mutating func add(_ other: OperationTotals) {
         succeeded += other.succeeded

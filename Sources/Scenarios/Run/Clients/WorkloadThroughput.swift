@@ -35,6 +35,8 @@ public struct WorkloadThroughput: Sendable {
     private var clients: Int64
     /// Whether a refused client retries at another node.
     private let retries: Bool
+    /// Whether the run starts the operations at a rate, which it does not for processes.
+    private var isPaced: Bool = true
 
     init(_ state: WorkloadState, _ tally: ClientTally) {
         location = state.workload.location
@@ -49,6 +51,13 @@ public struct WorkloadThroughput: Sendable {
         rateSum = state.workload.effectiveRate.millihertz
         retries = state.workload.retry != nil
         clients = Int64(clamping: state.clientCount)
+    }
+
+    /// Takes the counts from the history of the processes that are its clients.
+    fileprivate mutating func count(_ hosts: ArraySlice<OperationTotals.HostCounts>) {
+        isPaced = false
+        all.due = hosts.reduce(0) { $0 + $1.invoked }
+        tally.answers = hosts.reduce(0) { $0 + $1.answered }
     }
 
     /// Adds the counts of the same workload in another run.
@@ -77,7 +86,7 @@ public struct WorkloadThroughput: Sendable {
     /// Operations that are missed during a fault, the recovery from it or the first second do not count, unless fewer
     /// than a tenth of all operations were completed.
     public var shortfall: (reason: String, advice: String)? {
-        guard asked >= 10, completed * 10 < asked * 9 else { return nil }
+        guard isPaced, asked >= 10, completed * 10 < asked * 9 else { return nil }
         if tally.oversized > 0 { return ("Raft refused writes as too large", Self.oversizedAdvice) }
         if steady.due >= 10, tally.steadyAnswers * 10 < steady.due * 9 {
             return shortfall(of: steady, completed: tally.steadyAnswers)
@@ -116,8 +125,14 @@ public struct WorkloadThroughput: Sendable {
 
 extension BasicRun {
     var workloadThroughputs: [WorkloadThroughput] {
-        workloads.prefix(scenario.workloads.count).map {
-            WorkloadThroughput($0, clients.tally(of: $0.clientRange, at: simulation.now))
+        var hosts = recorder.hostReport.operations.hosts.dropFirst(simulation.nodeCount)
+        return workloads.prefix(scenario.workloads.count).map { state in
+            var throughput = WorkloadThroughput(state, clients.tally(of: state.clientRange, at: simulation.now))
+            guard scenario.runsProcesses else { return throughput }
+            let count = Int(clamping: state.workload.clients?.value ?? 1)
+            throughput.count(hosts.prefix(count))
+            hosts = hosts.dropFirst(count)
+            return throughput
         }
     }
 }

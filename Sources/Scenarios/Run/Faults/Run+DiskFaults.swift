@@ -6,7 +6,12 @@ extension BasicRun {
     mutating func perform(
         _ stated: Scenario.DiskFault, _ nodes: [NodeID], _ lasting: Interval?, _ statement: Int
     ) {
-        guard let fault = SimulatorSettings.diskFault(stated) else {
+        // The others are recorded for as long as they last.
+        let kind = SimulatorSettings.diskFault(stated)
+        if kind == nil || kind == .tornWrite || (lasting == nil && kind != .full) {
+            for node in nodes { recordFault(.disk, at: node, "\(stated.words) on \(node)") }
+        }
+        guard let fault = kind else {
             for node in nodes { simulation.corruptNewestBatch(of: node) }
             return
         }

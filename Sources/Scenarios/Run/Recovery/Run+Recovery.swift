@@ -49,6 +49,7 @@ extension BasicRun {
         (recorder.stopsAtStates, recorder.awaitedStep) = (false, nil)
         let text = "the recovery phase begins"
         observers.recorder.diagram?.add(.deed(text), at: simulation.now)
+        observers.recorder.faultLog?.add(FaultLog.Entry(.action, text, at: simulation.now))
         observers.recorder.trace?.note(text, event: simulation.eventCount, at: simulation.now, node: NodeID(0))
         simulation.network.priorities = nil
         _ = perform(.healEverything, statement: -2)

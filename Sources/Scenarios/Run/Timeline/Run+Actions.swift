@@ -56,6 +56,7 @@ extension BasicRun {
             for node in resolve(target, &scope) {
                 lines.note(statement, injects: .timing(node))
                 jumpClock(of: node, by: offset.value)
+                recordFault(.clock, at: node, "the clock of \(node) jumps by \(offset.value)")
             }
         case .reseed(let seed):
             reseed(seed)
@@ -71,6 +72,7 @@ extension BasicRun {
         case .upgrade(let target): install(wire: WireVersion.newest, on: resolve(target, &scope))
         case .downgrade(let target): install(wire: WireVersion.released, on: resolve(target, &scope))
         case _:
+            observers.recorder.faultLog?.add(FaultLog.Entry(.action, action.description, at: simulation.now))
             Tested.Dialect.perform(action, statement: statement, in: &self)
         }
         return first..<faults.count
@@ -284,7 +286,11 @@ extension BasicRun {
         case .drift(let node, _): return one(.clock, node, "has a clock that drifts")
         case .skew(let node, let offset): return one(.clock, node, "has a clock that is off by \(offset)")
         case .disk(let node, .full, lasts: true): return one(.disk, node, "has a full disk")
-        case .disk(let node, _, lasts: true): return one(.disk, node, "has a disk that fails")
+        case .disk(let node, let fault, lasts: true):
+            // A state machine says itself which operation has failed.
+            guard scenario.runsExternalPrograms else { return one(.disk, node, "has a disk that fails") }
+            let stated = Scenario.DiskFault.allCases.first { SimulatorSettings.diskFault($0) == fault }
+            return one(.disk, node, "has a disk that fails" + (stated.map { ": \($0.words)" } ?? ""))
         case .code(let node, let name): return one(.code, node, "has the fault \"\(name)\" in its code")
         case .byzantine(let node, let behavior): return one(.byzantine, node, behavior.text)
         case .disk(_, _, lasts: false), .crash, .pause: return []

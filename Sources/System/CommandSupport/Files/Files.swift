@@ -77,11 +77,12 @@ package enum Files {
         do {
             let file = try Platform.openFile(path, for: .reading)
             let size = (try? FileManager.default.attributesOfItem(atPath: resolved(path)))?[.size] as? Int ?? 0
-            let data = size > limit ? nil : try file.read(upToCount: limit + 1) ?? Data()
-            guard let data, data.count <= limit else {
+            guard size <= limit, case let bytes = try Platform.read(file, expecting: size, upTo: limit + 1),
+                bytes.count <= limit
+            else {
                 throw UsageError("\(path): larger than \(Units.size(limit))")
             }
-            return [UInt8](data)
+            return bytes
         } catch let error as UsageError {
             throw error
         } catch {

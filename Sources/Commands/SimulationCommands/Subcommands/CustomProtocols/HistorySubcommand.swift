@@ -59,6 +59,9 @@ enum HistorySubcommand {
         operandKind: .wordAndFiles(["check"]),
         run: { try run($0) })
 
+    /// The size of the largest file from which an error quotes a line, which takes several times as much memory.
+    private static let excerptLimit: Int = 64 << 20
+
     private struct Options {
         var model: History.Model?
         var check: History.Options = History.Options()
@@ -114,7 +117,7 @@ enum HistorySubcommand {
         var worst = ExitStatus.success
         for (number, path) in paths.enumerated() {
             let folder = options.directory.map { paths.count == 1 ? $0 : "\($0)/\(number + 1)" }
-            worst = ReplaySubcommand.worse(worst, try check(path, options, drawingIn: folder))
+            worst = try MemoryExhaustion.checking(path, after: worst) { try check(path, options, drawingIn: folder) }
         }
         return worst
     }
@@ -153,7 +156,7 @@ enum HistorySubcommand {
         } catch let error as History.FormatError {
             // A large file is not kept in memory for the sake of an excerpt. A pipe cannot be read again.
             let size = (try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? Int ?? 0
-            let source = size > 0 ? (try? Files.bytes(path)) ?? [] : []
+            let source = size > 0 ? (try? Files.bytes(path, limit: excerptLimit)) ?? [] : []
             let failure = Scenario.ParseError(at: .init(line: error.line, column: error.column), error.message)
             Terminal.write(failure.render(source: source, file: path), to: .standardError)
             return .usage

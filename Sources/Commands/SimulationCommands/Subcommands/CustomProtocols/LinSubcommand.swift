@@ -83,7 +83,7 @@ enum LinSubcommand {
         guard !paths.isEmpty else { throw UsageError("\"mesh lin check\" needs a history") }
         let options = try Options(arguments)
         var worst = ExitStatus.success
-        for path in paths { worst = ReplaySubcommand.worse(worst, try check(path, options)) }
+        for path in paths { worst = try MemoryExhaustion.checking(path, after: worst) { try check(path, options) } }
         return worst
     }
 

@@ -107,6 +107,11 @@ enum ShrinkSubcommand {
         try Files.write(Array(shrunk.text(from: original, seed: seed).utf8), to: path ?? "-")
         let summary = shrunk.summary(from: original, seed: seed, isOutOfTime: monitor.wantsStop)
         Terminal.error("\(shrunk.signature.property): \(summary)")
+        if !Interruption.hasOccurred, let violation = shrunk.report.violation,
+            let explanation = FailureExplanation(shrunk.report, of: shrunk.scenario)
+        {
+            for line in [violation.text] + explanation.lines { Terminal.error("  \(line)") }
+        }
         for line in shrunk.report.ineffectiveLines {
             Terminal.error("no effect: \(line.text)\n  \(line.reason): \(line.advice)")
         }

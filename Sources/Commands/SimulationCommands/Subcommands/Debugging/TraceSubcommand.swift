@@ -17,6 +17,7 @@ enum TraceSubcommand {
             Option(name: "--seed", value: "N", summary: "the seed of a scenario (default: its first)"),
             Option(name: "--from", value: "T", summary: "start at this virtual time, such as 2s"),
             Option(name: "--to", value: "T", summary: "end at this virtual time"),
+            Option(name: "--calls", value: nil, summary: "include the system calls of a scenario's processes"),
             Option(name: "--out", value: "FILE", summary: "the output file (default: standard output)"),
         ],
         details: """
@@ -54,7 +55,7 @@ enum TraceSubcommand {
         if format == .jepsen, Traces.isScenario(path) {
             written = try history(of: Files.read(path), seed, until: to)
         } else {
-            let trace = try Traces.trace(of: path, seed: seed, until: to)
+            let trace = try Traces.trace(of: path, seed: seed, until: to, hasSystemCalls: arguments.has("--calls"))
             written = try Traces.graph(of: trace, path, from: from, to: to).written(as: format)
         }
         guard let written else {
@@ -69,7 +70,8 @@ enum TraceSubcommand {
         try file.scenario.kind.checkExport(of: .history, file)
         var run = file.scenario.run(seed: seed ?? file.scenario.seeds[0], until: until)
         _ = run.advance()
-        guard let history = run.jepsenHistory else {
+        let record = (file.scenario.kind as? any ProgramInspector)?.record(of: run)
+        guard let history = record?.history?.bytes ?? run.jepsenHistory else {
             throw UsageError(
                 "\(file.path) records no history of its clients", hint: "add the expectation \"always linearizable\"")
         }

@@ -17,6 +17,7 @@ package protocol ErasedRun: Sendable {
     var nodes: [NodeID] { get }
     var shortNames: ShortNames { get }
     var jepsenHistory: [UInt8]? { get }
+    var faultLog: [FaultLog.Entry] { get }
     func syncCount(of node: NodeID) -> UInt64
     func disk(of node: NodeID) -> ByteDisk
     /// Renders the run as a page, optionally from a virtual time on; the run must not have started.
@@ -25,6 +26,7 @@ package protocol ErasedRun: Sendable {
     mutating func advance(events: UInt64, shouldStop: () -> Bool) -> Bool
     mutating func advance(events: UInt64, to time: Instant) -> Bool
     mutating func takeTrace() -> [UInt8]
+    mutating func omitSystemCalls()
     mutating func beginDiagram()
     mutating func takeDiagramRecords() -> [Diagram.Record]
 }
@@ -41,7 +43,9 @@ extension BasicRun: ErasedRun {
     package var nodes: [NodeID] { simulation.nodes }
     package func syncCount(of node: NodeID) -> UInt64 { simulation.syncCount(of: node) }
     package func disk(of node: NodeID) -> ByteDisk { simulation.disk(of: node) }
-    package func page(from: Instant?) -> ViewPage { ViewPage(self, from: from) }
+    package func page(from: Instant?) -> ViewPage {
+        ViewPage(self, from: from) { FailureExplanation(of: $0)?.diagramText ?? [] }
+    }
 }
 
 /// An exploration of a run's branches, with its state machine type erased.

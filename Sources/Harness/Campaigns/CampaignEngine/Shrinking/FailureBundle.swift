@@ -25,6 +25,8 @@ package struct FailureBundle {
     package private(set) var isOutOfTime = false
     /// The report text, if there is a folder or the caller asked for it.
     package private(set) var text: String?
+    /// The faults and logs of the smallest run, if it has external programs.
+    package private(set) var explanation: FailureExplanation?
     private let isRegression: Bool
     /// The campaign's output folder.
     private let out: String?
@@ -65,7 +67,9 @@ package struct FailureBundle {
         do {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
             let others = (0..<OtherCauses.limit).map(Self.fileName(ofOtherCause:))
-            for old in ["shrunk.mesh", "report.txt", "trace.jsonl", "run.html"] + others {
+            let logs = try FileManager.default.contentsOfDirectory(atPath: folder).filter(ProgramRecord.isLog)
+            let ofPrograms = ["history.jsonl", "history.edn", "faults.txt"] + logs
+            for old in ["shrunk.mesh", "report.txt", "trace.jsonl", "run.html"] + ofPrograms + others {
                 try? FileManager.default.removeItem(atPath: path(old))
             }
             try write("scenario.mesh", scenario.description)
@@ -105,17 +109,27 @@ package struct FailureBundle {
             }
             monitor.line.clear()
         }
+        let smallest = shrunk?.scenario ?? scenario
+        if folder != nil || needsReport || !stop.isRaised {
+            explanation = FailureExplanation(shrunk?.report ?? first, of: smallest)
+        }
         if folder != nil || needsReport { text = report }
         guard let text, folder != nil else { return }
         if let shrunk { try write("shrunk.mesh", shrunk.text(from: job.scenario, seed: job.seed)) }
         for (index, other) in otherCauses.enumerated() { try write(Self.fileName(ofOtherCause: index), other.text) }
         try write("report.txt", text)
-        let smallest = shrunk?.scenario ?? scenario
+        if let explanation { try write(explanation) }
         var run = smallest.run(seed: replaySeed, trace: .jsonLines)
+        run.omitSystemCalls()
         _ = run.advance()
         try Files.replace(path("trace.jsonl"), with: run.takeTrace())
         try Files.replace(path("run.html"), with: smallest.run(seed: replaySeed).page(from: nil).bytes)
         isFinished = true
+    }
+
+    private func write(_ explanation: FailureExplanation) throws {
+        try write("faults.txt", explanation.allFaults.map { "\($0)\n" }.joined())
+        for (name, bytes) in explanation.record.files { try Files.replace(path(name), with: bytes) }
     }
 
     package var record: TallyRecord.BundleRecord {
@@ -162,7 +176,7 @@ package struct FailureBundle {
     private var report: String {
         let first = shrunk?.report ?? self.first
         var text = "\(failure.signature.property)\n\n"
-        text += FailureText.explanation(of: first)
+        text += FailureText.explanation(of: first, programs: explanation)
         text += "\nSeed \(job.seed), digest \(self.first.digest), \(self.first.events) events, "
         text += "ended at \(self.first.end); \(failure.count) runs failed the same way.\n"
         if let shrunk {
@@ -170,8 +184,13 @@ package struct FailureBundle {
             text += "The result has \(shrunk.report.events) events and the digest \(shrunk.report.digest).\n"
         }
         text += otherCauseLines.map { $0.hasPrefix(" ") ? "\($0)\n" : "It \($0)\n" }.joined()
-        text += "Reproduce: \(ToolName.current.applied(to: command))\n\n"
+        text += "Reproduce: \(ToolName.current.applied(to: command))\n"
+        if folder != nil, let history = explanation?.record.history {
+            let words = ["mesh history check", history.name] + history.options
+            text += "In this folder: \(words.joined(separator: " "))\n"
+        }
+        guard explanation?.record.showsLastEvents ?? true else { return text }
         let run = (shrunk?.scenario ?? scenario).run(seed: replaySeed, trace: .jsonLines)
-        return text + FailureText.lastEvents(of: run, first)
+        return text + "\n" + FailureText.lastEvents(of: run, first)
     }
 }

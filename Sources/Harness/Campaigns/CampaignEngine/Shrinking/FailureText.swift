@@ -16,13 +16,14 @@ package enum FailureText {
     }
 
     /// Describes the property, how it was broken, the cluster's state at that moment, and the evidence.
-    package static func explanation(of report: Report) -> String {
+    package static func explanation(of report: Report, programs: FailureExplanation? = nil) -> String {
         guard let violation = report.violation else { return "" }
         var text = ""
         if violation.property != ScenarioProperties.expectation { text += "Property: \(violation.property.sentence)\n" }
         text += "Broken:   \(violation.text)\n"
         for line in lines(of: report.failureContext) { text += "  - \(line)\n" }
         text += "\nEvidence:\n"
+        if let programs { return text + programs.lines.map { "\($0)\n" }.joined() }
         for evidence in violation.evidence {
             let nodePrefix = evidence.node.rawValue == 0 ? "" : "\(evidence.node) "
             text += "  event \(evidence.event) at \(evidence.time): \(nodePrefix)\(evidence.text)\n"

@@ -1,3 +1,4 @@
+import CampaignEngine
 import MeshCore
 import Synchronization
 
@@ -35,9 +36,10 @@ package struct ContractViolation: Error, Sendable {
         }
     }
 
-    /// The input and the last lines of standard error.
+    /// The input and the lines of standard error that say why the program ended.
     package var evidence: [String] {
-        let lines = errors.split(separator: "\n").suffix(Self.shownLines)
+        let all = errors.split(separator: "\n").map(String.init)
+        let lines = LogText.lastWords(in: all).map { all[$0] }
         return (input.isEmpty ? [] : ["the input: \(Self.short(input))"]) + lines.map { "its standard error: \($0)" }
     }
 
@@ -46,8 +48,6 @@ package struct ContractViolation: Error, Sendable {
     }
 
     static let noFinalResponse = "runs, but does not answer: three requests after the last fault got none"
-
-    private static let shownLines = 12
 
     /// Truncates a line for display.
     static func short(_ line: String) -> String { line.count > 200 ? line.prefix(200) + "..." : line }

@@ -22,6 +22,8 @@ struct MaelstromChecker: Checker {
     static let tickInterval: Interval = .milliseconds(50)
 
     private(set) var violations: [Violation] = []
+    let checkedHistory: CheckedHistory = CheckedHistory()
+    private(set) var logs: ProgramOutput = ProgramOutput()
     private(set) var isOver: Bool = false
     var hadFault: Bool = false
     let isInRealTime: Bool
@@ -87,7 +89,7 @@ struct MaelstromChecker: Checker {
 
     mutating func didOutput(_ output: MaelstromMachine.Output, _ context: EventContext) {
         switch output {
-        case .log(let bytes): log(bytes, of: context.node)
+        case .log(let bytes): log(bytes, of: context.node, at: context.time)
         case .violation(let found, let index): violation = violation ?? (NodeID(UInt64(index + 1)), found)
         }
     }
@@ -114,12 +116,13 @@ struct MaelstromChecker: Checker {
 
     private mutating func stop(_ node: NodeID, _ simulation: borrowing Simulation<Machine>) {
         simulation[node].node?.virtualProgram?.kill()
-        log(simulation[node].node?.process?.end() ?? [], of: node)
+        log(simulation[node].node?.process?.end() ?? [], of: node, at: simulation.now)
         test?.log.endLog(of: node)
     }
 
-    private mutating func log(_ bytes: [UInt8], of node: NodeID) {
+    private mutating func log(_ bytes: [UInt8], of node: NodeID, at time: Instant) {
         guard !bytes.isEmpty else { return }
+        logs.add(bytes, of: node, at: time)
         test?.log.logged(bytes, by: node)
         errors[node, default: []] += bytes
         if let count = errors[node]?.count, count > 1 << 15 { errors[node]?.removeFirst(count - 1 << 14) }
@@ -146,7 +149,9 @@ extension MaelstromChecker {
         if simulation.now >= test?.end ?? .distantFuture { return .aborted("the clients did not finish") }
         guard case let wallTime = wallTime, wallTime >= nextTick else { return nil }
         nextTick = wallTime + Self.tickInterval
-        for node in simulation.nodes { log(simulation[node].node?.process?.takeErrors() ?? [], of: node) }
+        for node in simulation.nodes {
+            log(simulation[node].node?.process?.takeErrors() ?? [], of: node, at: simulation.now)
+        }
         test?.tick(phase.rawValue, requestCount: simulation[clientsNode].clients?.history.operations.count ?? 0)
         return nil
     }
@@ -170,10 +175,11 @@ extension MaelstromChecker {
             outcome.check(hadFault: hadFault, hasLoss: simulation.network.base.loss > .zero, console: test?.console)
             outcome.unknownReason = reason ?? outcome.unknownReason
         }
+        checkedHistory.keep(outcome.history.history, outcome.model, clients.options.consistencyModels)
         test?.finish(with: outcome, files: folder)
         let context = simulation.eventContext(at: simulation.clientsNode)
         for finding in outcome.findings where reason == nil {
-            let evidence = finding.lines.map { context.evidence($0) }
+            let evidence = finding.details.isEmpty ? finding.lines.map { context.evidence($0) } : finding.details
             let text = "\(finding.property): \(finding.text)"
             violations.append(Violation(Self.workload, text, evidence: evidence).labeled(Bytes(finding.property)))
         }

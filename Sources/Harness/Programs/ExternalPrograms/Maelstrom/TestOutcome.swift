@@ -47,7 +47,7 @@ package struct TestOutcome {
         }
         let result = history.check(model, clients.options.consistencyModels, budget: budget)
         report = try? result.get()
-        findings = history.findings(of: result)
+        findings = history.findings(of: result, nodes: clients.options.nodes)
         if !isAvailable {
             let missed = history.operations.first { $0.outcome != .succeeded }
             let text = "\(timedCounts.succeeded) of \(timedCounts.total) requests succeeded"

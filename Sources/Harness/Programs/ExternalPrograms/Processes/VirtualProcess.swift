@@ -9,8 +9,8 @@ struct VirtualProcess: Sendable {
         ProcessInfo.processInfo.environment["MESH_REAL_TIME"] != "1" && VirtualHost.unavailableReason == nil
     }
 
-    /// How much of its standard error a report shows.
-    private static let errorLimit: Int = 2_000
+    /// How much of its standard error a report chooses from, as for a program in real time.
+    private static let errorLimit: Int = 16_384
     /// Makes a call take 40 µs, so that a request takes about as long as in real time, and overlaps as many others.
     private static let addedCallTime: Int = 38_000
 

@@ -98,7 +98,7 @@ extension FinalReadObserver {
                 return Violation(
                     ExternalChecker.workload, "\(node) \(ContractViolation.noFinalResponse)", evidence: [evidence])
             }
-            switch ExternalHistory(calls, of: workload, running: running).check() {
+            switch ExternalHistory(calls, of: workload, running: running).check(keepingIn: environment.checkedHistory) {
             case .broken(let violation): return violation
             case .unknown(let reason):
                 undecided = undecided ?? "in \(workload.model?.name ?? "\(workload.name)"), \(reason)"

@@ -30,6 +30,8 @@ struct ExternalChecker: Checker {
     static var exemptsByzantineNodes: Bool { true }
 
     var violations: [Violation] = []
+    let checkedHistory: CheckedHistory = CheckedHistory()
+    private(set) var logs: ProgramOutput = ProgramOutput()
     /// The client calls, in order.
     var calls: [RecordedCall] = []
     var callIndices: [UInt64: Int] = [:]
@@ -75,6 +77,7 @@ struct ExternalChecker: Checker {
         if !hasStarted { (hasStarted, isStepped) = (true, simulation[node].isStepped) }
         if needsOrderedLinks { warnIfUnordered(simulation.network.statistics) }
         exemptByzantineNodes(of: simulation)
+        if !isStepped { logs.add(simulation[node].latestErrors, of: node, at: simulation.now) }
         guard let outputs else { return }
         let context = simulation.eventContext(at: node)
         var state: ExternalState?
@@ -84,7 +87,8 @@ struct ExternalChecker: Checker {
             case .asked(let call): record(call, context)
             case .declared(let declaration, _): declare(declaration, context, simulation)
             case .published(let latest): state = latest
-            case .answer, .note, .agree, .broken, .answered, .external: break
+            case .note(let text): logs.add(text.storage + [10], of: node, at: context.time)
+            case .answer, .agree, .broken, .answered, .external: break
             }
         }
         if let state, !byzantineNodes.contains(node) { publish(state, context) }

@@ -29,8 +29,8 @@ struct ExternalHistory {
         }
     }
 
-    func check() -> CheckResult {
-        if let model = workload.model { return check(against: model) }
+    func check(keepingIn kept: CheckedHistory) -> CheckResult {
+        if let model = workload.model { return check(against: model, keepingIn: kept) }
         let models = workload.consistency.map { [$0] } ?? []
         guard let checker = try? TestWorkloads.make("\(workload.name)", consistencyModels: models) else {
             return .unknown("the consistency model does not apply")
@@ -39,8 +39,8 @@ struct ExternalHistory {
         if workload.name.hasPrefix("txn-") {
             for (index, process) in processes.enumerated() { operations[index].client = process }
         }
-        if let finding = checker.check(operations).first {
-            return Self.broken(finding.property, finding.text, finding.evidence)
+        if let finding = checker.check(operations, keepingIn: kept).first {
+            return Self.broken(finding.property, finding.text, finding.evidence, details: finding.details)
         }
         return checker.missingEvidence(in: operations).map { .unknown($0) } ?? .holds
     }
@@ -62,20 +62,22 @@ struct ExternalHistory {
         }
     }
 
-    private func check(against model: History.Model) -> CheckResult {
+    private func check(against model: History.Model, keepingIn kept: CheckedHistory) -> CheckResult {
         guard !calls.isEmpty else { return .unknown("no client called \(model.operations.joined(separator: " or "))") }
         var options = History.Options(
             consistencyModels: workload.consistency.map { [$0] } ?? [], hasIndependentKeys: model == .casRegister)
         (options.requiresSuccessOfEveryKind, options.mayEndInFault) = (true, true)
+        let history = history(for: model)
+        kept.keep(history, model, options.consistencyModels)
         let report: History.Report
         do {
-            report = try history(for: model).check(model, options: options)
+            report = try history.check(model, options: options)
         } catch {
             return Self.broken("malformed-reply", error.message, [])
         }
         if let anomaly = report.anomalies.first {
-            let evidence = anomaly.operations.sorted().suffix(20).map { (calls[$0].operation, "") }
-            return Self.broken(anomaly.name, anomaly.summary, evidence)
+            let details = history.explanation(of: anomaly) { calls[$0].operation.position() }
+            return Self.broken(anomaly.name, anomaly.summary, [], details: details)
         }
         return report.unknownReason.map { .unknown($0) } ?? .holds
     }
@@ -111,12 +113,15 @@ struct ExternalHistory {
     }
 
     private static func broken(
-        _ name: String, _ text: String, _ operations: [(operation: TestOperation, remark: String)]
+        _ name: String, _ text: String, _ operations: [(operation: TestOperation, remark: String)],
+        details: [Evidence] = []
     ) -> CheckResult {
         let evidence = operations.map { operation, remark in
             let node = NodeID(UInt64(operation.node.dropFirst()) ?? 0)
             return Evidence(event: operation.event, time: operation.called, node: node, operation.text + remark)
         }
-        return .broken(Violation(ExternalChecker.workload, "\(name): \(text)", evidence: evidence).labeled(Bytes(name)))
+        return .broken(
+            Violation(ExternalChecker.workload, "\(name): \(text)", evidence: details.isEmpty ? evidence : details)
+                .labeled(Bytes(name)))
     }
 }

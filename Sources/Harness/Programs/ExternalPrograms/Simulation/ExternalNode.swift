@@ -37,6 +37,8 @@ struct ExternalNode: StateMachine {
     /// The program, if it was written for Maelstrom: under virtual time or, where that is impossible, in real time.
     var virtualProgram: VirtualProcess?
     private(set) var program: MaelstromProcess?
+    /// What the program under virtual time wrote to standard error in the latest step.
+    private(set) var latestErrors: [UInt8] = []
     /// The number of lines sent to the program.
     var sentCount = 0
     var pendingRequests: [PendingRequest.Key: PendingRequest] = [:]
@@ -55,6 +57,7 @@ struct ExternalNode: StateMachine {
     mutating func restore(_ stable: ExternalDisk) { disk = stable }
 
     mutating func step(_ input: consuming Input<ExternalNode>, at now: Instant, into outbox: inout Effects) {
+        latestErrors = []
         guard !isDead else { return }
         if case .restarted = copy input { startVirtualProgram(at: now, &outbox) }
         guard !isDead else { return }
@@ -105,6 +108,7 @@ struct ExternalNode: StateMachine {
             for event in virtualProgram?.run(at: time, date: now) ?? [] where !isDead {
                 stepMaelstrom(.command(.event(event)), &outbox)
             }
+            latestErrors += virtualProgram?.latestErrors ?? []
         } while virtualProgram?.hasInput == true && !isDead
         guard let wakeTime = virtualProgram?.wakeTime else { return }
         outbox.setTimer(ExternalTimer(name: "run"), at: now + .nanoseconds(Int64(max(wakeTime - time, 1))))

@@ -92,7 +92,8 @@ package struct TestHistory: Sendable {
     }
 
     /// The anomalies of a check, with the messages that they are about.
-    package func findings(of result: Result<History.Report, History.FormatError>) -> [TestFinding] {
+    package func findings(of result: Result<History.Report, History.FormatError>, nodes: [String] = []) -> [TestFinding]
+    {
         switch result {
         case .failure(let error):
             return [TestFinding("malformed-reply", "line \(error.line) of the history: \(error.message)")]
@@ -100,7 +101,7 @@ package struct TestHistory: Sendable {
             return report.anomalies.map { anomaly in
                 let shown = anomaly.operations.suffix(10).map { operations[$0] }
                 var finding = TestFinding(anomaly.name, anomaly.summary, shown)
-                finding.details = anomaly.details
+                finding.details = history.explanation(of: anomaly) { operations[$0].position(among: nodes) }
                 return finding
             }
         }

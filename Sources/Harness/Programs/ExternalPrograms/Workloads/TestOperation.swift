@@ -1,4 +1,5 @@
 package import MeshCore
+import Simulator
 
 /// A client request with its reply.
 package struct TestOperation: Sendable {
@@ -91,7 +92,7 @@ package struct TestFinding {
     package var property: String
     package var text: String
     /// The checker's explanation.
-    var details: [String] = []
+    var details: [Evidence] = []
     /// The operations, each with a remark to print after it.
     var evidence: [(operation: TestOperation, remark: String)] = []
 
@@ -102,6 +103,6 @@ package struct TestFinding {
 
     /// The explanation, followed by the messages that it is about.
     package var lines: [String] {
-        details + evidence.map { "\($0.operation.node) at \($0.operation.called): \($0.operation.text)" }
+        details.map(\.text) + evidence.map { "\($0.operation.node) at \($0.operation.called): \($0.operation.text)" }
     }
 }

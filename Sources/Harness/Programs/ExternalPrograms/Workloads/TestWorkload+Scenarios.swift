@@ -18,7 +18,7 @@ extension TestWorkload {
     func finalRequest(after last: TestOperation?) -> [String: Any]? { finalRead(after: last)?.untypedObject }
 
     /// Checks the replies and their history, and returns the broken properties.
-    func check(_ operations: [TestOperation]) -> [TestFinding] {
+    func check(_ operations: [TestOperation], keepingIn kept: CheckedHistory) -> [TestFinding] {
         for operation in operations where operation.code == nil {
             guard var reply = operation.reply else { continue }
             // A stepped program may omit the type.
@@ -31,6 +31,7 @@ extension TestWorkload {
         let finalNodes = Set(operations.filter(\.isFinal).map(\.node))
         let checked = operations.filter { model != .setFull || $0.kind != "read" || finalNodes.contains($0.node) }
         let history = makeHistory(checked)
+        kept.keep(history.history, model, consistencyModels)
         return history.findings(of: history.check(model, consistencyModels))
     }
 

@@ -25,7 +25,7 @@ struct ClientHistory: Sendable {
         case malformed
     }
 
-    private struct Entry {
+    struct Entry {
         var context: EventContext
         var text: String
         /// For an invocation, the index of its completion.
@@ -46,11 +46,11 @@ struct ClientHistory: Sendable {
 
     private static let types: [String] = ["invoke", "ok", "fail", "info"]
 
-    private let model: History.Model?
-    private let consistency: [String]
+    let model: History.Model?
+    let consistency: [String]
     /// The lines, as `mesh history check` reads them, and an entry for each.
-    private var source: [UInt8] = []
-    private var entries: [Entry] = []
+    private(set) var source: [UInt8] = []
+    private(set) var entries: [Entry] = []
     /// The number in the history of each process of each command, which programs need not keep distinct.
     private var processes: SortedMap<Bytes, Int> = SortedMap()
     private var open: SortedMap<Int, OpenOperation> = SortedMap()
@@ -101,6 +101,7 @@ struct ClientHistory: Sendable {
         let process = processes[key] ?? processes.count
         processes[key] = process
         writers.insertInOrder(origin.host)
+        totals.count(Bytes(type), ofHost: origin.host)
         if context.node != NodeID(0) { hasLinesOfNodes = true }
         let own = members.filter { $0.0 != "process" && $0.0 != "time" && $0.0 != "index" }
         let value = json["value"].map { " " + String(decoding: $0.encoded(.minimal).prefix(200), as: UTF8.self) } ?? ""
@@ -220,12 +221,6 @@ struct ClientHistory: Sendable {
             return .unknown("the history cannot be checked: \(error.message)\(line)")
         }
         guard let anomaly = report.anomalies.first else { return report.unknownReason.map { .unknown($0) } ?? .holds }
-        let lines = anomaly.operations.suffix(10).flatMap { operation in
-            let line = history[operation].line - 1
-            return [line] + (entries[line].completion.map { [$0] } ?? [])
-        }
-        let evidence = Set(lines).sorted().map { entries[$0].context.evidence("line \($0 + 1): \(entries[$0].text)") }
-        let violation = Violation(property, "\(anomaly.name): \(anomaly.summary)", evidence: evidence)
-        return .broken(violation.labeled(Bytes(anomaly.name)))
+        return .broken(violation(of: property, anomaly, in: history))
     }
 }

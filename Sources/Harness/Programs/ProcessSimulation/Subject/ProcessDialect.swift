@@ -81,6 +81,7 @@ struct ProcessDialect: OpaqueDialect {
     }
 
     mutating func judgeEnd(_ simulation: borrowing View) {
+        cluster.quoteLastWords()
         for property in historyProperties {
             switch cluster.history.check(property) {
             case .holds:

@@ -2,6 +2,7 @@ package import CampaignEngine
 import Foundation
 package import MeshCore
 package import Scenarios
+import Simulator
 import UsageErrors
 import VirtualHosts
 
@@ -49,10 +50,14 @@ package struct ProcessKind: ProcessInspector {
         case .disks:
             throw UsageError(
                 "--disks cannot export the files of processes", hint: "inspect them with \"run\" in the timeline")
-        case .history:
-            throw UsageError(
-                "the clients of \(file.path) print their own history", hint: "\"mesh replay --output\" shows its lines")
+        case .history: break
         }
+    }
+
+    package func record(of run: any ErasedRun) -> ProgramRecord {
+        var record = ProgramRecord(run)
+        (run as? BasicRun<ProcessSubject>)?.dialect.cluster.complete(&record, for: run.report.violation?.property)
+        return record
     }
 
     package func output(of run: any ErasedRun, from index: Int) -> [(time: Instant, host: String, text: String)] {

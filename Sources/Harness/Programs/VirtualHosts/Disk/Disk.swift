@@ -23,11 +23,12 @@ final class Disk {
             }
         }
 
-        var directories: [Int] {
+        var directories: [Int] { entries.map(\.directory) }
+
+        var entries: [Entry] {
             switch self {
-            case .created(let entry), .removed(let entry, _): [entry.directory]
-            case .renamed(let first, let second, _), .exchanged(let first, let second):
-                [first.directory, second.directory]
+            case .created(let entry), .removed(let entry, _): [entry]
+            case .renamed(let first, let second, _), .exchanged(let first, let second): [first, second]
             }
         }
     }
@@ -105,8 +106,8 @@ final class Disk {
 
     func randomOffset(in status: FileStatus) -> Int { random.number(below: status.size / sectorSize) * sectorSize }
 
-    /// Flips a bit, and returns whether there was any; each byte that is not part of a hole is equally likely.
-    func corrupt() -> Bool {
+    /// Flips a bit, if there is any, and says which; each byte that is not part of a hole is equally likely.
+    func corrupt() -> String? {
         var parts: [(file: Descriptor, range: Range<Int>)] = []
         for file in FileTree.files(in: Self.root).compactMap({ Descriptor(opening: $0, OpenFlag.readWrite) }) {
             parts += file.dataRanges(in: 0..<(file.status?.size ?? 0)).map { (file, $0) }
@@ -114,10 +115,13 @@ final class Disk {
         var position = random.number(below: parts.reduce(0) { $0 + $1.range.count })
         for (file, range) in parts {
             let offset = range.lowerBound + position
-            if range.contains(offset) { file.write(flippingBit(file.read(at: offset, count: 1)), at: offset) }
+            if range.contains(offset) {
+                file.write(flippingBit(file.read(at: offset, count: 1)), at: offset)
+                return "\(file.path.target.shortText) has a flipped bit in byte \(offset)"
+            }
             position -= range.count
         }
-        return !parts.isEmpty
+        return nil
     }
 
     // MARK: Changes
@@ -202,10 +206,15 @@ final class Disk {
 
     // MARK: Losses
 
-    func losePower(tears: Bool) {
-        for inode in files.keys.sorted() { files[inode]?.losePower(tears: tears, sectorSize: sectorSize, &random) }
+    /// Returns what has happened to each file.
+    func losePower(tears: Bool) -> [String] {
+        var comparison = FileComparison(files.values.map(\.file.path.target) + names.flatMap(\.entries).map(\.path))
+        for inode in files.keys.sorted() {
+            comparison.revertedBytes[inode] = files[inode]?.losePower(tears: tears, sectorSize: sectorSize, &random)
+        }
         for change in names.dropFirst(tears ? random.number(below: names.count + 1) : 0).reversed() { undo(change) }
         forgetChanges()
+        return comparison.changes
     }
 
     private func undo(_ change: NameChange) {

@@ -82,8 +82,10 @@ final class UnsyncedFile {
     }
 
     /// Undoes all changes or, if writes tear, a random choice of their sectors.
-    func losePower(tears: Bool, sectorSize: Int, _ random: inout RandomStream) {
-        guard let writable = Descriptor(opening: file.path, OpenFlag.readWrite) else { return }
+    ///
+    /// - Returns: The size of the sectors that remain in the file, but with their earlier content.
+    func losePower(tears: Bool, sectorSize: Int, _ random: inout RandomStream) -> Int {
+        guard let writable = Descriptor(opening: file.path, OpenFlag.readWrite) else { return 0 }
         let (latestSize, durableSize) = (size, generations.first?.size ?? size)
         var pages = Set(dropped.keys).union(generations.flatMap(\.pages.keys))
         if isMapped { pages.formUnion(file.dataRanges(in: 0..<latestSize).flatMap(Self.pages)) }
@@ -107,6 +109,7 @@ final class UnsyncedFile {
         case .everything, .scattered: finalSize = latestSize
         case .prefix: finalSize = max(durableSize, firstLost < changes.count ? changes[firstLost].offset : latestSize)
         }
+        var reverted = 0
         for (index, change) in changes.enumerated() where change.offset < finalSize {
             let isKept =
                 switch survivors {
@@ -117,9 +120,13 @@ final class UnsyncedFile {
                 }
             // If a truncation is lost, so is the removal of the data behind it.
             let isCut = change.offset + step > latestSize && finalSize > latestSize
-            if !isKept || isCut || change.isDropped { writable.write(change.durable, at: change.offset) }
+            guard !isKept || isCut || change.isDropped else { continue }
+            let count = min(step, finalSize - change.offset)
+            if !change.durable.starts(with: file.read(at: change.offset, count: count)) { reverted += count }
+            writable.write(change.durable, at: change.offset)
         }
         system(.ftruncate, writable, finalSize)
+        return reverted
     }
 
     /// Which of the changed sectors reach the disk.

@@ -30,6 +30,9 @@ package struct VirtualHost: Sendable {
 
     package var processes: [(id: Int, command: String)] { shared.processes }
 
+    /// What each bit rot and each power failure has done so far.
+    package var damage: [DiskDamage] { shared.steps(before: position).flatMap(\.response.damage) }
+
     /// Why this machine cannot run virtual hosts; `nil` if it can.
     package static let unavailableReason: String? = {
         var host = VirtualHost(

@@ -140,10 +140,12 @@ extension Tracer {
 
     private func handleCall(of thread: TracedThread) {
         let idleCalls = thread.idleCalls
+        // The call may close a descriptor or change an argument.
+        let call = conditions.reportsCalls ? thread.callText : nil
         let outcome = emulate(thread)
         if thread.idleCalls == idleCalls { thread.idleCalls = 0 }
         guard thread.isAlive else { return }
-        if conditions.reportsCalls { report(outcome, of: thread) }
+        if let call { report(call, outcome, of: thread) }
         switch outcome {
         case .pass:
             // The call is sure not to block only until another thread runs.
@@ -167,9 +169,7 @@ extension Tracer {
         (thread.hasPendingCall, thread.repeatsCall) = (false, true)
     }
 
-    private func report(_ outcome: Outcome, of thread: TracedThread) {
-        let name = thread.call.number.map { "\($0)" } ?? "call \(thread[.callNumber])"
-        let arguments = (0..<3).map { thread[$0].magnitude < 1 << 20 ? "\(thread[$0])" : "_" }.joined(separator: ", ")
+    private func report(_ call: String, _ outcome: Outcome, of thread: TracedThread) {
         let result =
             switch outcome {
             case .pass: ""
@@ -178,7 +178,7 @@ extension Tracer {
             }
         let state = hexadecimal(digest.value).prefix(6)
         events.append(
-            .call("\(thread.process.name)[\(thread.id)] \(name)(\(arguments))\(result) at \(now)ns, \(state)"))
+            .call("\(thread.process.name)[\(thread.id)] \(call)\(result) at \(now)ns, \(state)"))
     }
 
     /// Blocks a call, unless its deadline has passed.

@@ -44,6 +44,7 @@ final class Tracer {
     let readyEvents: Buffer = Buffer(count: 12 * 1_024)
     /// The limit on open files that programs get.
     let fileLimit: Buffer = Buffer(count: 16)
+    private var damage: [DiskDamage] = []
     private var leaks: Set<String> = []
     private var hasFailed: Bool = false
 
@@ -85,7 +86,9 @@ final class Tracer {
         events.insert(contentsOf: (disk?.takeFaults() ?? []).map { .fault($0) }, at: 0)
         for fault in network.faults.effective.dropFirst(knownFaults) { events.append(.transferFault(fault)) }
         events += network.takePackets().map { .packet($0) }
-        return HostResponse(events: events, wakeTime: hasFailed ? nil : wakeTime, digest: digest.value)
+        var response = HostResponse(events: events, wakeTime: hasFailed ? nil : wakeTime, digest: digest.value)
+        swap(&response.damage, &damage)
+        return response
     }
 
     private func perform(_ action: HostAction) {
@@ -103,8 +106,13 @@ final class Tracer {
         case .syncDisk: disk?.syncEverything()
         case .wipeDisk: disk?.wipe()
         case .saveDisk: disk?.save()
-        case .restoreDisk: disk?.restore()
-        case .corruptDisk: if disk?.corrupt() != true { fail("the disk held nothing to damage") }
+        case .restoreDisk:
+            disk?.restore()
+            // The power failure before it only served to stop the host.
+            if damage.last?.cause == .powerFailure { damage.removeLast() }
+        case .corruptDisk:
+            guard let file = disk?.corrupt() else { return fail("the disk held nothing to damage") }
+            damage.append(DiskDamage(cause: .bitRot, time: now, files: [file]))
         case .detach: detach()
         }
     }
@@ -113,7 +121,7 @@ final class Tracer {
         network.forgetConnections()
         killAll()
         guard let disk else { return }
-        disk.losePower(tears: tears)
+        damage.append(DiskDamage(cause: .powerFailure, time: now, files: disk.losePower(tears: tears)))
         Namespaces.clearMemory()
         do { clock = try ClockPage(now: now) } catch { fail(error.text) }
         clock.epoch = conditions.epoch

@@ -16,6 +16,7 @@ enum FuzzPrinter {
             "\(Terminal.red("FAILED")) \(Terminal.bold("\(failure.signature.property)"))  "
                 + "(\(from)seed \(bundle.job.seed), \(failure.count) runs)")
         Terminal.print("  \(text)")
+        for line in bundle.explanation?.lines ?? [] { Terminal.print("  \(line)") }
         if let shrunk = bundle.shrunk {
             let job = bundle.job
             Terminal.print("  " + shrunk.summary(from: job.scenario, seed: job.seed, isOutOfTime: bundle.isOutOfTime))

@@ -77,19 +77,11 @@ struct StaticDiagram {
         case .state(let node, let facts): note(facts, of: node)
         case .host(let node, let kind, _): note(kind, of: node)
         case .begins(let fault):
-            faults.append(FaultPeriod(id: fault.id, text: Self.label(of: fault), start: end))
+            faults.append(FaultPeriod(id: fault.id, text: fault.label, start: end))
         case .ends(let id):
             if let index = faults.firstIndex(where: { $0.id == id }) { faults[index].end = end }
         case .violation(let broken): violation = violation ?? broken.violation
         case .input, .takesUnknown, .output, .deed, .asks, .answer, .end: break
-        }
-    }
-
-    /// The label of a fault; its kind is a prefix unless the text says it.
-    private static func label(of fault: Diagram.Fault) -> String {
-        switch fault.kind {
-        case .partition, .cut, .clog, .byzantine: "\(fault.kind.word) \(fault.text)"
-        case .link, .slow, .disk, .clock, .code: fault.text
         }
     }
 

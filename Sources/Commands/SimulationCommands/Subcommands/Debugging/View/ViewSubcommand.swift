@@ -23,7 +23,7 @@ enum ViewSubcommand {
             The page is a single file that works offline. It shows at most
             \(Units.grouped(ViewPage.eventLimit)) events: the last ones of a longer run, unless --from is given.
             The SVG shows at most \(StaticDiagram.arrowLimit) messages, around the broken property or else around the
-            last new leader. --from and --to choose another period.
+            last new leader. --from and --to choose another period. An OUT that ends in .svg implies --svg.
             """,
         exitStatuses: [
             .success: "the diagram was written, whatever the verdict of the run",
@@ -60,7 +60,7 @@ enum ViewSubcommand {
             return .success
         }
         let (from, to) = try period(in: arguments)
-        let isSVG = arguments.has("--svg")
+        let isSVG = wantsSVG(arguments)
         let out = arguments.value("-o") ?? (isSVG ? "run.svg" : "run.html")
         guard Traces.isScenario(path) else {
             if let seed = arguments.value("--seed") {
@@ -86,6 +86,10 @@ enum ViewSubcommand {
             return try write(StaticDiagram(from: from, to: to) { file.scenario.run(seed: seed, until: $0) }, to: out)
         }
         return try write(file.scenario.run(seed: seed, until: to).page(from: from), to: out)
+    }
+
+    static func wantsSVG(_ arguments: Arguments) -> Bool {
+        arguments.has("--svg") || arguments.value("-o")?.lowercased().hasSuffix(".svg") == true
     }
 
     private static func period(in arguments: Arguments) throws -> (from: Instant?, to: Instant?) {

@@ -1,0 +1,33 @@
+import CampaignEngine
+import HistoryCheckers
+import MeshCore
+import Simulator
+
+extension ClientHistory {
+    /// Explains an anomaly as `mesh history check` does, with the time, the client and the node of each operation.
+    func violation(of property: Property, _ anomaly: History.Anomaly, in history: History) -> Violation {
+        let evidence = history.explanation(of: anomaly) { operation in
+            let invocation = entries[history[operation].line - 1]
+            var context = invocation.completion.map { entries[$0].context } ?? invocation.context
+            let client = context.node == NodeID(0) ? " by \(invocation.text.prefix { $0 != " " })" : ""
+            if let name = history.nodeName(ofOperation: operation), name.hasPrefix("n"),
+                let number = UInt16(name.dropFirst())
+            {
+                context.node = NodeID(UInt64(number))
+            }
+            return context.evidence(client)
+        }
+        return Violation(property, "\(anomaly.name): \(anomaly.summary)", evidence: evidence).labeled(
+            Bytes(anomaly.name))
+    }
+
+    /// The history as a file, with the options that check it for a property.
+    func file(for property: Property?) -> ProgramRecord.HistoryFile? {
+        guard !isEmpty else { return nil }
+        let model = model ?? (try? History(parsing: source))?.inferredModel
+        let strongest = model == .listAppend || model == .rwRegister ? "strict-serializable" : "linearizable"
+        return ProgramRecord.HistoryFile(
+            "history.jsonl", source, model: model?.name,
+            consistency: property == LinearizabilityProperties.linearizable ? [strongest] : consistency)
+    }
+}
