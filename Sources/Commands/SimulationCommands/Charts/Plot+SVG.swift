@@ -39,6 +39,10 @@ private struct SVGWriter {
             top += Self.margin.top + Self.chartHeight + Self.margin.bottom + Double(rows) * Self.legendRow + 14
         }
         let width = plot.panelWidth * Double(columns)
+        for line in plot.notes.flatMap({ Self.lines(of: $0, columns: Int((width - 32) / Self.characterWidth)) }) {
+            add("text", "note", ["x": 16, "y": top + 6], line)
+            top += Self.legendRow
+        }
         let size = "\(number(width)) \(number(top))"
         return """
             <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 \(size)" width="\(number(width))" \
@@ -54,6 +58,18 @@ private struct SVGWriter {
             \(body)</svg>
 
             """
+    }
+
+    private static func lines(of text: String, columns: Int) -> [String] {
+        var lines: [String] = []
+        for word in text.split(separator: " ") {
+            if let last = lines.last, last.count + word.count < columns {
+                lines[lines.count - 1] += " " + word
+            } else {
+                lines.append(String(word))
+            }
+        }
+        return lines
     }
 
     // MARK: Panels

@@ -8,6 +8,8 @@ struct Plot: Sendable {
     var panels: [Panel]
     /// The width of a panel in pixels.
     var panelWidth: Double = 440
+    /// The caveats of the data, which are written below the panels.
+    var notes: [String] = []
 
     /// Curves with common axes.
     struct Panel: Sendable {

@@ -107,6 +107,7 @@ extension CommandLineTool {
         }
         // Nodes and their clients handle signals themselves.
         if ![.cluster, .data, .editorAndShell].contains(subcommand.group) { Interruption.exitOnSignals() }
+        if subcommand.name == FuzzSubcommand.definition.name { try JUnitReport.invalidate(rest) }
         // An abandoned run may still have programs.
         defer { ProcessGroups.killAll() }
         let status = try await subcommand.run(Arguments(rest, subcommand: subcommand))

@@ -12,6 +12,8 @@ enum JSONPrinter {
             (measure.metric.description, value.map { JSON.digits("\($0)") } ?? .null)
         }
         if !measures.isEmpty { json.add("measures", .object(measures)) }
+        let unfinished = zip(measures, report.unfinishedMeasures).filter { $0.1 }.map { $0.0.0 }
+        if !unfinished.isEmpty { json.add("unfinished_measures", .texts(unfinished)) }
         Terminal.print("\(json)")
     }
 
@@ -19,7 +21,8 @@ enum JSONPrinter {
     ///   - isComplete: Whether every seed of the file was run.
     ///   - isStopped: Whether Ctrl-C interrupted the runs.
     static func file(
-        _ file: ScenarioFile, _ sweep: Sweep, _ verdict: Verdict, isComplete: Bool, isStopped: Bool = false
+        _ file: ScenarioFile, _ sweep: Sweep, _ verdict: Verdict, isComplete: Bool, isStopped: Bool = false,
+        cellExcesses: [String] = []
     ) {
         var json: JSON = [
             "file": .text(file.path), "verdict": .text(verdict.text), "runs": .number(sweep.runCount),
@@ -36,10 +39,10 @@ enum JSONPrinter {
             "workloads": .list(sweep.throughputs.map { JSON($0) }),
         ]
         // A digest's note is in the object of its run.
-        let notes = sweep.notes.filter { if case .always = $0.expectation.claim { true } else { false } }
+        let notes = sweep.notes.filter { if case .digest = $0.expectation.claim { false } else { true } }
         let texts = notes.map { "\($0.expectation): \($0.note ?? "")" } + sweep.unsatisfiedMarks
         if !texts.isEmpty { json.add("notes", .texts(texts)) }
-        if verdict == .unknown { json.add("gaps", .texts(sweep.gapReasons(isComplete: isComplete))) }
+        if verdict == .unknown { json.add("gaps", .texts(sweep.gapReasons(isComplete: isComplete) + cellExcesses)) }
         Terminal.print("\(json)")
     }
 }

@@ -6,6 +6,7 @@ import Simulator
 package enum TextPrinter {
     /// The maximum number of failing seeds per file that are shown in full.
     static let failureLimit = 3
+    static let excessAdvice: String = "remove the cause, or accept a larger share with --max-unknown"
 
     package static func label(_ verdict: Verdict) -> String {
         switch verdict {
@@ -17,8 +18,9 @@ package enum TextPrinter {
 
     static func file(_ file: ScenarioFile, _ sweep: Sweep, _ verdict: Verdict, _ wall: Duration, single: Report?) {
         Terminal.print("\(label(verdict)) \(Terminal.bold(file.path))  \(file.scenario.title)")
+        let unknown = sweep.unknownCount > 0 ? ", \(sweep.unknownCount) unknown" : ""
         let seeds =
-            single.map { "seed \($0.seed)" } ?? "\(sweep.heldCount) of \(sweep.runCount) seeds held"
+            single.map { "seed \($0.seed)" } ?? "\(sweep.heldCount) of \(sweep.runCount) seeds held\(unknown)"
         Terminal.print(
             "        \(seeds), \(sweep.simulated) simulated, \(Units.grouped(sweep.events)) events in "
                 + "\(Units.wall(wall)) (\(Units.ratio(sweep.simulated, wall))), "
@@ -113,11 +115,11 @@ package enum TextPrinter {
         }
     }
 
-    /// Returns a note on the measures that are only lower bounds; `nil` if there are none.
+    /// Returns a note on the measures that did not finish; `nil` if there are none.
     static func unfinishedMeasures(in sweeps: [Sweep]) -> String? {
         let count = sweeps.reduce(0) { $0 + $1.unfinishedMeasureCount }
         guard count > 0 else { return nil }
-        return "in \(count) \(count == 1 ? "run" : "runs"), a measure counts an interval that had not ended"
+        return "in \(count) \(count == 1 ? "run" : "runs"), a measure has no value because it had not ended"
     }
 
     /// Prints the timeline lines that had no effect, with advice for each.

@@ -2,11 +2,11 @@ import MeshCore
 import Scenarios
 
 extension Units {
-    /// The median of a metric over runs, and the number of runs without a value.
-    static func median(_ values: [Int64], of metric: Scenario.Metric, runs: Int) -> String {
+    /// The median of a metric over runs, and the number of runs without a value; unfinished ones rank last.
+    static func median(_ values: [Int64], unfinished: Int, of metric: Scenario.Metric, runs: Int) -> String {
         guard !values.isEmpty else { return "-" }
-        let sorted = values.sorted()
-        let text = text(sorted[sorted.count / 2], of: metric)
+        let middle = (values.count + unfinished) / 2
+        let text = middle < values.count ? text(values.sorted()[middle], of: metric) : "-"
         return values.count == runs ? text : "\(text) (\(values.count) of \(runs))"
     }
 

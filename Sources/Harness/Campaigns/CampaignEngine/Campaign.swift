@@ -19,8 +19,7 @@ package struct Campaign {
         var bundles: [FailureBundle] = []
         /// The bundles that an earlier process finished, keyed by signature name.
         var earlier: [String: TallyRecord.BundleRecord] = [:]
-        var unknownReasons: [UnknownRuns] = []
-        var stalledRuns: [UnknownRuns] = []
+        var caveats: RunCaveats = RunCaveats()
         /// The files of the mutated scenarios that were the first with their failure, keyed by run index.
         var reproducers: [UInt64: String] = [:]
 
@@ -35,7 +34,7 @@ package struct Campaign {
             } bundle: { signature in
                 bundles.first { $0.failure.signature == signature }?.record ?? earlier[signature.name]
             }
-            (record.unknownReasons, record.stalledRuns) = (unknownReasons, stalledRuns)
+            record.caveats = caveats
             return record
         }
     }
@@ -44,6 +43,7 @@ package struct Campaign {
     private let folder: CampaignFolder?
     private let plan: CampaignRecord.Plan
     private let stop = StopFlag()
+    private let watchdog: RunWatchdog
     private let start = ContinuousClock.now
     /// The wall time of earlier processes of a resumed campaign.
     private var earlierTime = Duration.zero
@@ -75,6 +75,7 @@ package struct Campaign {
 
     package init(_ settings: CampaignSettings) throws {
         self.settings = settings
+        watchdog = RunWatchdog(settings)
         let corpus = RegressionCorpus()
         problems = corpus.problems
         guide = try settings.makeGuide()
@@ -122,7 +123,7 @@ package struct Campaign {
             uniquingKeysWith: { first, _ in first })
         var outcome = CampaignOutcome(
             record: record, folders: settings.out, wall: wall, reports: reports, wasStopped: stop.isRaised)
-        outcome.unfinished = unfinished
+        outcome.maxUnknown = settings.maxUnknown
         outcome.isStable = stability.isReached
         outcome.shrinkTimeouts = (regressions.bundles + main.bundles).count { $0.isOutOfTime }
         outcome.shrinkTime = settings.shrinkTime
@@ -143,7 +144,7 @@ package struct Campaign {
             stability: CampaignRecord.StabilityState(stability.checkpoint), nondeterministicRuns: nondeterministicRuns,
             problems: problems,
             untested: UntestedFile.merged(earlierUntested, sweeps.map { UntestedFile($0) }),
-            neverDecided: neverDecided, properties: properties)
+            neverDecided: neverDecided, properties: properties, unfinished: unfinished)
     }
 
     /// Resumes from the record of an earlier process, and reruns the failures whose bundles it did not finish.
@@ -159,14 +160,14 @@ package struct Campaign {
         neverDecided = record.neverDecided
         properties = record.properties
         main.tally = tally
-        main.unknownReasons = record.campaign.unknownReasons
-        main.stalledRuns = record.campaign.stalledRuns
+        main.caveats = record.campaign.caveats
+        if part.isComplete { unfinished = record.unfinished }
         main.indices = part.indices
         main.hasEnded = part.isComplete
         try restoreBundles(record.campaign, \.main)
         guard record.regressions.runs == regressions.plan.count, let known = record.regressions.tally else { return }
         regressions.tally = known
-        regressions.unknownReasons = record.regressions.unknownReasons
+        regressions.caveats = record.regressions.caveats
         regressions.indices = RunIndexSet(below: known.runs)
         regressions.hasEnded = true
         try restoreBundles(record.regressions, \.regressions)
@@ -180,15 +181,16 @@ package struct Campaign {
                 continue
             }
             let plan = self[keyPath: phase].plan
-            let job = try plan.job((known.index - plan.shard.index) / plan.shard.of)
-            var exploration = job.scenario.exploration(seed: job.seed, kind: job.kind)
-            while !exploration.advance(events: 1_000_000) {}
-            let branches = exploration.branches
+            let runIndex = (known.index - plan.shard.index) / plan.shard.of
+            guard let result = try CampaignRunner.rerun(runIndex, of: plan, watchdog: watchdog, stop: stop) else {
+                continue
+            }
+            let branches = result.allBranches
             guard let failure = self[keyPath: phase].tally.failures.first(where: { $0.signature == known.id }),
                 let index = branches.firstIndex(where: { FailureSignature($0.report) == known.id })
             else { continue }
-            var again = job
-            if index > 0 { again.scenario = branches[index].scenario }
+            var again = result.job
+            again.scenario = branches[index].scenario
             self[keyPath: phase].bundles.append(
                 FailureBundle(
                     failure, again, branches[index].report, settings, isRegression: self[keyPath: phase].isRegression))
@@ -229,29 +231,39 @@ package struct Campaign {
                     + Self.progress(tally, states: state.stability.states.count, after: elapsed)
             }
         }
-        var (generation, ended) = (plan, [CampaignPlan.Job]())
+        var generation = plan
+        var ended: [(job: CampaignPlan.Job, isStuck: Bool)] = []
         repeat {
             generation.guide = state.guide
             if let size = state.guide?.generationSize {
                 generation.count = min(state[keyPath: phase].tally.runs + size, plan.count ?? .max)
             }
             ended = try CampaignRunner.run(
-                generation, without: state[keyPath: phase].indices, jobs: settings.jobs, deadline: deadline, stop: stop,
-                enough: enough, keepsGaps: !untilStable && !untilFailure, take)
+                generation, without: state[keyPath: phase].indices, jobs: settings.jobs, deadline: deadline,
+                watchdog: watchdog, stop: stop, enough: enough, keepsGaps: !untilStable && !untilFailure, take)
             do { try state.guide?.endGeneration() } catch { state.abandonFolder(error) }
-        } while generation.count != plan.count && !stop.isRaised && !enough.isRaised
+        } while generation.count != plan.count && !stop.isRaised && !enough.isRaised && ended.isEmpty
             && deadline.map { ContinuousClock.now < $0 } ?? true
         line.clear()
         self = state
-        let runs = self[keyPath: phase].tally.runs
-        if isRegression, let count = plan.count, runs < count, !stop.isRaised {
+        self[keyPath: phase].hasEnded = noteUnfinished(ended, of: self[keyPath: phase]) && !stop.isRaised
+    }
+
+    /// Describes the runs that a phase has left in progress, and returns whether it is complete without them.
+    private mutating func noteUnfinished(_ ended: [(job: CampaignPlan.Job, isStuck: Bool)], of phase: Phase) -> Bool {
+        func name(_ job: CampaignPlan.Job) -> String { "\(job.path.map { "\($0), " } ?? "")seed \(job.seed)" }
+        let stuck = ended.filter { $0.isStuck }
+        guard stuck.isEmpty else {
+            unfinished += stuck.map { "\(name($0.job)): one step does not end: look for a loop, or raise --run-time" }
+            return false
+        }
+        let runs = phase.tally.runs
+        if phase.isRegression, let count = phase.plan.count, runs < count, !stop.isRaised {
             unfinished.append("--time ended after \(runs) of the \(count) runs of the regression corpus: raise it")
-            return
+            return false
         }
-        unfinished += ended.map { job in
-            "\(job.path.map { "\($0), " } ?? "")seed \(job.seed): the run had not ended at the time limit"
-        }
-        self[keyPath: phase].hasEnded = !stop.isRaised
+        unfinished += ended.map { "\(name($0.job)): the run had not ended at the time limit" }
+        return true
     }
 
     /// The progress line of a campaign.
@@ -299,14 +311,10 @@ package struct Campaign {
         if !self[keyPath: phase].isRegression, result.report.checkedVerdict != .unknown {
             neverDecided.removeAll { result.job.path == nil || result.job.path == $0 }
         }
-        if let text = result.report.recoveryShortfall {
-            let run = UnknownRuns(reason: text, index: index, seed: result.job.seed, file: result.job.path, runs: 1)
-            self[keyPath: phase].stalledRuns = UnknownRuns.merged(self[keyPath: phase].stalledRuns, [run])
-        }
-        let reports = [result.report] + result.branches.map(\.report)
-        let unknown = reports.compactMap { UnknownRuns($0, index: index, file: result.job.path) }
-        guard !unknown.isEmpty else { return }
-        self[keyPath: phase].unknownReasons = UnknownRuns.merged(self[keyPath: phase].unknownReasons, unknown)
+        // A guide keeps a scenario for what it reaches, whether or not it is decided.
+        let isOfGuide = guide?.files.contains { $0.path == result.job.path } ?? false
+        let source = isOfGuide ? nil : result.job.path ?? plan.sources.first
+        self[keyPath: phase].caveats.add(RunCaveats(result, index: index, source: source))
     }
 
     private mutating func noteTestedLines(of result: CampaignRunner.Result, isRegression: Bool) {

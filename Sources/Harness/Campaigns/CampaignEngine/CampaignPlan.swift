@@ -144,4 +144,16 @@ package struct CampaignPlan: Sendable {
 
     /// Whether the run is repeated to check determinism: one run in twenty, regardless of sharding.
     func isVerified(_ index: UInt64) -> Bool { isDeterministic && campaignIndex(index) % 20 == 0 }
+
+    /// Whether the run is also repeated in a fresh process, which costs as much as many runs.
+    ///
+    /// What depends on the process shows in most runs, so these are the first run and those at powers of two. Programs
+    /// and the built-in protocols, whose sources are linted for it, skip the early ones.
+    func isRepeatedInFreshProcess(_ job: Job, at index: UInt64) -> Bool {
+        if case .regressions = source { return false }
+        let index = campaignIndex(index)
+        // Every run of whole processes starts them anew.
+        guard index.nonzeroBitCount <= 1, job.scenario.policy.cost == .steps else { return false }
+        return index == 0 || index >= 256 || job.scenario.runsOwnSwiftCode
+    }
 }

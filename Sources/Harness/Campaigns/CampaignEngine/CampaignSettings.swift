@@ -1,3 +1,4 @@
+package import MeshCore
 package import Scenarios
 
 /// What a campaign runs, when it ends, and where it keeps its results.
@@ -18,6 +19,10 @@ package struct CampaignSettings: Sendable {
     /// The number of seeds; `nil` for a campaign with another limit.
     package var count: UInt64?
     package var time: Duration?
+    /// The time limit of one run; `nil` leaves it to ``RunWatchdog``.
+    package var runTime: Duration?
+    /// The share of unknown runs that the user accepts.
+    package var maxUnknown: Ratio?
     /// Whether the campaign ends when it finds nothing new.
     package var untilStable: Bool = false
     /// Whether the campaign ends at the first broken property.

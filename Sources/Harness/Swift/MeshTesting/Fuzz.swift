@@ -1,5 +1,5 @@
 import CPresentRun
-import MeshCore
+public import MeshCore
 public import Scenarios
 import SourceAudit
 public import Testing
@@ -12,16 +12,17 @@ public import Testing
 /// ```
 ///
 /// The scenarios are those of `mesh fuzz --seeds RANGE`, with their branches. Failures are distinct if their
-/// `FailureSignature` is; each is shrunk and attached as by ``simulate(_:_:seeds:sourceLocation:)``, and the fifth ends
-/// the campaign. It is also an issue if no run has the verdict held, tests some property, or satisfies some
-/// `sometimes`.
+/// `FailureSignature` is; each is shrunk and attached as by ``simulate(_:_:seeds:maxUnknown:sourceLocation:)``, and
+/// the fifth ends the campaign. It is also an issue if too many runs are unknown, or if none tests some property or
+/// satisfies some `sometimes`.
 ///
 /// - Parameters:
 ///   - subject: The system under test, or `MeshSubject` for the built-in protocols.
 ///   - settings: Settings that every scenario has, as `NAME=VALUE`. The others are randomized.
+///   - maxUnknown: The share of the runs that may be unknown, as with `--max-unknown`.
 /// - Throws: The reason why `settings` are invalid.
 public func fuzz<Tested: Subject>(
-    _ subject: Tested.Type, seeds: ClosedRange<UInt64> = 1...100, settings: [String] = [],
+    _ subject: Tested.Type, seeds: ClosedRange<UInt64> = 1...100, settings: [String] = [], maxUnknown: Ratio? = nil,
     sourceLocation: SourceLocation = #_sourceLocation
 ) throws {
     let pinned = try settings.isEmpty ? nil : PinnedSettings(settings, knowing: Tested.vocabulary)
@@ -32,6 +33,7 @@ public func fuzz<Tested: Subject>(
     var firstUnknown: Report?
     var properties = Tested.ungeneratedProperties
     var tally = FuzzTally()
+    var counts: [RunCount] = []
     var shortfall: String?
     for seed in seeds {
         unsafe set_present_run("fuzz(\(Tested.self).self, seeds: \(seed)...\(seed))")
@@ -47,6 +49,7 @@ public func fuzz<Tested: Subject>(
         guard !recordExternalCalls(Tested.self, atEnd: seed == seeds.upperBound, sourceLocation) else { return }
         if let report = exploration.branches.first?.report {
             properties = PropertyTests.merged(properties, PropertyTests.all(in: report))
+            RunCount.merge(RunCount.all(in: report), into: &counts)
             if shortfall == nil, let text = report.recoveryShortfall { shortfall = "seed \(seed): \(text)" }
         }
         for branch in exploration.branches {
@@ -69,6 +72,10 @@ public func fuzz<Tested: Subject>(
     if !hasHeld, let firstUnknown {
         lines = ["every run has the verdict unknown; seed \(firstUnknown.seed):"] + firstUnknown.unknownReasons
     } else {
+        var basis = VerdictBasis(hasFailure: false, hasPass: hasHeld, lacksResult: false, maxUnknown: maxUnknown)
+        // A line that only some scenarios have needs enough of them.
+        basis.add(counts.filter { $0.runs >= min(counts[0].runs, VerdictBasis.sampleSize) })
+        lines = basis.excesses
         let isCustom = Tested.vocabulary.custom != nil
         for property in properties where isCustom || property.runs >= PropertyTests.sampleSize {
             guard let reason = property.untested else { continue }

@@ -1,5 +1,5 @@
 import CPresentRun
-import MeshCore
+public import MeshCore
 import MeshPages
 public import Scenarios
 import Simulator
@@ -25,9 +25,10 @@ public import Testing
 /// - Parameters:
 ///   - subject: The system under test, or `MeshSubject` for the built-in protocols.
 ///   - text: The contents of a scenario file, whose own seeds are ignored.
+///   - maxUnknown: The share of the runs that may be unknown, as with `--max-unknown`.
 /// - Throws: The parse errors, which are also recorded as an issue.
 public func simulate<Tested: Subject>(
-    _ subject: Tested.Type, _ text: String, seeds: ClosedRange<UInt64> = 1...100,
+    _ subject: Tested.Type, _ text: String, seeds: ClosedRange<UInt64> = 1...100, maxUnknown: Ratio? = nil,
     sourceLocation: SourceLocation = #_sourceLocation
 ) throws {
     let source = Array(text.utf8)
@@ -41,7 +42,8 @@ public func simulate<Tested: Subject>(
     // Name each run, so that a trap in a machine's code prints the seed before the process exits.
     defer { set_present_run(nil) }
     let cells = scenario.variations.isEmpty ? [scenario] : scenario.cells.map(\.scenario)
-    var sweep = Sweep(scenario)
+    var sweep = Sweep(scenario, maxUnknown: maxUnknown)
+    var cellSweeps = cells.map { Sweep($0, maxUnknown: maxUnknown) }
     var firstUnknown: Report?
     for (index, cell) in cells.enumerated() {
         for seed in seeds {
@@ -52,6 +54,7 @@ public func simulate<Tested: Subject>(
             let isLast = seed == seeds.upperBound && index == cells.count - 1
             guard !recordExternalCalls(Tested.self, atEnd: isLast, sourceLocation) else { return }
             sweep.add(report)
+            cellSweeps[index].add(report)
             if report.verdict == .broken { return recordBroken(report, Tested.self, cell, sourceLocation) }
             // A run that a checker could not decide explains more than one that tested nothing.
             if report.checkedVerdict == .unknown, firstUnknown?.verdict != .unknown {
@@ -60,11 +63,13 @@ public func simulate<Tested: Subject>(
         }
     }
     for text in sweep.unsatisfiedMarks { print("note: \(text)") }
-    if sweep.verdict(isComplete: false) != .held { recordUnknown(sweep, first: firstUnknown, sourceLocation) }
+    for outcome in sweep.notes { print("note: \(outcome.expectation): \(outcome.note ?? "")") }
+    guard sweep.verdict(isComplete: false, cells: cellSweeps) != .held else { return }
+    recordUnknown(sweep, cells: cellSweeps, first: firstUnknown, sourceLocation)
 }
 
 /// Records why the verdict of a sweep is unknown.
-private func recordUnknown(_ sweep: Sweep, first: Report?, _ location: SourceLocation) {
+private func recordUnknown(_ sweep: Sweep, cells: [Sweep], first: Report?, _ location: SourceLocation) {
     var lines = ["the verdict is unknown"]
     if let first {
         lines = ["seed \(first.seed) has the verdict unknown (\(sweep.unknownCount) of \(sweep.runCount) runs)"]
@@ -74,6 +79,9 @@ private func recordUnknown(_ sweep: Sweep, first: Report?, _ location: SourceLoc
         }
     }
     lines += sweep.gapReasons(isComplete: false)
+    for (index, cell) in cells.enumerated() where cells.count > 1 {
+        lines += cell.excesses.map { "cell \(index + 1): \($0)" }
+    }
     Issue.record("\(lines.joined(separator: "\n"))", sourceLocation: location)
 }
 

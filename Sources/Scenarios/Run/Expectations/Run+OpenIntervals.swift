@@ -51,6 +51,15 @@ extension BasicRun {
         }
     }
 
+    /// Returns the result of a `measure` line, which has no value while it depends on an interval that has not ended.
+    func measurement(of metric: Scenario.Metric) -> (value: Int64?, isUnfinished: Bool) {
+        guard let samples = samples(of: metric), !samples.open.isEmpty else { return (value(of: metric), false) }
+        var statistic = Scenario.Statistic.p50
+        if case .named(_, let named?, _) = metric { statistic = named }
+        let value = samples.finishedStatistic(statistic)
+        return (value?.nanoseconds, value == nil)
+    }
+
     /// Returns the value of a metric that is compared with a bound; `nil` if it has none yet.
     ///
     /// An open interval counts only once it exceeds the bound, because until then it may end on either side.

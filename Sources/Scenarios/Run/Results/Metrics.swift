@@ -113,6 +113,16 @@ public struct Samples: Equatable, Sendable {
         Samples(nanoseconds: Array(times.samples.dropLast(openCount))).adding(open: open.filter { $0 > length })
     }
 
+    /// Returns a statistic that is not the length of an open interval; `nil` if only a lower bound is known.
+    func finishedStatistic(_ statistic: Scenario.Statistic) -> Interval? {
+        let value = self.statistic(statistic)
+        guard let longest = open.max(), statistic == .mean || open.contains(value) else { return value }
+        let finished = withoutOpen(upTo: longest)
+        // Intervals that are no longer than a finished one are work in flight.
+        let isKnown = finished.count > 0 && (statistic == .min || longest <= finished.statistic(.max))
+        return isKnown ? finished.statistic(statistic) : nil
+    }
+
     /// Returns a statistic of the samples, or zero if there are none.
     ///
     /// Percentiles use the nearest-rank method.

@@ -71,7 +71,7 @@ public struct Report: Sendable {
     /// Virtual time at the end.
     public var end: Instant
     public var metrics: Metrics
-    /// The values of the scenario's `measure` lines, in their smallest unit; `nil` for a missing one.
+    /// The values of the scenario's `measure` lines, in their smallest unit; `nil` for a missing or unfinished one.
     public var measures: [Int64?]
     /// The timeline lines that had no effect.
     public var ineffectiveLines: [UntestedLine]
@@ -88,8 +88,9 @@ public struct Report: Sendable {
     package var operations: OperationTotals = OperationTotals()
     /// Why the cluster did not recover, in a scenario that measures its recovery but does not expect it.
     package var recoveryShortfall: String?
-    /// Whether one of the ``measures`` is only a lower bound, because its longest interval had not ended.
-    package var hasUnfinishedMeasure: Bool = false
+    /// For each of the ``measures``, whether it is missing because an interval had not ended.
+    package var unfinishedMeasures: [Bool] = []
+    package var hasUnfinishedMeasure: Bool { unfinishedMeasures.contains(true) }
     /// The kinds of own operations, and whether the recovery that the scenario expects rests on their replies.
     var ownReplies: [GroupMember] = []
     var needsOwnReplies: Bool = false
@@ -306,13 +307,13 @@ extension BasicRun {
             seed: seed, verdict: verdict, outcomes: outcomes, violation: firstViolation(outcomes),
             otherViolations: otherViolations, digest: simulation.digest, events: simulation.eventCount,
             end: simulation.now,
-            metrics: metrics, measures: scenario.measures.map { value(of: $0.metric) },
+            metrics: metrics, measures: scenario.measures.map { measurement(of: $0.metric).value },
             ineffectiveLines: ineffectiveLines,
             throughputs: workloadThroughputs, states: recorder.states.found, codeMarks: recorder.assertions.marks,
             abortReason: abortReason,
             hasCheckedInvariant: recorder.assertions.hasEvaluated || (!constant.isEmpty && simulation.eventCount > 0),
             operations: operationTotals, recoveryShortfall: recoveryShortfall,
-            hasUnfinishedMeasure: scenario.measures.contains { unfinishedInterval(of: $0.metric) != nil },
+            unfinishedMeasures: scenario.measures.map { measurement(of: $0.metric).isUnfinished },
             ownReplies: ownReplies, needsOwnReplies: needsOwnReplies)
     }
 

@@ -28,15 +28,18 @@ public struct Sweep: Sendable {
     /// Whether a run was cut short, so that it might still have met a `sometimes` or a `failure`.
     package private(set) var hasAbortedRun: Bool = false
 
-    /// The number of runs with a measure that is only a lower bound.
+    /// The number of runs with a measure that had not ended.
     package private(set) var unfinishedMeasureCount: UInt64 = 0
+    /// The share of unknown runs that the user accepts.
+    package private(set) var maxUnknown: Ratio?
+    private var runCounts: [RunCount] = []
 
     /// The throughput of each workload over all runs.
     public private(set) var throughputs: [WorkloadThroughput] = []
 
     /// The number of runs that the scenario asks for: its seeds in every cell of its table.
     package let plannedRuns: UInt64
-    /// Whether a checker could not decide a run; a run that only tested nothing is made up for by others.
+    /// Whether a checker could not decide a run, as opposed to a run that only tested nothing.
     private var hasUndecidedRun: Bool = false
     private let expectations: [Scenario.Expectation]
     /// The expectations that no run tested, with the first reason.
@@ -77,6 +80,11 @@ public struct Sweep: Sendable {
         }
     }
 
+    package init(_ scenario: Scenario, maxUnknown: Ratio?) {
+        self.init(scenario)
+        self.maxUnknown = maxUnknown
+    }
+
     /// Adds the report of the next seed.
     public mutating func add(_ report: Report) {
         if runCount == 0 {
@@ -91,6 +99,7 @@ public struct Sweep: Sendable {
             if case .digest(report.seed, _) = expectations[line.index].claim { true } else { false }
         }
         runCount += 1
+        RunCount.merge(RunCount.all(in: report), into: &runCounts)
         events += report.events
         simulated = simulated + (report.end - Instant.zero)
         digest.mix(report.digest.value)
@@ -190,9 +199,9 @@ public struct Sweep: Sendable {
 
     /// The verdict over all runs.
     ///
-    /// It is unknown if a run is, if nothing was checked, or if no run tested an expectation or had an expected
-    /// failure. After as many runs as the scenario has seeds, it is also unknown if a timeline line never had an effect
-    /// or a `sometimes` was never met.
+    /// It is unknown if a run is, if more than a quarter of the runs checked nothing or left the clients' history
+    /// untested, or if no run tested an expectation or had an expected failure. After as many runs as the scenario has
+    /// seeds, it is also unknown if a timeline line never had an effect or a `sometimes` was never met.
     ///
     /// - Parameter isComplete: Whether the runs are those of the scenario's own seeds; a `sometimes` or `failure` that
     ///   none of them met is then broken.
@@ -207,7 +216,7 @@ public struct Sweep: Sendable {
         let isComplete = isComplete && !isInterrupted
         var basis = basis(isComplete: isComplete)
         if cells.contains(where: { $0.verdict(ofCell: isComplete) == .broken }) { basis.hasFailure = true }
-        if isInterrupted || cells.contains(where: { $0.runCount > 0 && $0.heldCount == 0 }) { basis.lacksResult = true }
+        if isInterrupted || cells.contains(where: { $0.runCount > 0 && $0.verdict(ofCell: false) == .unknown }) { basis.lacksResult = true }
         let planned = isComplete ? 0 : plannedRuns
         if !untested(isComplete: isComplete).isEmpty { basis.add(.expectation, runs: runCount, of: planned) }
         if !ineffectiveLines.isEmpty { basis.add(.event, runs: runCount, of: planned) }
@@ -220,11 +229,17 @@ public struct Sweep: Sendable {
     /// - Parameter isComplete: Whether every seed of the cell was run.
     public func verdict(ofCell isComplete: Bool) -> Verdict { basis(isComplete: isComplete).verdict }
 
-    private func basis(isComplete: Bool) -> VerdictBasis {
-        VerdictBasis(
+    package func basis(isComplete: Bool) -> VerdictBasis {
+        var basis = VerdictBasis(
             hasFailure: brokenCount > 0 || (isComplete && !hasAbortedRun && !missed.isEmpty), hasPass: heldCount > 0,
-            lacksResult: hasUndecidedRun)
+            lacksResult: false, maxUnknown: maxUnknown)
+        if hasUndecidedRun { basis.addAbandonedRun() }
+        basis.add(runCounts)
+        return basis
     }
+
+    /// Describes the excessive shares of unknown runs; a single run, or runs without a pass, explain themselves.
+    package var excesses: [String] { runCount > 1 && heldCount > 0 ? basis(isComplete: false).excesses : [] }
 
     /// Describes the lines that no run exercised and that therefore prevent a pass.
     package func gapReasons(isComplete: Bool) -> [String] {
@@ -234,6 +249,6 @@ public struct Sweep: Sendable {
         for missed in missedLines where VerdictBasis.preventsPass(missed.gap, runs: runCount, of: planned) {
             lines.append(missed.line)
         }
-        return lines.map { "line \($0.location.line), \($0.text): \($0.reason): \($0.advice)" }
+        return excesses + lines.map { "line \($0.location.line), \($0.text): \($0.reason): \($0.advice)" }
     }
 }

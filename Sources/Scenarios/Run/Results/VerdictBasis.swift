@@ -1,3 +1,5 @@
+package import MeshCore
+
 /// What a set of runs showed, from which every front end derives its verdict.
 package struct VerdictBasis: Sendable {
     /// A kind of scenario line that none of the runs exercised.
@@ -12,14 +14,50 @@ package struct VerdictBasis: Sendable {
     package var hasFailure: Bool
     /// Whether a run checked something and held.
     package var hasPass: Bool
-    /// Whether a run that had to be decided is unknown, interrupted or missing.
+    /// Whether a run is interrupted or missing.
     package var lacksResult: Bool
-    private var hasGap: Bool = false
+    package private(set) var hasGap: Bool = false
+    /// The share of unknown runs that the user accepts; `nil` if they have stated none.
+    private let maxUnknown: Ratio?
+    /// Describes each count that has more than that share of unknown runs.
+    package private(set) var excesses: [String] = []
 
-    package init(hasFailure: Bool, hasPass: Bool, lacksResult: Bool) {
+    /// The share of unknown runs that is accepted by default.
+    ///
+    /// Faults leave some runs of a correct system without evidence; docs/internals/benchmarks.md has their shares.
+    package static var defaultMaxUnknown: Ratio { .percent(25) }
+
+    /// The number of runs from which a part of a campaign, such as a shard, is held to the share by itself.
+    ///
+    /// If one run in twenty is unknown, so many exceed the default share by chance once in 3,000 times.
+    package static var sampleSize: UInt64 { 20 }
+
+    package init(hasFailure: Bool, hasPass: Bool, lacksResult: Bool, maxUnknown: Ratio?) {
         self.hasFailure = hasFailure
         self.hasPass = hasPass
         self.lacksResult = lacksResult
+        self.maxUnknown = maxUnknown
+    }
+
+    /// Adds counts of runs, each of which prevents a pass if too many of them are unknown.
+    package mutating func add(_ counts: [RunCount]) {
+        let limit = maxUnknown ?? Self.defaultMaxUnknown
+        for count in counts where count.unknown &* 1_000_000 > count.runs &* UInt64(limit.millionths) {
+            // A line adds nothing if its runs are unknown as a whole.
+            let whole = counts.first { $0.line == nil && $0.source.utf8.elementsEqual(count.source.utf8) }
+            if count.line != nil, let whole, whole.runs == count.runs, whole.unknown >= count.unknown { continue }
+            var text = count.source.utf8.isEmpty ? "" : "\(count.source): "
+            text += "\(count.unknown) of \(count.runs) runs are unknown"
+            if let line = count.line { text += " for \"\(line)\"" }
+            text += ", more than \(limit)"
+            if let reason = count.reason { text += "; for example: \(reason)" }
+            excesses.append(text)
+        }
+    }
+
+    /// Adds a run that had to be decided but was not, which only a share that the user has stated can excuse.
+    package mutating func addAbandonedRun() {
+        if maxUnknown == nil { lacksResult = true }
     }
 
     /// Returns whether a gap prevents a pass.
@@ -39,6 +77,6 @@ package struct VerdictBasis: Sendable {
     /// A pass needs positive evidence: anything short of that is unknown.
     package var verdict: Verdict {
         if hasFailure { return .broken }
-        return hasPass && !lacksResult && !hasGap ? .held : .unknown
+        return hasPass && !lacksResult && !hasGap && excesses.isEmpty ? .held : .unknown
     }
 }

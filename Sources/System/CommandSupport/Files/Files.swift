@@ -19,7 +19,7 @@ package enum Files {
                 paths.append(operand)
                 continue
             }
-            let found = below(operand, suffix)
+            let found = try below(operand, suffix)
             guard !found.isEmpty else { throw UsageError("\(operand): this folder contains no \(suffix) file") }
             paths += found
         }
@@ -40,7 +40,7 @@ package enum Files {
         return isRegularFile(path) && mode.map { $0.intValue & 0o077 == 0 } == true
     }
 
-    private static func isRegularFile(_ path: String) -> Bool {
+    package static func isRegularFile(_ path: String) -> Bool {
         let values = try? FileManager.default.attributesOfItem(atPath: resolved(path))
         return values?[.type] as? FileAttributeType == .typeRegular
     }
@@ -50,12 +50,32 @@ package enum Files {
         URL(fileURLWithPath: path).resolvingSymlinksInPath().path
     }
 
-    /// All files below a folder with this suffix, sorted.
-    private static func below(_ folder: String, _ suffix: String) -> [String] {
-        guard let walker = FileManager.default.enumerator(atPath: folder) else { return [] }
+    /// All files below a folder with this suffix in any case, sorted; links are followed, and each folder is read once.
+    ///
+    /// - Throws: `UsageError` if a folder cannot be read.
+    package static func below(_ root: String, _ suffix: String) throws -> [String] {
         var found: [String] = []
-        for case let name as String in walker where name.hasSuffix(suffix) {
-            found.append(folder.hasSuffix("/") ? folder + name : folder + "/" + name)
+        var visited: Set<String> = []
+        var folders = [root]
+        // Links wait for the other folders, so that a file keeps its own path.
+        var links: [String] = []
+        while let folder = folders.popLast() ?? links.popLast() {
+            guard visited.insert(resolved(folder)).inserted else { continue }
+            let names: [String]
+            do { names = try FileManager.default.contentsOfDirectory(atPath: folder) } catch {
+                throw UsageError("\(folder): cannot be read: \(reason(error))")
+            }
+            // Only the administrator can read this folder at the root of a volume.
+            for name in names.sorted() where name != "lost+found" {
+                let path = folder.hasSuffix("/") ? folder + name : folder + "/" + name
+                if isFolder(path) != true {
+                    if path.lowercased().hasSuffix(suffix) { found.append(path) }
+                } else if (try? FileManager.default.destinationOfSymbolicLink(atPath: path)) == nil {
+                    folders.append(path)
+                } else {
+                    links.append(path)
+                }
+            }
         }
         return found.sorted()
     }

@@ -21,6 +21,7 @@ enum BenchSubcommand {
             Option(name: "--csv", value: "OUT.csv", summary: "also write the table as CSV (- is stdout)"),
             Option(name: "--json", value: "OUT.json", summary: "also write the table as JSON (- is stdout)"),
             Option(name: "--plot", value: "OUT.svg", summary: "plot the results, with the formulas as dashed lines"),
+            .maxUnknown,
             Option(name: "--jobs", value: "N", summary: "run N seeds in parallel (default: one per core)"),
         ],
         details: """
@@ -33,10 +34,10 @@ enum BenchSubcommand {
             \(ConvergenceProtocol.all.map { "  \($0.name): \($0.summary)" }.joined(separator: "\n"))
             """,
         exitStatuses: [
-            .success: "all measurements finished",
+            .success: "the measurements finished",
             .failure: "an expectation of FILE was broken",
             .usage: "invalid arguments or files",
-            .unknown: "stopped early by Ctrl-C, or a verdict for FILE is unknown",
+            .unknown: "stopped early by Ctrl-C, or too many runs of FILE are unknown or did not finish a measurement",
             .contractViolation: "an external program violated the contract",
         ],
         examples: [
@@ -68,6 +69,7 @@ enum BenchSubcommand {
         // The table that says so may go to a file.
         defer { if stop.isRaised { Terminal.error("interrupted") } }
         if operand == "convergence" {
+            guard !arguments.has("--max-unknown") else { throw UsageError("--max-unknown is for a scenario file") }
             let options = try ConvergenceOptions(arguments)
             let report = try ConvergenceReport.run(options, stop)
             try output.write(report)

@@ -37,7 +37,15 @@ extension ConvergenceReport {
         return Plot(
             title: "Time until all nodes are informed",
             summary: "Markers: mean or median, like the formula. Whiskers: up to the 99th percentile.",
-            panels: panels)
+            panels: panels, notes: plotNotes)
+    }
+
+    private var plotNotes: [String] {
+        let missed = rows.filter { $0.outcome.missed > 0 }.map { row in
+            "\(row.subject.name), \(row.setting.nodes) nodes, fanout \(row.setting.fanout), loss \(row.setting.loss): "
+                + "\(row.outcome.missed) of \(row.outcome.trials) trials did not finish, and are left out"
+        }
+        return missed + (isComplete ? [] : ["stopped early"])
     }
 
     private func panel(_ rows: [Row], _ measure: Int) -> Plot.Panel {

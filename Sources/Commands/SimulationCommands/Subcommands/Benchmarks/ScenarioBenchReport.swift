@@ -9,11 +9,14 @@ struct ScenarioBenchReport: BenchReport {
         var sweep: Sweep
         /// The values of each measure in seed order, omitting runs that produced none.
         var samples: [[Int64]]
+        /// For each measure, the number of runs that ended before it did.
+        var unfinished: [Int]
         var plannedRuns: UInt64
 
-        init(_ cell: BenchmarkCell, of file: ScenarioFile, seeds: Scenario.Seeds?) {
+        init(_ cell: BenchmarkCell, of file: ScenarioFile, seeds: Scenario.Seeds?, maxUnknown: Ratio?) {
             values = zip(file.scenario.variations, cell.values).map { $0.text(of: $1) }
-            sweep = Sweep(cell.scenario)
+            sweep = Sweep(cell.scenario, maxUnknown: maxUnknown)
+            unfinished = cell.scenario.measures.map { _ in 0 }
             samples = cell.scenario.measures.map { _ in [] }
             plannedRuns = (seeds ?? cell.scenario.seeds).count
         }
@@ -27,28 +30,43 @@ struct ScenarioBenchReport: BenchReport {
     private let hasOwnSeeds: Bool
 
     private var verdict: Verdict {
-        sweep.verdict(isComplete: hasOwnSeeds, cells: rows.map(\.sweep), isInterrupted: !isComplete)
+        sweep.verdict(isComplete: hasOwnSeeds, cells: rows.map(\.sweep), isInterrupted: !isComplete || !isMeasured)
+    }
+
+    /// Whether enough runs of each row have finished each measurement.
+    private var isMeasured: Bool {
+        var basis = VerdictBasis(hasFailure: false, hasPass: true, lacksResult: false, maxUnknown: sweep.maxUnknown)
+        for row in rows { basis.add(measures.indices.map { count(of: row, $0) }) }
+        return basis.verdict == .held
+    }
+
+    private func count(of row: Row, _ measure: Int) -> RunCount {
+        RunCount(
+            source: "", line: measures[measure].description, runs: row.sweep.runCount,
+            unknown: UInt64(row.unfinished[measure]), reason: nil)
     }
 
     /// The status of the verdict, except that a file without expectations only has to finish its measurements.
     var status: ExitStatus {
         let isOnlyMeasured = file.scenario.expectations.isEmpty && isComplete && sweep.brokenCount == 0
-        return isOnlyMeasured && unknownRuns.isEmpty ? .success : ExitStatus(verdict)
+        return isOnlyMeasured && isMeasured && unknownRuns.isEmpty ? .success : ExitStatus(verdict)
     }
 
     /// The runs that a checker could not decide or that did not reach their end, by reason.
     private var unknownRuns: [UnknownRuns] = []
 
-    private func verdict(of row: Row) -> Verdict {
+    private func verdict(of row: Row, _ measure: Int) -> Verdict {
         let isFinished = row.sweep.runCount == row.plannedRuns
-        let verdict = row.sweep.verdict(ofCell: hasOwnSeeds && isFinished)
-        return verdict == .held && !isFinished ? .unknown : verdict
+        var basis = row.sweep.basis(isComplete: hasOwnSeeds && isFinished)
+        if !isFinished { basis.lacksResult = true }
+        basis.add([count(of: row, measure)])
+        return basis.verdict
     }
 
-    private init(_ file: ScenarioFile, _ cells: [BenchmarkCell], seeds: Scenario.Seeds?) {
+    private init(_ file: ScenarioFile, _ cells: [BenchmarkCell], seeds: Scenario.Seeds?, maxUnknown: Ratio?) {
         self.file = file
-        rows = cells.map { Row($0, of: file, seeds: seeds) }
-        sweep = Sweep(file.scenario)
+        rows = cells.map { Row($0, of: file, seeds: seeds, maxUnknown: maxUnknown) }
+        sweep = Sweep(file.scenario, maxUnknown: maxUnknown)
         hasOwnSeeds = seeds == nil
     }
 
@@ -69,7 +87,7 @@ struct ScenarioBenchReport: BenchReport {
                 "\(path) measures nothing", hint: "add lines such as \"measure\" and \"  messages per node\" to it")
         }
         let cells = file.scenario.cells
-        var report = ScenarioBenchReport(file, cells, seeds: seeds)
+        var report = ScenarioBenchReport(file, cells, seeds: seeds, maxUnknown: replayOptions.maxUnknown)
         let jobs = cells.enumerated().flatMap { row, cell in
             let seeds = seeds ?? cell.scenario.seeds
             return (0..<seeds.count).map { (row: row, scenario: cell.scenario, seed: seeds[$0]) }
@@ -102,13 +120,23 @@ extension ScenarioBenchReport.Row {
         sweep.add(report)
         for index in samples.indices {
             if let value = report.measures[index] { samples[index].append(value) }
+            if report.unfinishedMeasures[index] { unfinished[index] += 1 }
         }
     }
 
+    /// Returns a percentile in which unfinished runs rank last; `nil` if it is one of them.
     func percentile(_ percent: Int, _ measure: Int) -> Int64? {
         var times = Convergence.Times()
-        times.samples = samples[measure]
-        return times.percentile(percent)
+        times.samples = samples[measure] + repeatElement(.max, count: unfinished[measure])
+        return times.percentile(percent).flatMap { $0 == .max ? nil : $0 }
+    }
+
+    /// What the row's figures of a measure do not show.
+    func notes(_ measure: Int) -> [String] {
+        var notes = sweep.excesses + sweep.notes.map { "\($0.expectation): \($0.note ?? "")" }
+        if unfinished[measure] > 0 { notes.append("\(unfinished[measure]) of \(sweep.runCount) runs did not finish it") }
+        if sweep.runCount < plannedRuns { notes.append("stopped after \(sweep.runCount) of \(plannedRuns) runs") }
+        return notes
     }
 }
 
@@ -131,7 +159,7 @@ extension ScenarioBenchReport {
                 let missing = row.sweep.runCount - UInt64(row.samples[index].count)
                 lines.append(
                     [metric.description] + row.values + ["\(row.sweep.runCount)", "\(missing)"] + figures
-                        + [verdict(of: row).text])
+                        + [verdict(of: row, index).text])
             }
         }
         text += TableFormat.table(headers, lines, left: 1)
@@ -141,6 +169,12 @@ extension ScenarioBenchReport {
             text += "\nstopped after \(done) of \(rows.reduce(0) { $0 + $1.plannedRuns }) runs\n"
         }
         return text
+    }
+
+    private var gaps: [String] { isComplete ? sweep.gapReasons(isComplete: hasOwnSeeds) : [] }
+
+    private func name(of row: Row) -> String {
+        variations.isEmpty ? file.path : zip(variations, row.values).map { "\($0.name) \($1)" }.joined(separator: ", ")
     }
 
     /// Footnotes for the table.
@@ -157,7 +191,8 @@ extension ScenarioBenchReport {
         }
         if let note = TextPrinter.unfinishedMeasures(in: rows.map(\.sweep)) { notes.append(note) }
         notes += unknownRuns.map { "unknown: \($0.text)" }
-        if isComplete { notes += sweep.gapReasons(isComplete: hasOwnSeeds) }
+        notes += gaps + sweep.notes.map { "\($0.expectation): \($0.note ?? "")" }
+        for row in rows where rows.count > 1 { notes += row.sweep.excesses.map { "\(name(of: row)): \($0)" } }
         if file.scenario.expectations.isEmpty, sweep.heldCount == 0 {
             notes.append("nothing was checked: the scenario has no expectation")
         }
@@ -193,7 +228,15 @@ extension ScenarioBenchReport {
                     (head: "runs", text: "\(row.sweep.runCount)", isText: false),
                     (head: "samples", text: "\(row.samples[index].count)", isText: false),
                 ]
-                return (row.values, front + figures + [(head: "verdict", text: verdict(of: row).text, isText: true)])
+                let own = row.notes(index)
+                let notes = own + gaps.filter { !own.contains($0) }
+                let back = [
+                    (head: "verdict", text: verdict(of: row, index).text, isText: true),
+                    (head: "unfinished", text: "\(row.unfinished[index])", isText: false),
+                    (head: "unknown", text: "\(row.sweep.unknownCount)", isText: false),
+                    (head: "notes", text: notes.joined(separator: "; "), isText: true),
+                ]
+                return (row.values, front + figures + back)
             }
         }
     }
@@ -214,6 +257,7 @@ extension ScenarioBenchReport {
         let json: JSON = [
             "bench": .text(file.path), "title": .text(file.scenario.title.description), "complete": .flag(isComplete),
             "rows": .list(rows), "verdict": .text(verdict.text), "unknown_reasons": .list(unknownRuns.map(\.json)),
+            "notes": .texts(notes),
         ]
         return "\(json)"
     }
@@ -227,7 +271,21 @@ extension ScenarioBenchReport {
         guard !panels.isEmpty else { return nil }
         return Plot(
             title: file.scenario.title.description,
-            summary: "Markers: the median over the seeds. Whiskers: up to the 99th percentile.", panels: panels)
+            summary: "Markers: the median over the seeds. Whiskers: up to the 99th percentile.", panels: panels,
+            notes: plotNotes)
+    }
+
+    private var plotNotes: [String] {
+        var notes: [String] = []
+        for row in rows {
+            for (index, metric) in measures.enumerated() {
+                let verdict = verdict(of: row, index)
+                let isChecked = !file.scenario.expectations.isEmpty || verdict == .broken
+                let texts = (isChecked && verdict != .held ? [verdict.text] : []) + row.notes(index)
+                if !texts.isEmpty { notes.append("\(name(of: row)), \(metric): \(texts.joined(separator: "; "))") }
+            }
+        }
+        return notes + gaps
     }
 
     /// Plots one measure, with the first varied parameter on the horizontal axis and a curve per combination of the

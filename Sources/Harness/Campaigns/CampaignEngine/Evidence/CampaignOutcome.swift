@@ -1,5 +1,5 @@
 package import CommandSupport
-import MeshCore
+package import MeshCore
 package import Scenarios
 
 /// The result of a campaign, from one process or merged from several.
@@ -22,8 +22,8 @@ package struct CampaignOutcome {
     /// The coverage marks that the campaign should have hit but did not.
     package var missedMarks: [CoverageMarkFile.MissedMark] = []
     package var marks: String?
-    /// Descriptions of the work that the time limit ended.
-    package var unfinished: [String] = []
+    /// The share of unknown runs that the user accepts.
+    package var maxUnknown: Ratio?
 
     package struct Finding {
         package var failure: TallyRecord.Failure
@@ -55,16 +55,42 @@ package struct CampaignOutcome {
     /// A shard has only some runs of each file, or none, so one decided run is enough; the merge checks each file.
     package var neverDecided: [String] {
         let isLeftToMerge = isEmptyShard || (isShard && record.neverDecided != record.plan.sources)
-        return isLeftToMerge ? [] : record.neverDecided
+        let regressions = record.regressions.caveats.counts.filter { $0.line == nil && $0.unknown == $0.runs }
+        let own = isLeftToMerge ? [] : record.neverDecided
+        return own + regressions.map(\.source).filter { !own.contains($0) }
     }
 
     /// The unknown runs by reason, those of the regression corpus first.
-    package var unknownReasons: [UnknownRuns] { record.regressions.unknownReasons + record.campaign.unknownReasons }
+    package var unknownReasons: [UnknownRuns] {
+        record.regressions.caveats.unknownReasons + record.campaign.caveats.unknownReasons
+    }
+
+    package var timedOutRuns: [UnknownRuns] {
+        record.regressions.caveats.timedOutRuns + record.campaign.caveats.timedOutRuns
+    }
 
     /// The number of unknown runs whose reason is not listed.
     package var unlistedUnknown: UInt64 {
-        unknownReasons.reduce(record.regressions.unknown + record.campaign.unknown) { $0 - min($0, $1.runs) }
+        let listed = unknownReasons.filter { !$0.reason.hasPrefix(RunCaveats.branchPrefix) }
+        return listed.reduce(record.regressions.unknownRuns + record.campaign.unknownRuns) { $0 - min($0, $1.runs) }
     }
+
+    /// The counts whose shares of unknown runs are limited.
+    private var runCounts: [RunCount] {
+        let tally = record.campaign
+        // An older record has only the totals.
+        let total = RunCount(
+            source: "", line: nil, runs: tally.runs &+ tally.branches, unknown: tally.unknown, reason: nil)
+        let counts = (tally.caveats.counts.isEmpty ? [total] : tally.caveats.counts).filter { count in
+            let isPart = isShard || (record.plan.profile != nil && count.runs < tally.runs)
+            return !isPart || count.runs >= VerdictBasis.sampleSize
+        }
+        let neverDecided = neverDecided
+        return (record.regressions.caveats.counts + counts).filter { !neverDecided.contains($0.source) }
+    }
+
+    /// Describes each file, profile and line with too many unknown runs.
+    package var excesses: [String] { basis.excesses }
 
     /// The lines that no run exercised, for each file or for the profile.
     package var untested: [UntestedFile] {
@@ -118,29 +144,44 @@ package struct CampaignOutcome {
     package var lacksRuns: Bool { !isComplete && !wasStopped }
 
     /// The verdict of the campaign, from which the summary, the JSON, the JUnit report and the status are derived.
-    ///
-    /// Unknown runs do not prevent a pass, because a search among many seeds cannot decide each of them.
-    package var verdict: Verdict {
+    package var verdict: Verdict { basis.verdict }
+
+    private var basis: VerdictBasis {
         var basis = VerdictBasis(
             hasFailure: record.campaign.broken + record.regressions.broken > 0 || !missedMarks.isEmpty,
-            hasPass: neverDecided.isEmpty, lacksResult: lacksRuns)
-        // Another shard may exercise a line, so the merge checks them.
-        let sources = isShard ? [] : record.plan.sources
-        for file in untested where sources.contains(file.file) {
-            for line in file.lines { basis.add(line.gap, runs: file.runs, of: file.plannedRuns) }
+            hasPass: neverDecided.isEmpty, lacksResult: lacksRuns, maxUnknown: maxUnknown)
+        basis.add(runCounts)
+        if !timedOutRuns.isEmpty { basis.addAbandonedRun() }
+        for file in untested {
+            for line in file.lines where isRequired(line, of: file) {
+                basis.add(line.gap, runs: file.runs, of: file.plannedRuns)
+            }
         }
-        return basis.verdict
+        return basis
     }
+
+    /// Whether the runs of this record must exercise a line.
+    private func isRequired(_ line: UntestedFile.Line, of file: UntestedFile) -> Bool {
+        // Another shard may exercise a line, so the merge checks them; but each shard has all regression runs.
+        record.plan.sources.contains(file.file) ? !isShard : line.isExpectation && !line.isMissed
+    }
+
+    /// Whether a line that no run exercised prevents a pass.
+    package var hasGap: Bool { basis.hasGap }
 
     /// The verdict in the words of the summary.
     package var headline: String {
         if verdict == .broken { return "failures found" }
         if !record.nondeterministicRuns.isEmpty { return "some runs are not deterministic" }
-        if isEmptyShard { return "this shard has no runs" }
+        if isEmptyShard, verdict == .held { return "this shard has no runs" }
         if verdict == .held || (neverDecided.isEmpty && lacksRuns) { return "nothing failed" }
-        if neverDecided.isEmpty { return "some lines were never tested" }
+        if neverDecided.isEmpty {
+            if hasGap { return "some lines were never tested" }
+            return excesses.isEmpty ? "some runs took too long" : "too many runs are unknown"
+        }
         if record.campaign.runs == 0 { return "no run was made" }
         if neverDecided == record.plan.sources { return "no run was decided" }
+        if !neverDecided.allSatisfy(record.plan.sources.contains) { return "a regression file was never decided" }
         return "no run was decided for \(neverDecided.count) of \(record.plan.files.count) files"
     }
 

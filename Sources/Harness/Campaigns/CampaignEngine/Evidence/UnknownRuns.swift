@@ -2,7 +2,7 @@ import MeshCore
 package import Scenarios
 import Simulator
 
-/// The runs and branches whose verdict is unknown for the same reason, apart from the numbers in it.
+/// The runs that are unknown for the same reason, or have the same caveat, apart from the numbers in it.
 package struct UnknownRuns: Equatable, Sendable {
     /// The maximum number of reasons that are listed; runs with other reasons are only counted.
     package static let limit = 20
@@ -59,7 +59,7 @@ package struct UnknownRuns: Equatable, Sendable {
             }
             let runs = merged[index].runs + other.runs
             let known = merged[index].listedRuns
-            // The branches of a run share its index.
+            // A run can have several notes of one shape.
             let listed = known + other.listedRuns.filter { run in !known.contains { $0.index == run.index } }
             if other.index < merged[index].index { merged[index] = other }
             merged[index].runs = runs

@@ -13,12 +13,13 @@ struct RegressionCorpus {
     init() {
         let folder: String = "scenarios/regressions"
         guard FileManager.default.fileExists(atPath: folder) else { return }
-        do { _ = try FileManager.default.contentsOfDirectory(atPath: folder) } catch {
-            problems.append(
-                "the regression corpus \(folder) cannot be read and was not replayed: \(Files.reason(error))")
+        let paths: [String]
+        do { paths = try Files.below(folder, ".mesh") } catch {
+            let reason = (error as? UsageError)?.message ?? Files.reason(error)
+            problems.append("the regression corpus \(folder) cannot be read and was not replayed: \(reason)")
             return
         }
-        for path in (try? Files.expand([folder], suffix: ".mesh")) ?? [] {
+        for path in paths {
             do { files.append(try Files.read(path)) } catch let error as ScenarioError {
                 problems.append("a regression scenario has errors and was not replayed:\n\(error.text)")
             } catch {

@@ -159,9 +159,8 @@ package enum CampaignMerge {
         record.parts.sort { $0.shard < $1.shard }
         record.states = CampaignRecord.States(states)
         record.campaign = TallyRecord(campaign, file: { _ in nil }, bundle: { _ in nil })
-        let unknownReasons = sources.flatMap(\.record.campaign.unknownReasons)
-        record.campaign.unknownReasons = UnknownRuns.merged([], unknownReasons)
-        record.campaign.stalledRuns = UnknownRuns.merged([], sources.flatMap(\.record.campaign.stalledRuns))
+        for source in sources { record.campaign.caveats.add(source.record.campaign.caveats) }
+        record.unfinished = sources.flatMap(\.record.unfinished)
         return record
     }
 

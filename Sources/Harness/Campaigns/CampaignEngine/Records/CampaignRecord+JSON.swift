@@ -22,6 +22,7 @@ extension CampaignRecord: RecordValue {
         let isAnyDecided = campaign.unknown < campaign.runs &+ campaign.branches
         neverDecided = try json.optionalField("never_decided") ?? (isAnyDecided ? [] : plan.sources)
         properties = try json.optionalField("properties") ?? []
+        unfinished = try json.optionalField("unfinished") ?? []
     }
 
     package var json: JSON {
@@ -30,7 +31,7 @@ extension CampaignRecord: RecordValue {
             "milliseconds": milliseconds, "campaign": campaign, "regressions": regressions, "states": states,
             "news": stability, "leaks": nondeterministicRuns, "problems": problems, "untested": untested,
             "never_decided": neverDecided.isEmpty ? nil : neverDecided,
-            "properties": properties.isEmpty ? nil : properties,
+            "properties": properties.isEmpty ? nil : properties, "unfinished": unfinished.isEmpty ? nil : unfinished,
         ])
     }
 }
@@ -115,8 +116,11 @@ extension TallyRecord: RecordValue {
         digest = try json.field("digest")
         marks = try json.field("marks")
         failures = try json.field("failures")
-        unknownReasons = try json.optionalField("unknown_reasons") ?? []
-        stalledRuns = try json.optionalField("not_recovered") ?? []
+        caveats.unknownReasons = try json.optionalField("unknown_reasons") ?? []
+        caveats.stalledRuns = try json.optionalField("not_recovered") ?? []
+        caveats.timedOutRuns = try json.optionalField("timed_out") ?? []
+        caveats.notes = try json.optionalField("notes") ?? []
+        caveats.counts = try json.optionalField("run_counts") ?? []
         operations = try json.optionalField("operations") ?? OperationTotals()
     }
 
@@ -124,9 +128,25 @@ extension TallyRecord: RecordValue {
         .fields([
             "runs": runs, "futures": branches, "undecided": unknown, "broken": broken, "unlisted": unlisted,
             "verified": verified, "events": events, "simulated_nanoseconds": simulatedNanoseconds, "digest": digest,
-            "marks": marks, "failures": failures, "unknown_reasons": unknownReasons.isEmpty ? nil : unknownReasons,
-            "not_recovered": stalledRuns.isEmpty ? nil : stalledRuns, "operations": operations,
+            "marks": marks, "failures": failures, "operations": operations,
+            "unknown_reasons": caveats.unknownReasons.isEmpty ? nil : caveats.unknownReasons,
+            "not_recovered": caveats.stalledRuns.isEmpty ? nil : caveats.stalledRuns,
+            "timed_out": caveats.timedOutRuns.isEmpty ? nil : caveats.timedOutRuns,
+            "notes": caveats.notes.isEmpty ? nil : caveats.notes,
+            "run_counts": caveats.counts.isEmpty ? nil : caveats.counts,
         ])
+    }
+}
+
+extension RunCount: RecordValue {
+    package init(json: JSON) throws(RecordError) {
+        self.init(
+            source: try json.field("source"), line: try json.optionalField("line"), runs: try json.field("runs"),
+            unknown: try json.field("unknown"), reason: try json.optionalField("reason"))
+    }
+
+    package var json: JSON {
+        .fields(["source": source, "line": line, "runs": runs, "unknown": unknown, "reason": reason])
     }
 }
 

@@ -95,6 +95,8 @@ package struct CampaignRecord: Sendable {
     package var neverDecided: [String] = []
     /// The `always` lines of the generated scenarios; optional in the stored format.
     package var properties: [PropertyTests] = []
+    /// Descriptions of the work that the time limit ended; optional in the stored format.
+    package var unfinished: [String] = []
 
     /// Whether every shard is present and complete.
     package var isComplete: Bool { missing.isEmpty }
@@ -187,10 +189,7 @@ package struct TallyRecord: Sendable {
     package var digest: String
     package var marks: [Mark]
     package var failures: [Failure]
-    /// The unknown runs by reason; optional in the stored format.
-    package var unknownReasons: [UnknownRuns] = []
-    /// The runs that did not recover, without having promised to; optional in the stored format.
-    package var stalledRuns: [UnknownRuns] = []
+    package var caveats: RunCaveats = RunCaveats()
     /// Optional in the stored format.
     package var operations: OperationTotals = OperationTotals()
 }
@@ -218,6 +217,12 @@ extension TallyRecord {
                 file: file(failure.runIndex), digest: hexadecimal(failure.digest), runs: failure.count,
                 bundle: bundle(failure.signature))
         }
+    }
+
+    /// The number of unknown runs without branches; a record without counts gives an upper bound.
+    package var unknownRuns: UInt64 {
+        let counts = caveats.counts.filter { $0.line == nil }
+        return counts.isEmpty ? min(unknown, runs) : min(unknown, counts.reduce(0) { $0 &+ $1.unknown })
     }
 
     /// The decoded tally; `nil` if a digest is malformed.

@@ -24,6 +24,7 @@ package protocol ErasedRun: Sendable {
     func page(from: Instant?) -> ViewPage
     mutating func advance(events: UInt64) -> Bool
     mutating func advance(events: UInt64, shouldStop: () -> Bool) -> Bool
+    mutating func cutShort(because reason: String, shouldStop: () -> Bool)
     mutating func advance(events: UInt64, to time: Instant) -> Bool
     mutating func takeTrace() -> [UInt8]
     mutating func omitSystemCalls()
@@ -52,6 +53,7 @@ extension BasicRun: ErasedRun {
 package protocol ErasedExploration: Sendable {
     var branches: [ExploredBranch] { get }
     mutating func advance(events: UInt64, shouldStop: () -> Bool) -> Bool
+    mutating func cutShort(because reason: String, shouldStop: () -> Bool)
     mutating func advance(events: UInt64) -> Bool
 }
 

@@ -7,12 +7,13 @@ import SourceAudit
 extension Scenario {
     private var subject: any Subject.Type { kind.subject }
 
-    /// The scenario with what the source of the user's protocol declares in vain.
-    package var audited: Scenario {
+    var runsOwnSwiftCode: Bool {
         let subject = subject
-        guard SubjectCatalog.current.customSubjects.contains(where: { $0 == subject }) else { return self }
-        return SourceAudit.applied(to: self, of: subject)
+        return SubjectCatalog.current.customSubjects.contains { $0 == subject }
     }
+
+    /// The scenario with what the source of the user's protocol declares in vain.
+    package var audited: Scenario { runsOwnSwiftCode ? SourceAudit.applied(to: self, of: subject) : self }
 
     /// Prepares a run.
     ///

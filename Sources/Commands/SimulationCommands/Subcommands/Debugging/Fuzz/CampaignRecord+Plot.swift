@@ -30,7 +30,16 @@ extension CampaignRecord {
         return Plot(
             title: "A campaign of \(Units.grouped(campaign.runs)) runs, \(what)",
             summary: "\(Units.grouped(states.count)) state classes, \(campaign.failures.count) distinct failures",
-            panels: panels)
+            panels: panels, notes: plotNotes)
+    }
+
+    private var plotNotes: [String] {
+        let outcome = CampaignOutcome(stored: self)
+        var notes = missing + outcome.excesses + outcome.neverDecided.map { "never decided: \($0)" }
+        if !nondeterministicRuns.isEmpty { notes.append("some runs are not deterministic") }
+        if campaign.unknownRuns > 0 { notes.append("\(campaign.unknownRuns) of \(campaign.runs) runs are unknown") }
+        notes += outcome.untested.flatMap { file in file.lines.map { "\($0.place(in: file.file)) \($0.what): \($0.text)" } }
+        return notes + outcome.timedOutRuns.map(\.text) + unfinished + outcome.notes
     }
 
     /// A step curve of the cumulative number of first occurrences, extended to the last run.

@@ -4,14 +4,16 @@ enum FuzzMerge {
         for option in ["--seeds", "--time", "--jobs", "--profile", "--shard", "--shrink-budget", "--shrink-time"] {
             guard arguments.value(option) == nil else { throw UsageError("\"mesh fuzz merge\" takes no \(option)") }
         }
-        for option in ["--resume", "--effective", "--update-marks", "--boundaries"] where arguments.has(option) {
+        for option in ["--resume", "--effective", "--update-marks", "--boundaries", "--run-time"] where arguments.has(option) {
             throw UsageError("\"mesh fuzz merge\" takes no \(option)")
         }
         let isJSON = arguments.has("--json")
+        let maxUnknown = try arguments.maxUnknown()
         let merged = try CampaignMerge.merge(
             Array(arguments.operands.dropFirst()), into: arguments.value("--out"),
             anyBuild: arguments.has("--any-build"))
         var outcome = merged.outcome
+        outcome.maxUnknown = maxUnknown
         let marks = arguments.value("--marks")
         let known = try marks.map { try CoverageMarkFile(path: $0) }
         if let known, let marks, known.profile != outcome.record.plan.profile {

@@ -36,6 +36,8 @@ struct FuzzOptions: Sendable {
     private mutating func readLimits(_ arguments: Arguments) throws {
         campaign.time = try arguments.value("--time").map { try Self.duration($0, of: "--time") }
         if let text = arguments.value("--seeds") { (campaign.first, campaign.count) = try SeedSpan.parse(text) }
+        campaign.runTime = try arguments.value("--run-time").map { try Self.duration($0, of: "--run-time") }
+        campaign.maxUnknown = try arguments.maxUnknown()
         campaign.untilStable = arguments.has("--until-stable")
         campaign.untilFailure = arguments.has("--until-failure")
         if campaign.count == nil && campaign.time == nil && !campaign.untilStable { campaign.count = Self.defaultCount }

@@ -92,12 +92,14 @@ enum FuzzPrinter {
             case .broken: Terminal.red(outcome.headline)
             case .unknown: Terminal.yellow(outcome.headline)
             }
+        let unknownBranches = tally.unknown - tally.unknownRuns
         let early = outcome.isMerged ? "runs are missing: " : "stopped early: "
         Terminal.print(
             "\(outcome.isComplete ? failed : Terminal.yellow(early) + failed): "
                 + "\(Units.grouped(tally.runs)) runs from seed \(record.plan.firstSeed) on, \(tally.broken) broken in "
-                + "\(tally.failures.count)\(tally.unlisted > 0 ? " and more" : "") ways, \(tally.unknown) unknown, "
-                + "\(tally.verified) run twice, \(tally.branches) more branches")
+                + "\(tally.failures.count)\(tally.unlisted > 0 ? " and more" : "") ways, \(tally.unknownRuns) unknown, "
+                + "\(tally.verified) run twice, \(tally.branches) more branches"
+ + (unknownBranches > 0 ? " (\(unknownBranches) unknown)" : ""))
         let simulated = Interval(nanoseconds: tally.simulatedNanoseconds)
         let wall = outcome.isMerged ? .milliseconds(Int64(record.milliseconds)) : outcome.wall
         Terminal.print(
@@ -118,7 +120,6 @@ enum FuzzPrinter {
                     + ": --shrink-time ended after \(Units.wall(outcome.shrinkTime)); \"mesh shrink\" continues")
         }
         for mark in tally.marks where mark.first == nil { Terminal.print("  never: \(mark.text)") }
-        printUnlistedFaults(tally)
         for mark in outcome.missedMarks { Terminal.print("\(Terminal.red("COLD")) \(mark.text)") }
         if let path = outcome.marks, !outcome.missedMarks.isEmpty {
             Terminal.print(
@@ -133,17 +134,13 @@ enum FuzzPrinter {
                 Terminal.print("  \(line.reason): \(line.advice)")
             }
         }
-        if outcome.verdict == .held, !outcome.rarelyGenerated.isEmpty {
-            let lines = outcome.rarelyGenerated.map(\.text).joined(separator: "; ")
-            Terminal.print("\(Terminal.yellow("note")): not tested yet, so run more seeds: \(lines)")
-        }
+        for note in outcome.notes { Terminal.print("\(Terminal.yellow("note")): \(note)") }
         Terminal.print("campaign digest \(tally.digest)")
     }
 
-    /// Prints what became of the clients' operations, and the runs that did not recover.
+    /// Prints what became of the clients' operations.
     private static func printOperations(_ outcome: CampaignOutcome) {
-        let tally = outcome.record.campaign
-        let (totals, note) = (tally.operations, Terminal.yellow("note"))
+        let totals = outcome.record.campaign.operations
         var parts: [String] = []
         if totals.succeeded + totals.failed + totals.unanswered > 0 {
             parts = [
@@ -153,17 +150,6 @@ enum FuzzPrinter {
         }
         if totals.unobserved > 0 { parts.append("\(Units.grouped(totals.unobserved)) of kinds without replies") }
         if !parts.isEmpty { Terminal.print("operations: \(parts.joined(separator: ", "))") }
-        // Every voter of the built-in Byzantine consensus reports each result.
-        if totals.misrouted > 0, outcome.testsOwnCode {
-            let count = Units.grouped(totals.misrouted)
-            Terminal.print(
-                "\(note): clients ignored \(count) replies from a node that they had not asked"
-            )
-        }
-        for line in outcome.untestedOptional where outcome.verdict != .broken {
-            Terminal.print("\(note): no run tested \(line.text): \(line.untested ?? "")")
-        }
-        for group in tally.stalledRuns { Terminal.print("\(note): the cluster did not recover in \(group.text)") }
     }
 
     /// Prints why runs were unknown, and the files that no run decided.
@@ -173,20 +159,12 @@ enum FuzzPrinter {
         if outcome.unlistedUnknown > 0 {
             Terminal.print("\(label): \(outcome.unlistedUnknown) runs whose reasons are not listed")
         }
-        for text in outcome.unfinished { Terminal.print("\(label): \(text)") }
+        for text in outcome.record.unfinished { Terminal.print("\(label): \(text)") }
+        for group in outcome.timedOutRuns { Terminal.print("\(Terminal.yellow("TIMED OUT")) \(group.text)") }
         guard outcome.verdict == .unknown else { return }
         for source in outcome.neverDecided { Terminal.print("\(Terminal.yellow("NEVER DECIDED")) \(source)") }
-    }
-
-    /// Prints the faults that a machine's code queries but that no generated scenario injects.
-    private static func printUnlistedFaults(_ tally: TallyRecord) {
-        let catalog = SubjectCatalog.current
-        let subjects: [any Subject.Type] = catalog.customSubjects + catalog.builtIn.map(\.subject)
-        let named = subjects.flatMap { $0.vocabulary.custom?.faults ?? [] }.map { "fault \"\($0)\"" }
-        for mark in tally.marks where mark.text.hasPrefix("fault ") && !named.contains(mark.text) {
-            Terminal.print("\(Terminal.yellow("note")): the code queries \(mark.text), which is never injected")
-            Terminal.print("  add its name to Subject.faults")
-        }
+        for text in outcome.excesses { Terminal.print("\(Terminal.yellow("TOO MANY UNKNOWN")) \(text)") }
+        if !outcome.excesses.isEmpty { Terminal.print("  \(TextPrinter.excessAdvice)") }
     }
 
     /// Describes the number of state classes, and whether more are likely.
@@ -262,10 +240,15 @@ enum FuzzPrinter {
         json += [
             "verdict": .text(outcome.verdict.text), "never_decided": .texts(outcome.neverDecided),
             "unknown_reasons": .list(outcome.unknownReasons.map(\.json)),
-            "unlisted_unknown": .number(outcome.unlistedUnknown), "unfinished": .texts(outcome.unfinished),
+            "unlisted_unknown": .number(outcome.unlistedUnknown), "unfinished": .texts(outcome.record.unfinished),
         ]
         json += [
-            "operations": tally.operations.json, "not_recovered": .list(tally.stalledRuns.map(\.json)),
+            "unknown_runs": .number(tally.unknownRuns), "run_counts": .list(tally.caveats.counts.map(\.json)),
+            "too_many_unknown": .texts(outcome.excesses), "timed_out": .list(outcome.timedOutRuns.map(\.json)),
+            "notes": .texts(outcome.notes),
+        ]
+        json += [
+            "operations": tally.operations.json, "not_recovered": .list(tally.caveats.stalledRuns.map(\.json)),
             "unlisted_broken": .number(tally.unlisted),
             "failures": .list(outcome.findings.map { Self.json($0.failure, outcome) }),
         ]

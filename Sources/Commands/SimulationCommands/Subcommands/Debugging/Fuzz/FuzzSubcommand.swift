@@ -15,6 +15,10 @@ enum FuzzSubcommand {
                 summary: "the seeds (default: 1+1000); A alone runs on from A, and A may be a commit hash"),
             Option(name: "--time", value: "T", summary: "run for this long, such as 60s, and then shrink"),
             Option(
+                name: "--run-time", value: "T",
+                summary: "cut a run short after this long, and check its history (default: adapts to the campaign)"),
+            .maxUnknown,
+            Option(
                 name: "--explore", value: "KIND",
                 summary: "how to explore branches of each run: once, branching, boundaries or mix (default: mix)"),
             Option(
@@ -76,16 +80,17 @@ enum FuzzSubcommand {
             Without files, each seed generates a scenario: nodes, settings, network, disks, clients and faults. With
             files, each seed runs every file, and adds faults to one of processes that has none. A campaign first
             replays the regression corpus in scenarios/regressions.
-            One run in twenty is repeated to check determinism. The same seeds give the same failures and digest for
-            any --jobs. Ctrl-C ends the campaign early with the usual report, and the verdict of the finished runs.
+            One run in twenty is repeated to check determinism, and some in a fresh process. The same seeds give the
+            same failures and digest for any --jobs.
+            Ctrl-C ends the campaign early with the usual report, and the verdict of the finished runs.
             "mesh fuzz merge" combines the records of several shards. It counts each run once and lists missing
             runs.
             """,
         exitStatuses: [
-            .success: "no failure was found, and a run of each file held; also after Ctrl-C, or for an empty shard",
+            .success: "no failure was found, and enough runs were decided; also after Ctrl-C, or for an empty shard",
             .failure: "a run failed, or a coverage mark of --marks was not reached",
             .usage: "invalid arguments or files, or reading or writing failed",
-            .unknown: "no failure was found, but a file was never decided or a line never tested, or runs are missing",
+            .unknown: "no failure was found, but too many runs are unknown, a line was never tested, or runs are missing",
             .notDeterministic: "a run was not deterministic",
             .contractViolation: "an external program violated the contract",
             .interrupted: "interrupted by Ctrl-C while the verdict was still unknown",
@@ -134,13 +139,16 @@ enum FuzzSubcommand {
             if options.isJSON { Terminal.error(line) } else { Terminal.print(line) }
         }
         if options.annotates { FuzzPrinter.annotate(outcome.missedMarks, in: options.marks) }
+        let update = Result { try updateMarks(outcome, options) }
+        if case .failure(let error as UsageError) = update { outcome.record.problems.append(error.message) }
         if let path = options.junit { try Files.replace(path, with: Array(JUnitReport.text(outcome).utf8)) }
-        if let path = options.marks, options.knownMarks == nil {
-            guard outcome.isComplete else {
-                throw UsageError("\(path): not rewritten: the campaign stopped early")
-            }
-            try Files.replace(path, with: Array(CoverageMarkFile(outcome.record).text.utf8))
-        }
+        try update.get()
         return outcome.status
+    }
+
+    private static func updateMarks(_ outcome: CampaignOutcome, _ options: FuzzOptions) throws {
+        guard let path = options.marks, options.knownMarks == nil else { return }
+        guard outcome.isComplete else { throw UsageError("\(path): not rewritten: the campaign stopped early") }
+        try Files.replace(path, with: Array(CoverageMarkFile(outcome.record).text.utf8))
     }
 }

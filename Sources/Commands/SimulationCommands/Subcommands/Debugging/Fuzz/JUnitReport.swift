@@ -1,3 +1,5 @@
+import Foundation
+
 /// The result of a campaign as JUnit XML for continuous integration.
 ///
 /// Test names never contain a seed, so that CI can track one property over time. Duplicate names are numbered, because
@@ -6,6 +8,30 @@
 enum JUnitReport {
     /// The name of the test that passes if the campaign does.
     private static let mainTest = "no promise breaks"
+
+    /// Replaces an earlier report at the path of `--junit` by an error, so that it cannot pass for this campaign's.
+    ///
+    /// It takes the unparsed words, because they may be what is wrong.
+    static func invalidate(_ words: [String]) throws {
+        guard !words.contains("--effective") else { return }
+        let words = words.flatMap { $0.hasPrefix("--junit=") ? ["--junit", String($0.trimmingPrefix("--junit="))] : [$0] }
+        for (option, path) in zip(words, words.dropFirst()) where option == "--junit" && Files.isRegularFile(path) {
+            guard (try? String(contentsOfFile: path, encoding: .utf8))?.contains("<testsuite") == true else { continue }
+            let error = "<error message=\"the campaign ended without a result; see its output\" type=\"unknown\"/>"
+            let text = document(
+                counts: "tests=\"1\" failures=\"0\" errors=\"1\" skipped=\"0\" time=\"0\"",
+                [test("mesh fuzz", "every run is made", error)])
+            try Files.replace(path, with: Array(text.utf8))
+        }
+    }
+
+    private static func document(counts: String, _ body: [String]) -> String {
+        let head = [
+            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>", "<testsuites \(counts)>",
+            "  <testsuite name=\"mesh fuzz\" \(counts)>",
+        ]
+        return (head + body + ["  </testsuite>", "</testsuites>", ""]).joined(separator: "\n")
+    }
 
     static func text(_ outcome: CampaignOutcome) -> String {
         let record = outcome.record
@@ -39,7 +65,7 @@ enum JUnitReport {
         }
         let errors = problems + undecided(outcome)
         let skipped = untested + unknownRuns(outcome)
-        let hasPassed = outcome.verdict == .held && outcome.status == .success && !outcome.isEmptyShard
+        let hasPassed = outcome.status == .success && errors.isEmpty && !outcome.isEmptyShard
         let passed = hasPassed ? ["    <testcase classname=\"mesh fuzz\" name=\"\(mainTest)\" time=\"0\"/>"] : []
         let time =
             "\(record.milliseconds / 1_000).\(String(record.milliseconds % 1_000 + 1_000).dropFirst())"
@@ -53,45 +79,46 @@ enum JUnitReport {
         if !outcome.isComplete { properties.append(("stopped early", "yes")) }
         for text in outcome.isMerged ? record.missing : [] { properties.append(("missing", text)) }
         if record.campaign.unlisted > 0 { properties.append(("failed, not listed", "\(record.campaign.unlisted)")) }
-        let lines =
-            [
-                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>", "<testsuites \(counts)>",
-                "  <testsuite name=\"mesh fuzz\" \(counts)>", "    <properties>",
-            ]
-            + properties.map { "      <property name=\"\($0.0)\" value=\"\(escaped($0.1))\"/>" }
-            + ["    </properties>"] + distinct(passed + cases + errors + skipped)
-            + ["  </testsuite>", "</testsuites>", ""]
-        return lines.joined(separator: "\n")
+        let lines = properties.map { "      <property name=\"\($0.0)\" value=\"\(escaped($0.1))\"/>" }
+        let tests = distinct(passed + cases + errors + skipped)
+        return document(counts: counts, ["    <properties>"] + lines + ["    </properties>"] + tests)
     }
 
-    /// The errors of a campaign whose verdict is unknown; CI systems would count skipped tests as a success.
+    /// The errors of a campaign that is unknown or incomplete; CI systems would count skipped tests as a success.
     private static func undecided(_ outcome: CampaignOutcome) -> [String] {
-        guard outcome.verdict == .unknown else { return [] }
+        guard outcome.verdict != .broken else { return [] }
         func error(_ className: String, _ name: String, _ message: String, _ lines: [String]) -> String {
             let text = escaped(lines.joined(separator: "\n"))
             return test(className, name, "<error message=\"\(escaped(message))\" type=\"unknown\">\(text)</error>")
         }
-        let reasons = outcome.unknownReasons.map(\.text) + outcome.unfinished
+        let reasons = outcome.unknownReasons.map(\.text) + outcome.record.unfinished
         let errors = outcome.neverDecided.map { error($0, "a run is decided", outcome.headline, reasons) }
         if outcome.isMerged, !outcome.isComplete {
             return errors + [error("mesh fuzz", "every run is made", "runs are missing", outcome.record.missing)]
         }
         guard errors.isEmpty else { return errors }
-        if outcome.lacksRuns { return [error("mesh fuzz", "every run is made", "stopped early", reasons)] }
+        if !outcome.isComplete { return [error("mesh fuzz", "every run is made", "stopped early", reasons)] }
+        guard outcome.verdict == .unknown else { return [] }
+        guard outcome.hasGap else {
+            let lines = outcome.excesses + outcome.timedOutRuns.map(\.text) + reasons
+            return [error("mesh fuzz", "enough runs are decided", outcome.headline, lines)]
+        }
         let lines = outcome.untested.flatMap { file in
             file.lines.map { "\($0.place(in: file.file)) \($0.what): \($0.text): \($0.reason)" }
         }
-        return [error("mesh fuzz", "every line is tested", outcome.headline, lines)]
+        return [error("mesh fuzz", "every line is tested", outcome.headline, lines + outcome.excesses)]
     }
 
-    /// A skipped test for each reason for unknown runs, and for a shard without runs.
+    /// A skipped test for each reason for unknown runs, for each note, and for a shard without runs.
     private static func unknownRuns(_ outcome: CampaignOutcome) -> [String] {
         func skipped(_ name: String, _ message: String) -> String {
             test("mesh fuzz", name, "<skipped message=\"\(escaped(message))\"/>")
         }
         var tests = outcome.unknownReasons.map { skipped("unknown: \($0.shape)", $0.text) }
         if outcome.unlistedUnknown > 0 { tests.append(skipped("unknown: other", "\(outcome.unlistedUnknown) runs")) }
-        tests += outcome.unfinished.map { skipped("unknown: ended by the time limit", $0) }
+        tests += outcome.record.unfinished.map { skipped("unknown: ended by the time limit", $0) }
+        tests += outcome.timedOutRuns.map { skipped("unknown: timed out", $0.text) }
+        tests += outcome.notes.map { skipped("note", $0) }
         if outcome.isEmptyShard { tests.append(skipped(mainTest, outcome.headline)) }
         return tests
     }

@@ -19,12 +19,12 @@ enum DeterminismCheck {
             let seeds = options.seeds ?? file.scenario.seeds
             let unit = file.scenario.variations.isEmpty ? "seeds" : "runs"
             var runs: [Fingerprint] = []
-            var sweep = Sweep(file.scenario)
+            var sweep = Sweep(file.scenario, maxUnknown: options.maxUnknown)
             var cells: [Sweep] = []
             var failures = FailedRuns()
             // Each cell of a sweep is a separate scenario; both processes run them in the same order.
             for cell in file.scenario.cells {
-                var cellSweep = Sweep(cell.scenario)
+                var cellSweep = Sweep(cell.scenario, maxUnknown: options.maxUnknown)
                 try WorkerPool.run(cell.scenario, seeds, options, label: file.path) { report in
                     runs.append(Fingerprint(seed: report.seed, digest: report.digest.description))
                     sweep.add(report)

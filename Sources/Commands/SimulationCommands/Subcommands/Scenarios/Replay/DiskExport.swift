@@ -8,7 +8,6 @@ enum DiskExport {
     static func write(_ files: [ScenarioFile], _ options: ReplaySubcommand.Options, to folder: String) throws
         -> ExitStatus
     {
-        guard options.trace == nil else { throw UsageError("--disks and --trace cannot be combined") }
         let (file, seed) = try options.single(files, for: "--disks")
         try file.scenario.kind.checkExport(of: .disks, file)
         if let names = try? FileManager.default.contentsOfDirectory(atPath: folder), !names.isEmpty {

@@ -22,7 +22,10 @@ struct FailedRuns {
     }
 
     /// Prints the runs, and why nothing was checked if no line of the sweep explains that.
-    func print(_ file: ScenarioFile, _ sweep: Sweep, _ options: ReplaySubcommand.Options) {
+    func print(_ file: ScenarioFile, _ sweep: Sweep, _ options: ReplaySubcommand.Options, cellExcesses: [String] = []) {
+        let excesses = sweep.brokenCount == 0 ? sweep.excesses + cellExcesses : []
+        for text in excesses { Terminal.print("        \(Terminal.yellow("!")) \(text)") }
+        if !excesses.isEmpty { Terminal.print("          \(TextPrinter.excessAdvice)") }
         if let unchecked, sweep.heldCount == 0, sweep.verdict(isComplete: true) != .broken,
             unchecked.outcomes.allSatisfy({ $0.untested == nil })
         {

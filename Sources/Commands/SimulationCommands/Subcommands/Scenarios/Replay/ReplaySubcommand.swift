@@ -41,6 +41,7 @@ package enum ReplaySubcommand {
             Option(
                 name: "--output", value: nil, summary: "print what the processes of one run print, with virtual times"),
             Option(name: "--attach", value: nil, summary: "with --until: keep the stopped processes for a debugger"),
+            .maxUnknown,
             Option(name: "--jobs", value: "N", summary: "run N seeds in parallel (default: one per core)"),
             Option(name: "--verbose", value: nil, summary: "show every seed with its expectations and metrics"),
         ],
@@ -54,7 +55,7 @@ package enum ReplaySubcommand {
             .success: "every expectation held",
             .failure: "an expectation or a property was broken, or --real found a resource leak",
             .usage: "invalid arguments or files",
-            .unknown: "the verdict is unknown: a checker could not decide, or the file or a line tested nothing",
+            .unknown: "the verdict is unknown: a checker could not decide, or a line or too many runs tested nothing",
             .notDeterministic: "a run was not deterministic, or differs from its recording",
             .contractViolation: "an external program violated the contract",
             .interrupted: "interrupted by Ctrl-C",
@@ -83,6 +84,7 @@ package enum ReplaySubcommand {
         var isJSON: Bool
         var isVerbose: Bool
         var jobs: Int
+        var maxUnknown: Ratio?
         /// Raised by Ctrl-C.
         let stop = StopFlag()
 
@@ -98,6 +100,7 @@ package enum ReplaySubcommand {
             isJSON = arguments.has("--json")
             isVerbose = arguments.has("--verbose")
             jobs = try arguments.jobs()
+            maxUnknown = try arguments.maxUnknown()
         }
 
         /// The file and seed for an option that needs exactly one run.
@@ -146,6 +149,7 @@ package enum ReplaySubcommand {
                 hint: "for scenarios, use \"mesh fuzz FILE --out FOLDER\"")
         }
         let options = try Options(arguments)
+        try checkModes(arguments)
         guard !arguments.operands.isEmpty else {
             throw UsageError(
                 "\"mesh replay\" needs a scenario file", hint: "\"mesh list\" shows the available scenarios")
@@ -182,6 +186,15 @@ package enum ReplaySubcommand {
         return try replay(files, options)
     }
 
+    /// Throws if the options ask for several ways to run a file, of which only one would happen.
+    private static func checkModes(_ arguments: Arguments) throws {
+        let modes = [["--disks"], ["--trace", "--trace-format"], ["--output", "--attach"], ["--verify"], ["--effective"]]
+        let given = modes.compactMap { $0.first { arguments.has($0) && arguments.value($0) != "jsonl" } }
+        guard given.count > 1 else { return }
+        throw UsageError(
+            "\(given[0]) and \(given[1]) cannot be combined", hint: "run the same seed once with each of them")
+    }
+
     private static func printEffective(_ files: [ScenarioFile], _ options: Options) -> ExitStatus {
         for file in files {
             let seeds = options.seeds ?? file.scenario.seeds
@@ -213,7 +226,7 @@ package enum ReplaySubcommand {
     ) throws -> ExitStatus {
         let seeds = options.seeds ?? file.scenario.seeds
         let start = ContinuousClock.now
-        var sweep = Sweep(file.scenario)
+        var sweep = Sweep(file.scenario, maxUnknown: options.maxUnknown)
         var failures = FailedRuns()
         var shown: Report?
         var expected: [(failure: Outcome, seed: UInt64)] = []

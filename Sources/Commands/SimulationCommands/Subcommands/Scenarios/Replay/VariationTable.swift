@@ -9,12 +9,13 @@ enum VariationTable {
         let start = ContinuousClock.now
         var cells: [Sweep] = []
         var rows: [[String]] = []
-        var all = Sweep(file.scenario)
+        var excesses: [String] = []
+        var all = Sweep(file.scenario, maxUnknown: options.maxUnknown)
         var failures = FailedRuns()
         let isComplete = options.isComplete
         for cell in file.scenario.cells {
             let seeds = options.seeds ?? cell.scenario.seeds
-            var row = ScenarioBenchReport.Row(cell, of: file, seeds: seeds)
+            var row = ScenarioBenchReport.Row(cell, of: file, seeds: seeds, maxUnknown: options.maxUnknown)
             let stopped = try WorkerPool.run(cell.scenario, seeds, options, label: file.path) { report in
                 row.add(report)
                 all.add(report)
@@ -33,15 +34,18 @@ enum VariationTable {
             }
             let verdict = row.sweep.verdict(ofCell: isComplete)
             cells.append(row.sweep)
-            let measured = zip(row.samples, cell.scenario.measures).map { samples, measure in
-                Units.median(samples, of: measure.metric, runs: Int(row.plannedRuns))
+            excesses += row.sweep.excesses.map { "the cell \(row.values.joined(separator: ", ")): \($0)" }
+            let measured = cell.scenario.measures.enumerated().map { index, measure in
+                Units.median(
+                    row.samples[index], unfinished: row.unfinished[index], of: measure.metric,
+                    runs: Int(row.plannedRuns))
             }
             rows.append(row.values + measured + [verdict.text])
         }
         let verdict = all.verdict(isComplete: isComplete, cells: cells)
         totals.add(all, verdict)
         if options.isJSON {
-            JSONPrinter.file(file, all, verdict, isComplete: isComplete)
+            JSONPrinter.file(file, all, verdict, isComplete: isComplete, cellExcesses: excesses)
             return ExitStatus(verdict)
         }
         TextPrinter.file(file, all, verdict, .now - start, single: nil)
@@ -55,7 +59,7 @@ enum VariationTable {
         }
         TextPrinter.paces(all.throughputs)
         TextPrinter.missed(all, isComplete: isComplete)
-        failures.print(file, all, options)
+        failures.print(file, all, options, cellExcesses: excesses)
         return ExitStatus(verdict)
     }
 }

@@ -51,6 +51,9 @@ extension WorkerPool {
         let eventsPerSlice = scenario.policy.cost.eventsPerUpdate
         while !name.during({ run.advance(events: eventsPerSlice) { options.stop.isRaised } }) {
             guard !options.stop.isRaised else {
+                // The pool waits a quarter of a second for a stopped run.
+                let deadline = ContinuousClock.now + .milliseconds(100)
+                run.cutShort(because: "the run was interrupted") { .now > deadline }
                 let broken = run.report.outcomes.filter { if case .broken = $0.result { true } else { false } }
                 return .stopped(Stopped(position: RunPosition(run), broken: broken.map(\.expectation.claim)))
             }
