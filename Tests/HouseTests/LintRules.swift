@@ -61,6 +61,12 @@ enum LintRules {
                 rule: "no process-dependent hashes",
                 path: "Sources/HistoryCheckers/Orders/SequentialModel.swift",
                 reason: "hashes only find a user's equal states; no order, count or verdict depends on them"),
+            Exception(
+                rule: "no existentials", path: "Sources/Scenarios/Subject/Reflection.swift",
+                reason: "it compares the user's types, and does not exist in Embedded Swift"),
+            Exception(
+                rule: "no Dictionary or Set", path: "Sources/Scenarios/Subject/Reflection.swift",
+                reason: "it only tells whether two of the user's dictionaries are equal"),
         ] + injectedNondeterminism + timingInRuntime
 
     /// The files of the runtime that keep time themselves.

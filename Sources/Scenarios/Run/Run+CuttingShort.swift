@@ -1,5 +1,5 @@
 import MeshCore
-import ScenarioLanguage
+import Simulator
 
 /// Ends a run early without losing what it has shown.
 extension BasicRun {

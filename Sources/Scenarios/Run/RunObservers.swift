@@ -13,6 +13,8 @@ public struct RunObservers<Tested: Subject>: Observer {
     @usableFromInline var notices: [ClientNotice] = []
     @usableFromInline var recorder = RunRecorder()
     @usableFromInline var activity: RunActivity = []
+    /// The event from which the next write has the snapshots checked.
+    @usableFromInline var nextSnapshotCheck: UInt64 = 0
     // These come last, so that unspecialised code knows the offsets of the others.
     @usableFromInline package var propertyChecker = Tested.PropertyChecker()
     @usableFromInline var checkers: Tested.Dialect
@@ -101,6 +103,7 @@ extension RunObservers {
         activity.formUnion(.persist)
         if recorder.awaitsStep { recorder.didPersist(at: node) }
         if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
+        if simulation.isProbing, simulation.eventCount >= nextSnapshotCheck { checkSnapshots(simulation.view) }
     }
 
     @inlinable
@@ -236,6 +239,9 @@ extension RunObservers {
         if let violation = simulation.integrity.violations.first { fail(violation) }
         checkers.judgeEnd(simulation.view)
         checkForViolations()
+        guard simulation.isProbing else { return }
+        checkSnapshots(simulation.view)
+        checkSafetyAtEnd(simulation)
     }
 
     /// Detects new violations of required properties.

@@ -37,6 +37,8 @@ public protocol Checker: Observer {
     var excessFaultsReason: UntestedReason? { get }
 
     /// Returns the violation of one of the ``eventualProperties`` at the end of a run, or `nil` if it holds.
+    ///
+    /// It is also called for the safety properties; return `nil` for any property that it does not evaluate.
     func violation(of property: Property, atEndOf simulation: borrowing Simulation<Machine>) -> Violation?
 
     /// Those of the ``eventualProperties`` that define the condition `converged`.

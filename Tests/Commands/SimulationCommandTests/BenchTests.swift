@@ -301,7 +301,7 @@ extension BenchTests {
             #expect(drawn.polylines.count == 4)
 
             let csv = try MeshCommand.run("bench", path, "--seeds", "2", "--csv", "-").output.split(separator: "\r\n")
-            #expect(csv[0] == "nodes,loss,measured,unit,runs,samples,p50,p99,max,verdict")
+            #expect(csv[0] == "nodes,loss,measured,unit,runs,samples,p50,p99,max,verdict,unfinished,unknown,notes")
             #expect(csv[1].hasPrefix("4,0%,\"time until all know \"\"a\"\"\",ms,1,1,"))
             #expect(csv.count == 9)
 
@@ -330,7 +330,7 @@ extension BenchTests {
         let unknown = Self.varied.replacing("time until all know \"a\"", with: "time until all know \"b\"")
         try MeshCommand.withFile(unknown) { path in
             let output = try MeshCommand.run("bench", path, "--seeds", "1").output
-            #expect(output.contains("in 4 runs, a measure counts an interval that had not ended"))
+            #expect(output.contains("in 4 runs, a measure has no value because it had not ended"))
             #expect(output.contains("each row is one run: --seeds 1..20"))
         }
         try MeshCommand.withFile(Self.varied.replacing("bytes per node", with: "election time")) { path in
@@ -342,8 +342,11 @@ extension BenchTests {
             .replacing("  at end: all know \"a\"", with: "  always gossip-safety")
         try MeshCommand.withFile(late) { path in
             let output = try MeshCommand.run("bench", path).output
-            #expect(output.contains("a measure counts an interval that had not ended"))
+            #expect(output.contains("a measure has no value because it had not ended"))
             #expect(!output.contains("each row is one run"))
+            let exported = try MeshCommand.run("bench", path, "--csv", "-", "--plot", path + ".svg")
+            #expect(exported.status == 3 && exported.output.contains(",ms,2,0,,,,unknown,2,"), "\(exported)")
+            #expect(try String(contentsOfFile: path + ".svg", encoding: .utf8).contains("did not finish it"))
         }
     }
 

@@ -66,7 +66,7 @@ struct OpenIntervalTests {
             + "  at 2s set \"a\" = \"1\" on n1\nmeasure\n  time until all know \"a\"\n"
         var run = Run(try Scenario.parse(Array(text.utf8)), seed: 1)
         while !run.advance() {}
-        #expect(run.report.measures == [2_000_000_000] && run.report.hasUnfinishedMeasure)
+        #expect(run.report.measures == [nil] && run.report.hasUnfinishedMeasure)
     }
 
     @Test("A crash that nobody has detected yet exceeds a bound below the detector's timeout")

@@ -117,7 +117,7 @@ struct RecoveryTests {
     func measured() throws {
         let report = try report(.silent, "expect\n  always linearizable\nmeasure\n  recovery time")
         #expect(report.verdict == .held && report.recoveryShortfall?.hasPrefix("no \"get\"") == true)
-        #expect(report.measures == [30_000_000_000])
+        #expect(report.measures == [nil] && report.hasUnfinishedMeasure)
     }
 
     @Test("A sweep names a mark that was false in each of its runs")

@@ -24,6 +24,35 @@ package enum SourceAudit {
         return scenario
     }
 
+    /// Returns what the subject's source declares, but what no run of a campaign has evaluated.
+    ///
+    /// - Parameter evaluated: The texts of the marks that some run has evaluated.
+    package static func unevaluated<Tested: Subject>(of subject: Tested.Type, besides evaluated: [String])
+        -> [PropertyTests]
+    {
+        let (module, path) = name(of: subject)
+        let machine = name(of: Tested.Machine.self)
+        var lines: [PropertyTests] = []
+        for module in Set([module, machine.module]).sorted() {
+            let outline = outline(of: module)
+            for mark in outline.marks(reachableFrom: Array(path.prefix(1) + machine.path.prefix(1))) {
+                let text = "sometimes \"\(mark.name)\""
+                guard !evaluated.contains(text), !lines.contains(where: { $0.text == text }) else { continue }
+                let reason = "no run reached its code: run more seeds, or write a scenario that reaches it"
+                lines.append(
+                    PropertyTests(text: text, runs: 1, untested: reason, isOptional: outline.isConfigurable(mark)))
+            }
+        }
+        let checker = name(of: Tested.PropertyChecker.self)
+        let outline = outline(of: checker.module)
+        for property in Tested.PropertyChecker.properties
+        where outline.isOnlyListed(property: "\(property)", by: checker.path) {
+            let reason = "the checker lists it, but none of its code can report it: check it, or remove it"
+            lines.append(PropertyTests(text: "always \(property)", runs: 1, untested: reason))
+        }
+        return lines
+    }
+
     private static func unusedMethod<Tested: Subject>(of _: Tested.Type) -> String? {
         let (module, path) = name(of: Tested.PropertyChecker.self)
         let outline = outline(of: module)

@@ -6,17 +6,31 @@ struct SourceOutline {
         /// The words between its name and its brace, which include its conformances.
         let header: [String]
         var words: Set<String> = []
+        /// The words that it has outside the names of its variables.
+        var uses: Set<String> = []
         /// The instance methods, each with the words of its signature.
         var methods: [(name: String, signature: [String])] = []
         /// The methods that it calls on itself.
         var calls: Set<String> = []
+        var marks: [Mark] = []
     }
 
+    /// A call of `sometimes` with a literal name.
+    struct Mark {
+        let name: String
+        /// The words in the conditions of the `if` statements around it, with `#` inside a `#if`.
+        let conditions: [String]
+    }
+
+    /// The tokens of all files.
+    private(set) var tokens: [String] = []
     private(set) var types: [TypeBody] = []
     private(set) var wordCounts: [String: Int] = [:]
 
     mutating func add(_ source: [UInt8]) {
         let tokens = Self.tokens(in: source)
+        self.tokens += tokens
+        var conditions = Conditions()
         // For each open brace, the index of the type that it begins.
         var scopes: [Int?] = []
         var pending: TypeBody?
@@ -25,6 +39,8 @@ struct SourceOutline {
             let (previous, rest) = (index > 0 ? tokens[index - 1] : "", tokens[(index + 1)...])
             let owner = scopes.last { $0 != nil } ?? nil
             if let owner { types[owner].words.insert(token) }
+            if let owner, previous != "let", previous != "var" { types[owner].uses.insert(token) }
+            conditions.add(token, after: previous)
             switch token {
             case "{":
                 scopes.append(pending == nil ? nil : types.count)
@@ -37,6 +53,9 @@ struct SourceOutline {
                     (path, header) = (path + [inner], header.dropFirst(2))
                 }
                 pending = TypeBody(path: path, header: Array(header.prefix { $0 != "{" }))
+            case "sometimes" where previous == ".":
+                guard let owner, let name = Self.lastLiteralArgument(in: rest) else { continue }
+                types[owner].marks.append(Mark(name: name, conditions: conditions.words))
             case "func":
                 guard let owner, scopes.last == owner, previous != "static", let name = rest.first else { continue }
                 types[owner].methods.append((name, Array(rest.dropFirst().prefix { $0 != "{" })))
@@ -47,7 +66,25 @@ struct SourceOutline {
         }
     }
 
+    private static func lastLiteralArgument(in tokens: ArraySlice<String>) -> String? {
+        guard tokens.first == "(", let last = group(at: tokens).last, last.hasPrefix("\"") else { return nil }
+        return String(last.dropFirst())
+    }
+
+    /// The tokens between the first one, which is a bracket of any kind, and its counterpart.
+    private static func group(at tokens: ArraySlice<String>) -> ArraySlice<String> {
+        var depth = 0
+        let inner = tokens.prefix { token in
+            if ["(", "[", "{"].contains(token) { depth += 1 }
+            if [")", "]", "}"].contains(token) { depth -= 1 }
+            return depth > 0
+        }
+        return inner.dropFirst()
+    }
+
     /// The words and the punctuation outside comments and string literals, including those of interpolations.
+    ///
+    /// A literal without escapes is one token, which keeps its opening quote.
     private static func tokens(in source: [UInt8]) -> [String] {
         var tokens: [String] = []
         var index = 0
@@ -79,7 +116,11 @@ struct SourceOutline {
                     if skip("/*") { depth += 1 } else if skip("*/") { depth -= 1 } else { index += 1 }
                 }
             } else if let start = ["\"\"\"", "\"", "#\"\"\"", "#\""].first(where: skip) {
+                let first = index
                 skipLiteral(until: String(start.reversed()))
+                let text = source[first..<index].dropLast()
+                guard start == "\"", !text.contains(UInt8(ascii: "\\")) else { continue }
+                tokens.append(start + String(decoding: text, as: UTF8.self))
             } else if interpolations.last?.depth == 0, skip(")") {
                 skipLiteral(until: interpolations.removeLast().end)
             } else {
@@ -96,5 +137,25 @@ struct SourceOutline {
 
     private static func isWordByte(_ byte: UInt8) -> Bool {
         (97...122).contains(byte | 32) || (48...57).contains(byte) || byte == UInt8(ascii: "_") || byte >= 128
+    }
+}
+
+/// Follows the `if` statements and the `#if` blocks around a token.
+private struct Conditions {
+    private var scopes: [[String]] = []
+    private var pending: [String]?
+    private var directiveDepth: Int = 0
+
+    var words: [String] { scopes.flatMap { $0 } + (directiveDepth > 0 ? ["#"] : []) }
+
+    mutating func add(_ token: String, after previous: String) {
+        switch token {
+        case "if" where previous == "#": directiveDepth += 1
+        case "endif" where previous == "#": directiveDepth -= 1
+        case "if": pending = []
+        case "{": scopes.append(pending.take() ?? [])
+        case "}": _ = scopes.popLast()
+        case _: pending?.append(token)
+        }
     }
 }

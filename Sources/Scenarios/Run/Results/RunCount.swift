@@ -1,4 +1,5 @@
 import MeshCore
+import Simulator
 
 /// How many runs of a file or a profile were undecided, as a whole or for one expectation.
 package struct RunCount: Sendable {

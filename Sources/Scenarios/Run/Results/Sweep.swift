@@ -216,7 +216,9 @@ public struct Sweep: Sendable {
         let isComplete = isComplete && !isInterrupted
         var basis = basis(isComplete: isComplete)
         if cells.contains(where: { $0.verdict(ofCell: isComplete) == .broken }) { basis.hasFailure = true }
-        if isInterrupted || cells.contains(where: { $0.runCount > 0 && $0.verdict(ofCell: false) == .unknown }) { basis.lacksResult = true }
+        if isInterrupted || cells.contains(where: { $0.runCount > 0 && $0.verdict(ofCell: false) == .unknown }) {
+            basis.lacksResult = true
+        }
         let planned = isComplete ? 0 : plannedRuns
         if !untested(isComplete: isComplete).isEmpty { basis.add(.expectation, runs: runCount, of: planned) }
         if !ineffectiveLines.isEmpty { basis.add(.event, runs: runCount, of: planned) }

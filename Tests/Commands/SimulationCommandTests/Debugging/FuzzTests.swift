@@ -195,7 +195,8 @@ struct FuzzCommandTests {
             #expect(text.contains("stopped early"))
             #expect(text.contains("campaign digest"))
             let junit = try String(contentsOfFile: folder + "/j.xml", encoding: .utf8)
-            #expect(junit.contains("stopped early") && junit.contains("no promise breaks") == hasPassed)
+            #expect(
+                junit.contains("stopped early") && junit.contains("<error ") && !junit.contains("no promise breaks"))
         }
     }
 

@@ -84,13 +84,122 @@ struct FuzzUnknownTests {
         }
     }
 
-    @Test("A campaign with held and unknown runs passes and reports the unknown ones")
-    func mixed() throws {
+    /// Under most seeds the nodes elect a leader, which tests one line, and are down before the clients start.
+    private static let late = """
+        scenario "Clients that mostly come too late"
+        format 2
+        duration 2s
+        cluster
+          nodes 3
+          run raft
+        workload kv
+          clients 2  rate 30/s  keys 1  from 1s
+        timeline
+          at 500ms..1500ms  crash all for 2s
+        expect
+          always raft-safety
+          always linearizable
+
+        """
+
+    @Test("Unknown runs pass only within the share, in one process, a merge and a replay")
+    func share() throws {
         try Self.inWorkspace { workspace in
-            try workspace.write("some.mesh", Self.idle.replacing("at 0s", with: "at 0s..600ms"))
-            let result = try workspace.fuzz("some.mesh --seeds 1..30 --explore once --junit out.xml")
-            #expect(result.status == 0 && result.output.contains("the metric has no value"), "\(result.output)")
-            #expect(try workspace.read("out.xml").contains(Self.pass))
+            try workspace.write("some.mesh", Self.idle.replacing("at 0s", with: "at 0s..400ms"))
+            let line = "some.mesh --seeds 1..12 --explore once"
+            for shard in 1...2 { _ = try workspace.fuzz("\(line) --shard \(shard)/2 --out p\(shard)") }
+            for line in [line, "merge p1 p2"] {
+                let strict = try workspace.fuzz("\(line) --junit out.xml")
+                #expect(strict.status == 3 && strict.output.contains("too many runs are unknown"), "\(strict)")
+                #expect(try workspace.read("out.xml").contains("of 12 runs are unknown, more than 25%"))
+                let lenient = try workspace.fuzz("\(line) --max-unknown 95% --junit out.xml")
+                #expect(lenient.status == 0 && lenient.output.contains("the metric has no value"), "\(lenient)")
+                #expect(try workspace.read("out.xml").contains(Self.pass))
+            }
+            for (share, status) in [("10%", 3), ("95%", 0), ("101%", 2)] {
+                let words = ["replay", "some.mesh", "--seed", "1..12", "--max-unknown", share]
+                #expect(try MeshCommand.run(words, folder: workspace.folder).status == Int32(status))
+            }
+        }
+    }
+
+    @Test("A history that most runs leave untested does not hide behind another line")
+    func hiddenLine() throws {
+        try Self.inWorkspace { workspace in
+            try workspace.write("late.mesh", Self.late)
+            for words in [["fuzz", "--explore", "once", "--seeds"], ["replay", "--seed"]] {
+                let result = try MeshCommand.run(words + ["1..12", "late.mesh"], folder: workspace.folder)
+                #expect(
+                    result.status == 3 && result.output.contains("unknown for \"always linearizable\""), "\(result)")
+            }
+        }
+    }
+
+    @Test("Unknown branches are counted apart from unknown runs")
+    func branches() throws {
+        try Self.inWorkspace { workspace in
+            let output = try workspace.fuzz("test.mesh --seeds 1..2 --explore branching").output
+            #expect(output.contains(", 2 unknown, ") && output.contains("more branches ("), "\(output)")
+        }
+    }
+
+    @Test("A regression file that is never decided prevents a pass, in any case and behind a link")
+    func regression() throws {
+        try Self.inWorkspace { workspace in
+            let (files, root) = (FileManager.default, workspace.folder.path)
+            for name in ["scenarios/regressions", "more"] {
+                try files.createDirectory(atPath: "\(root)/\(name)", withIntermediateDirectories: true)
+            }
+            try workspace.write("more/IDLE.MESH", Self.idle)
+            for link in ["scenarios/regressions/linked", "more/loop"] {
+                try files.createSymbolicLink(atPath: "\(root)/\(link)", withDestinationPath: "\(root)/more")
+            }
+            let result = try workspace.fuzz("good.mesh --seeds 1..1 --max-unknown 100%")
+            #expect(result.status == 3)
+            #expect(result.output.contains("NEVER DECIDED scenarios/regressions/linked/IDLE.MESH"), "\(result)")
+            #expect(try MeshCommand.run(["replay", "scenarios"], folder: workspace.folder).status == 3)
+        }
+    }
+
+    @Test("A run that reaches its time limit is unknown, and the campaign goes on")
+    func runTime() throws {
+        try Self.inWorkspace { workspace in
+            let endless = Self.late.replacing("duration 2s", with: "duration 100h")
+            try workspace.write("long.mesh", endless.replacing("  always linearizable\n", with: ""))
+            let result = try workspace.fuzz("long.mesh --seeds 1..2 --jobs 1 --run-time 100ms")
+            #expect(result.status == 3 && result.output.contains("TIMED OUT 2 runs"), "\(result)")
+        }
+    }
+
+    @Test("An open deadline reaches every report, and a usage error leaves no passing report")
+    func reports() throws {
+        try Self.inWorkspace { workspace in
+            let text = """
+                scenario "A leader after every crash"
+                format 2
+                duration 3s
+                cluster
+                  nodes 3
+                  run raft
+                timeline
+                  at 600ms  crash leader for 500ms
+                  at 2500ms  crash all
+                expect
+                  within 1500ms after crash: one leader
+
+                """
+            try workspace.write("open.mesh", text)
+            let result = try workspace.fuzz("open.mesh --seeds 1..1 --junit out.xml --out out")
+            let junit = try workspace.read("out.xml")
+            for report in [result.output, junit, try workspace.fuzz("merge out --json").output] {
+                #expect(report.contains("ended before the deadline"), "\(report)")
+            }
+            #expect(junit.contains(Self.pass))
+            #expect(try workspace.fuzz("open.mesh --junit out.xml --no-such-option").status == 2)
+            #expect(try workspace.read("out.xml").contains("errors=\"1\""))
+            let both = try MeshCommand.run(
+                ["replay", "open.mesh", "--output", "--disks", "d"], folder: workspace.folder)
+            #expect(both.status == 2 && both.error.contains("--disks and --output cannot be combined"))
         }
     }
 

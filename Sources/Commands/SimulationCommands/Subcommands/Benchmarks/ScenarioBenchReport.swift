@@ -134,7 +134,9 @@ extension ScenarioBenchReport.Row {
     /// What the row's figures of a measure do not show.
     func notes(_ measure: Int) -> [String] {
         var notes = sweep.excesses + sweep.notes.map { "\($0.expectation): \($0.note ?? "")" }
-        if unfinished[measure] > 0 { notes.append("\(unfinished[measure]) of \(sweep.runCount) runs did not finish it") }
+        if unfinished[measure] > 0 {
+            notes.append("\(unfinished[measure]) of \(sweep.runCount) runs did not finish it")
+        }
         if sweep.runCount < plannedRuns { notes.append("stopped after \(sweep.runCount) of \(plannedRuns) runs") }
         return notes
     }

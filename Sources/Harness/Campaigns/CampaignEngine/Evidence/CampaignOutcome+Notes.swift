@@ -20,7 +20,9 @@ extension CampaignOutcome {
         if verdict != .broken { notes += untestedOptional.map { "no run tested \($0.text): \($0.untested ?? "")" } }
         notes += tally.caveats.stalledRuns.map { "the cluster did not recover in \($0.text)" }
         notes += (record.regressions.caveats.notes + tally.caveats.notes).map(\.text)
-        notes += unlistedFaults.map { "the code queries \($0), which is never injected: add its name to Subject.faults" }
+        notes += unlistedFaults.map {
+            "the code queries \($0), which is never injected: add its name to Subject.faults"
+        }
         if verdict == .held, !rarelyGenerated.isEmpty {
             notes.append("not tested yet, so run more seeds: \(rarelyGenerated.map(\.text).joined(separator: "; "))")
         }

@@ -100,8 +100,8 @@ extension CampaignRecord {
                 !tally.marks.contains(where: {
                     $0.count > most || $0.runs > $0.asked || $0.asked > tally.runs + tally.branches
                 }),
-                !tally.unknownReasons.contains(where: { $0.runs > tally.unknown }),
-                tally.unknownReasons.reduce(0, { $0 &+ $1.runs }) <= tally.unknown, tally.tally != nil
+                !tally.caveats.unknownReasons.contains(where: { $0.runs > tally.unknown }),
+                tally.caveats.unknownReasons.reduce(0, { $0 &+ $1.runs }) <= tally.unknown, tally.tally != nil
             else { return "the numbers of \"\(name)\" are inconsistent" }
         }
         return nil

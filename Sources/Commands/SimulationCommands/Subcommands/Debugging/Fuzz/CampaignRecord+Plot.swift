@@ -38,7 +38,9 @@ extension CampaignRecord {
         var notes = missing + outcome.excesses + outcome.neverDecided.map { "never decided: \($0)" }
         if !nondeterministicRuns.isEmpty { notes.append("some runs are not deterministic") }
         if campaign.unknownRuns > 0 { notes.append("\(campaign.unknownRuns) of \(campaign.runs) runs are unknown") }
-        notes += outcome.untested.flatMap { file in file.lines.map { "\($0.place(in: file.file)) \($0.what): \($0.text)" } }
+        notes += outcome.untested.flatMap { file in
+            file.lines.map { "\($0.place(in: file.file)) \($0.what): \($0.text)" }
+        }
         return notes + outcome.timedOutRuns.map(\.text) + unfinished + outcome.notes
     }
 

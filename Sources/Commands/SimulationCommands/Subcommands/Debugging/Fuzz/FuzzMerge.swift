@@ -4,7 +4,8 @@ enum FuzzMerge {
         for option in ["--seeds", "--time", "--jobs", "--profile", "--shard", "--shrink-budget", "--shrink-time"] {
             guard arguments.value(option) == nil else { throw UsageError("\"mesh fuzz merge\" takes no \(option)") }
         }
-        for option in ["--resume", "--effective", "--update-marks", "--boundaries", "--run-time"] where arguments.has(option) {
+        for option in ["--resume", "--effective", "--update-marks", "--boundaries", "--run-time"]
+        where arguments.has(option) {
             throw UsageError("\"mesh fuzz merge\" takes no \(option)")
         }
         let isJSON = arguments.has("--json")

@@ -99,7 +99,7 @@ enum FuzzPrinter {
                 + "\(Units.grouped(tally.runs)) runs from seed \(record.plan.firstSeed) on, \(tally.broken) broken in "
                 + "\(tally.failures.count)\(tally.unlisted > 0 ? " and more" : "") ways, \(tally.unknownRuns) unknown, "
                 + "\(tally.verified) run twice, \(tally.branches) more branches"
- + (unknownBranches > 0 ? " (\(unknownBranches) unknown)" : ""))
+                + (unknownBranches > 0 ? " (\(unknownBranches) unknown)" : ""))
         let simulated = Interval(nanoseconds: tally.simulatedNanoseconds)
         let wall = outcome.isMerged ? .milliseconds(Int64(record.milliseconds)) : outcome.wall
         Terminal.print(

@@ -90,7 +90,8 @@ enum FuzzSubcommand {
             .success: "no failure was found, and enough runs were decided; also after Ctrl-C, or for an empty shard",
             .failure: "a run failed, or a coverage mark of --marks was not reached",
             .usage: "invalid arguments or files, or reading or writing failed",
-            .unknown: "no failure was found, but too many runs are unknown, a line was never tested, or runs are missing",
+            .unknown:
+                "no failure was found, but too many runs are unknown, a line was never tested, or runs are missing",
             .notDeterministic: "a run was not deterministic",
             .contractViolation: "an external program violated the contract",
             .interrupted: "interrupted by Ctrl-C while the verdict was still unknown",

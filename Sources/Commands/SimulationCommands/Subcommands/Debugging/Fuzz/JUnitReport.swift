@@ -14,7 +14,9 @@ enum JUnitReport {
     /// It takes the unparsed words, because they may be what is wrong.
     static func invalidate(_ words: [String]) throws {
         guard !words.contains("--effective") else { return }
-        let words = words.flatMap { $0.hasPrefix("--junit=") ? ["--junit", String($0.trimmingPrefix("--junit="))] : [$0] }
+        let words = words.flatMap {
+            $0.hasPrefix("--junit=") ? ["--junit", String($0.trimmingPrefix("--junit="))] : [$0]
+        }
         for (option, path) in zip(words, words.dropFirst()) where option == "--junit" && Files.isRegularFile(path) {
             guard (try? String(contentsOfFile: path, encoding: .utf8))?.contains("<testsuite") == true else { continue }
             let error = "<error message=\"the campaign ended without a result; see its output\" type=\"unknown\"/>"

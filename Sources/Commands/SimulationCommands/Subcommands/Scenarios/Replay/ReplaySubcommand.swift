@@ -188,7 +188,9 @@ package enum ReplaySubcommand {
 
     /// Throws if the options ask for several ways to run a file, of which only one would happen.
     private static func checkModes(_ arguments: Arguments) throws {
-        let modes = [["--disks"], ["--trace", "--trace-format"], ["--output", "--attach"], ["--verify"], ["--effective"]]
+        let modes = [
+            ["--disks"], ["--trace", "--trace-format"], ["--output", "--attach"], ["--verify"], ["--effective"],
+        ]
         let given = modes.compactMap { $0.first { arguments.has($0) && arguments.value($0) != "jsonl" } }
         guard given.count > 1 else { return }
         throw UsageError(
