@@ -39,7 +39,12 @@ extension History {
             report = try checkTransactions(model, options, budget)
         } else {
             let isKeyed = options.hasIndependentKeys ?? (model.allowsKeys && namesKeys)
-            if options.consistencyModels.isEmpty, let aggregate = try checkAggregate(model, isKeyed, options, budget) {
+            if model == .mutex, hasFencingTokens {
+                report = try checkEachKey(isKeyed) { part throws(FormatError) in try part.checkFencedLock() }
+                report.property = "fenced mutex"
+            } else if options.consistencyModels.isEmpty,
+                let aggregate = try checkAggregate(model, isKeyed, options, budget)
+            {
                 report = aggregate
                 report.property = model.name
             } else {

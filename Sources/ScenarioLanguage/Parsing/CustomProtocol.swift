@@ -198,7 +198,9 @@ extension Parser {
     mutating func checkCustomProtocol() {
         for workload in scenario.workloads where workload.model != nil || workload.consistency != nil {
             var text: String? = "only \"workload program\" has a \"model\" and a \"consistency\""
-            if workload.kind == .own, let modelError = vocabulary.custom?.modelError { text = modelError(workload) }
+            if workload.kind == .own, let modelError = vocabulary.custom?.modelError {
+                text = modelError(workload.withDefaultModel)
+            }
             if let text { report(at: workload.location, length: 8, text) }
         }
         checkByzantineFaults()

@@ -15,6 +15,9 @@ struct DeferredReference {
         /// A word that requires one of these protocols; `what` is the word as it appears in diagnostics.
         case needs([Scenario.ProtocolName], what: String)
 
+        /// A word about leaders, which processes have only with a line `leader`.
+        case leaders(what: String)
+
         /// A time that must not be after the end of the run.
         case moment(Interval)
 
@@ -66,5 +69,12 @@ extension Parser {
     }
 
     /// Records that a token requires a leader-based protocol.
-    mutating func requireLeaders(for token: Token) { require(oneOf: [.raft, .own], for: token) }
+    mutating func requireLeaders(for token: Token) {
+        require(oneOf: [.raft, .own], for: token)
+        requireLeaderProbe(for: token)
+    }
+
+    mutating func requireLeaderProbe(for token: Token) {
+        if knowsProcesses { recordReference(.leaders(what: displayText(token)), at: token) }
+    }
 }

@@ -33,6 +33,7 @@ extension Parser {
         expectedWords.append(phrase.first)
         guard isAhead(phrase.first), isAhead(phrase.second, by: 1) else { return nil }
         if let token = current { require(oneOf: phrase.needs, for: token) }
+        if let token = current, phrase.first == "leader" { requireLeaderProbe(for: token) }
         advance()
         advance()
         return phrase.event
@@ -194,6 +195,7 @@ extension Parser {
         // Attach the protocol requirement to the word after "one", "no" or "nobody".
         let isQuantified = ["one", "no", "nobody"].contains { matches(tokens[start], $0) }
         require(oneOf: condition.needs, for: tokens[start + (isQuantified ? 1 : 0)])
+        if condition == .oneLeader || condition == .noLeader { requireLeaderProbe(for: tokens[position - 1]) }
         return condition
     }
 }

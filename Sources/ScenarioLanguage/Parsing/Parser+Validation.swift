@@ -65,6 +65,10 @@ extension Parser {
             let known = cluster.groups.compactMap { $0.region }
             report(reference, "no node is in a region \"\(name.description)\"", nearest(to: name.storage, among: known))
         case .needs(let names, let what): checkRunning(names, what, reference)
+        case .leaders(let what):
+            guard cluster.custom?.processes?.leaderProbes.isEmpty == true else { return }
+            let advice = "add to \"cluster\": leader \"COMMAND\", or: leader prints \"TEXT\""
+            report(reference, "\(what) needs a way to tell which process leads; \(advice)", nil)
         case .moment(let moment):
             guard let duration = scenario.duration, moment > duration.highest else { return }
             report(reference, "this is after the end of the run, which lasts \(duration.highest)", nil)

@@ -1,6 +1,7 @@
 import MeshCore
 
-/// `run process "redis-server" on n1..n3`, `setup "initdb ."`, `files "programs"` and `spin-limit 30s`.
+/// `run process "redis-server" on n1..n3`, `setup "initdb ."`, `ready "pg_isready"`, `leader prints "elected"`,
+/// `files "programs"` and `spin-limit 30s`.
 enum ProcessStatements {
     /// The lines that take the place of `run` in the section `cluster`.
     static let forms: [Form<Void>] = [
@@ -12,6 +13,14 @@ enum ProcessStatements {
         Form(word: "setup", mayRepeat: true) { (parser: inout Parser) throws(Scenario.ParseError) in
             let command = try parser.command()
             parser.changeProcesses { $0.setups.append(command) }
+        },
+        Form(word: "ready", mayRepeat: true) { (parser: inout Parser) throws(Scenario.ParseError) in
+            let probe = try parser.probe()
+            parser.changeProcesses { $0.readyProbes.append(probe) }
+        },
+        Form(word: "leader", mayRepeat: true) { (parser: inout Parser) throws(Scenario.ParseError) in
+            let probe = try parser.probe()
+            parser.changeProcesses { $0.leaderProbes.append(probe) }
         },
         Form(word: "files") { (parser: inout Parser) throws(Scenario.ParseError) in
             let folder = try parser.string("a folder")
@@ -35,6 +44,8 @@ enum ProcessStatements {
                 _ = printer.recipient(command.target)
             }
         }
+        for probe in processes.readyProbes { write(probe, as: "ready", to: &printer) }
+        for probe in processes.leaderProbes { write(probe, as: "leader", to: &printer) }
         if let files = processes.files {
             printer.newLine()
             printer.word("files")
@@ -45,6 +56,18 @@ enum ProcessStatements {
         printer.word("spin-limit")
         printer.setting(Scenario.Setting.fixed(limit))
     }
+
+    private static func write(_ probe: Scenario.Processes.Probe, as word: Bytes, to printer: inout ScenarioPrinter) {
+        printer.newLine()
+        printer.word(word)
+        switch probe.test {
+        case .command(let command): printer.string(command)
+        case .prints(let text):
+            printer.word("prints")
+            printer.string(text)
+        }
+        _ = printer.recipient(probe.target)
+    }
 }
 
 extension Parser {
@@ -54,6 +77,13 @@ extension Parser {
     fileprivate mutating func command() throws(Scenario.ParseError) -> Scenario.Processes.Command {
         let text = try commandText()
         return Scenario.Processes.Command(text: text, target: accept("on") ? try target(.setup) : nil)
+    }
+
+    fileprivate mutating func probe() throws(Scenario.ParseError) -> Scenario.Processes.Probe {
+        let test: Scenario.Processes.Probe.Test =
+            try accept("prints") ? .prints(string("a part of a line")) : .command(commandText())
+        guard test != .prints(Bytes()) else { throw error("the text cannot be empty", at: tokens[position - 1]) }
+        return Scenario.Processes.Probe(test: test, target: accept("on") ? try target(.setup) : nil)
     }
 
     mutating func commandText() throws(Scenario.ParseError) -> Bytes {
@@ -89,7 +119,9 @@ extension Parser {
         }
         let described = scenario.workloads.filter { $0.model != nil || $0.consistency != nil }
         for workload in scenario.workloads {
-            if let text = workload.processError(after: described.first, namesHistory: namesHistory) {
+            if workload.generated != scenario.workloads[0].generated {
+                report(at: workload.location, length: 8, "all clients share one history, and so one kind of workload")
+            } else if let text = workload.processError(after: described.first, namesHistory: namesHistory) {
                 report(at: workload.location, length: 8, text)
             }
         }
@@ -100,7 +132,12 @@ extension Scenario.Workload {
     /// - Parameter first: The first workload that describes the history.
     fileprivate func processError(after first: Scenario.Workload?, namesHistory: Bool) -> String? {
         guard command != nil else { return "the clients of processes are programs too: workload process \"COMMAND\"" }
-        guard rate == nil, keys == nil, valueSize == nil, customMix.isEmpty, only.isEmpty else {
+        if let generated {
+            if let text = adapterError(generated) { return text }
+            guard namesHistory else {
+                return "nothing checks these operations: add \"always process-history\" to \"expect\""
+            }
+        } else if rate != nil || keys != nil || valueSize != nil || !customMix.isEmpty || !only.isEmpty {
             return "a client's program chooses its operations; the settings are clients, on, from, until, model and "
                 + "consistency"
         }

@@ -14,16 +14,24 @@ enum WorkloadSection {
         let token = parser.current
         var kind = parser.accept(Keywords.workloads)
         if kind == nil, let custom = parser.vocabulary.custom, parser.accept(custom.name) { kind = .own }
+        if kind == nil, parser.knowsProcesses {
+            workload.generated = parser.accept(Scenario.GeneratedWorkload.allCases.map { (word: $0.word, value: $0) })
+            if workload.generated != nil { kind = .own }
+        }
         workload.kind = kind ?? .kv
         parser.scenario.workloads.append(workload)
         guard parser.scenario.workloads.count <= limit else {
             throw parser.error("a file has at most \(limit) workloads", at: parser.tokens[0])
         }
         guard let kind, let token else {
+            guard !parser.knowsProcesses else {
+                throw parser.expected("a workload: register, set, counter, queue, lock, bank, list-append or process")
+            }
             throw parser.expected("a workload: kv, propose, gossip or broadcast", orLater: .workload)
         }
         parser.require(oneOf: kind.needs, for: token)
-        if parser.knowsProcesses, parser.matches(token, Scenario.Processes.name) {
+        if workload.generated != nil { try parser.expect("adapter") }
+        if parser.knowsProcesses, workload.generated != nil || parser.matches(token, Scenario.Processes.name) {
             let command = try parser.commandText()
             parser.scenario.workloads[parser.scenario.workloads.count - 1].command = command
         }
@@ -38,7 +46,12 @@ enum WorkloadSection {
 
     static func write(_ workload: Scenario.Workload, to printer: inout ScenarioPrinter) {
         printer.beginSection("workload")
-        printer.word(workload.command == nil ? workload.kind.word : Scenario.Processes.name)
+        if let generated = workload.generated {
+            printer.word(generated.word)
+            printer.word("adapter")
+        } else {
+            printer.word(workload.command == nil ? workload.kind.word : Scenario.Processes.name)
+        }
         if let command = workload.command { printer.string(command) }
         printer.beginSettings()
         printer.settings(workload)
@@ -71,6 +84,10 @@ extension Scenario.Workload: SettingList {
             let time = try c.setting(retry ?? .fixed(.zero), .duration)
             try requireResponses("retry", by: &c)
             retry = time
+        }
+        if generated != nil {
+            try c.field("timeout", &timeout, .duration)
+            try c.field("settle", &settle, .duration)
         }
         if try c.hasSetting("on", target != nil) { target = try c.target(target ?? .all, as: .nodes) }
         c.nextLine(hasGaps: true)
@@ -107,10 +124,10 @@ extension Parser {
     ) throws(Scenario.ParseError) -> ([Scenario.MixShare], [Scenario.CustomShare]) {
         let kind = workload.kind
         guard kind == .own else {
-            let shares = try shares(Keywords.operations, of: kind) { kind.operations.contains($0) }
+            let shares = try shares(Keywords.operations, of: workload) { kind.operations.contains($0) }
             return (shares.map { Scenario.MixShare($0.operation, $0.share) }, [])
         }
-        var names = vocabulary.custom?.operations ?? []
+        var names = workload.generated?.operations ?? vocabulary.custom?.operations ?? []
         if vocabulary.custom?.hasOpenVocabulary == true {
             for index in position..<max(tokens.count - 1, position) where tokens[index].kind == .word {
                 let name = Bytes(bytes(of: tokens[index]))
@@ -119,15 +136,16 @@ extension Parser {
                 if isShareNext || !WorkloadSection.words.contains(name) { names.append(name) }
             }
         }
-        let shares = try shares(names.map { (word: $0, value: $0) }, of: kind) { _ in true }
+        let shares = try shares(names.map { (word: $0, value: $0) }, of: workload) { _ in true }
         return ([], shares.map { Scenario.CustomShare($0.operation, $0.share) })
     }
 
     /// Parses `put 50% get 40% cas 10%`: operations and their percentages, which must add up to 100%.
     private mutating func shares<Operation: Equatable>(
-        _ operations: [(word: Bytes, value: Operation)], of kind: Scenario.WorkloadKind,
+        _ operations: [(word: Bytes, value: Operation)], of workload: Scenario.Workload,
         isKnown: (Operation) -> Bool
     ) throws(Scenario.ParseError) -> [(operation: Operation, share: Ratio)] {
+        let kind = workload.kind
         let first = tokens[position - 1]
         var shares: [(operation: Operation, share: Ratio)] = []
         var total: Int64 = 0
@@ -142,7 +160,7 @@ extension Parser {
             total += share.millionths
             shares.append((operation, share))
         }
-        let isAtListEnd = current.map { token in WorkloadSection.words.contains { matches(token, $0) } } ?? true
+        let isAtListEnd = current.map { token in workload.words.contains { matches(token, $0) } } ?? true
         guard !shares.isEmpty, isAtListEnd else {
             let example =
                 kind.operations.first.map { Keywords.word($0, in: Keywords.operations) } ?? operations.first?.word

@@ -21,6 +21,19 @@ extension Scenario {
             package var target: Target?
         }
 
+        /// How to tell that a node is ready, or that it leads.
+        package struct Probe: Equatable, Sendable {
+            package enum Test: Equatable, Sendable {
+                /// A shell command on the node ends with status 0.
+                case command(Bytes)
+                /// The node prints a line that contains this text.
+                case prints(Bytes)
+            }
+
+            package var test: Test
+            package var target: Target?
+        }
+
         /// The name after `run`.
         package static var name: Bytes { "process" }
 
@@ -28,6 +41,9 @@ extension Scenario {
         package var commands: [Command] = []
         /// The commands that prepare an empty disk, in order.
         package var setups: [Command] = []
+        /// The lines `ready` and `leader`; a later one replaces an earlier one.
+        package var readyProbes: [Probe] = []
+        package var leaderProbes: [Probe] = []
         /// The folder that hosts see as `$MESH_FILES`, relative to the scenario's file.
         package var files: Bytes?
         /// For how long in real time a thread may run without a system call.

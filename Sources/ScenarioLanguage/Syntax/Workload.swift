@@ -45,6 +45,15 @@ extension Scenario {
         /// The shell command that each client runs, if the clients are processes.
         package var command: Bytes?
 
+        /// What Mesh generates, if the command is an adapter; `nil` if the command chooses its operations.
+        package var generated: GeneratedWorkload?
+
+        /// How long an adapter may take for an operation.
+        package var timeout: Setting<Interval>?
+
+        /// For how long at most the audit waits for the nodes to agree.
+        package var settle: Setting<Interval>?
+
         /// The model that an external program's own operations are checked against, such as `mutex`.
         package var model: Bytes?
 

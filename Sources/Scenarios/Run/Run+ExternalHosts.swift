@@ -9,6 +9,8 @@ package struct HostReport: Sendable {
     /// Why the verdict would be unknown if the run ended now.
     package var openReason: String?
     package var operations: OperationTotals = OperationTotals()
+    /// `nil` until the run asks the hosts for an audit.
+    package var audit: AuditRequest?
     private var diskHits: [(fault: DiskFault, node: NodeID, count: Int)] = []
 
     /// Counts an operation of a disk that a fault has hit.

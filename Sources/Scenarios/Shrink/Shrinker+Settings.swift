@@ -109,7 +109,9 @@ extension Scenario.Workload {
     static var simplifications: [(inout Scenario.Workload) -> Void] {
         [
             { $0.retry = nil }, { $0.sessions = nil }, { $0.reads = nil }, { $0.valueSize = nil },
-            { $0.target = nil }, { $0.from = nil }, { $0.clients = nil }, { $0.rate = nil }, { $0.keys = nil },
+            // An audit would fail for another reason at a node that serves nothing.
+            { if $0.generated == nil { $0.target = nil } },
+            { $0.from = nil }, { $0.clients = nil }, { $0.rate = nil }, { $0.keys = nil },
             { $0.keys = Scenario.Keys(count: .fixed(1)) }, { $0.mix = [] },
             { $0.mix = $0.kind == .kv ? [Scenario.MixShare(.put, .percent(100))] : $0.mix },
         ]

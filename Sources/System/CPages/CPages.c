@@ -149,6 +149,20 @@ static const unsigned char starter_crashes[] = {
 #embed "../../Harness/Swift/Starter/scenarios/crashes.mesh"
 };
 
+// The folder that `mesh new --process` writes.
+static const unsigned char process_scenario[] = {
+#embed "../../Harness/Programs/ProcessStarter/starter.mesh"
+};
+static const unsigned char process_start[] = {
+#embed "../../Harness/Programs/ProcessStarter/start"
+};
+static const unsigned char process_adapter[] = {
+#embed "../../Harness/Programs/ProcessStarter/adapter.py"
+};
+static const unsigned char process_server[] = {
+#embed "../../Harness/Programs/ProcessStarter/server.py"
+};
+
 #define FILE_OF(name, bytes) { name, bytes, sizeof bytes }
 
 static const page_file files[] = {
@@ -199,6 +213,10 @@ static const page_file files[] = {
     FILE_OF("starter/Tests/starterTests/ScenarioTests.swift", starter_tests),
     FILE_OF("starter/scenarios/calm.mesh", starter_calm),
     FILE_OF("starter/scenarios/crashes.mesh", starter_crashes),
+    FILE_OF("process/starter.mesh", process_scenario),
+    FILE_OF("process/start", process_start),
+    FILE_OF("process/adapter.py", process_adapter),
+    FILE_OF("process/server.py", process_server),
 };
 
 page_file page_file_at(size_t place) {

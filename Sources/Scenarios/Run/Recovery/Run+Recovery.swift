@@ -7,12 +7,14 @@ extension BasicRun {
     ///
     /// - Returns: Whether the run continues.
     mutating func beginRecovery() -> Bool {
-        guard recovery == nil, stopsAt == nil, recorded == nil, scenario.steps == nil, asksForRecovery else {
+        guard recovery == nil, stopsAt == nil, recorded == nil, scenario.steps == nil,
+            asksForRecovery || scenario.drivesClients
+        else {
             return false
         }
         var phase = RecoveryPhase(start: simulation.now, settlingTime: Tested.PropertyChecker.settlingTime)
         planProbes(&phase)
-        guard !phase.probes.isEmpty || !phase.properties.isEmpty else { return false }
+        guard !phase.probes.isEmpty || !phase.properties.isEmpty || scenario.drivesClients else { return false }
         settlePendingFaults()
         for index in expectations.indices where concernsPlannedEnd(expectations[index].expectation.claim) {
             decideAtEnd(index)
@@ -22,6 +24,7 @@ extension BasicRun {
         }
         recovery = phase
         endTimeline()
+        if scenario.drivesClients { beginAudit(limit: phase.limit) }
         for index in phase.probes.indices { agenda.add(.probe(index), at: simulation.now) }
         if phase.probes.isEmpty { awaitConvergence() }
         return true
@@ -68,6 +71,7 @@ extension BasicRun {
 
     /// Checks the convergence at doubling intervals, because a checker may run a copy of the simulation for it.
     mutating func performConvergenceCheck() {
+        guard !scenario.drivesClients else { return followAudit() }
         guard let phase = recovery, let servedAt = phase.servedAt else { return }
         let result = checkConvergence(in: phase)
         recovery?.convergence = result
@@ -80,7 +84,7 @@ extension BasicRun {
         agenda.add(.convergenceCheck, at: min(simulation.now + (simulation.now - servedAt), last))
     }
 
-    private func checkConvergence(in phase: RecoveryPhase) -> CheckResult {
+    func checkConvergence(in phase: RecoveryPhase) -> CheckResult {
         if phase.awaitsGossip, !isTrue(.protocolConverged(.gossip)) {
             return .broken(recoveryViolation("the gossip state has not converged", label: "gossip"))
         }
@@ -127,7 +131,7 @@ extension BasicRun {
         return .broken(recoveryViolation(text, label: "operation"))
     }
 
-    private func recoveryViolation(_ text: String, label: Bytes) -> Violation {
+    func recoveryViolation(_ text: String, label: Bytes) -> Violation {
         let evidence = Evidence(event: simulation.eventCount, time: simulation.now, node: NodeID(0), "the run ends")
         return Violation(RecoveryProperties.recovers, text, evidence: [evidence]).labeled(label)
     }

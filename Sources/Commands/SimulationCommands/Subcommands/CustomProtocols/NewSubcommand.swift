@@ -2,14 +2,15 @@ import Foundation
 import MeshCore
 import MeshPages
 
-/// `mesh new`: creates a Swift package for a custom protocol.
+/// `mesh new`: creates a Swift package for a custom protocol, or the files that test an unmodified program.
 enum NewSubcommand {
     static let definition = Subcommand(
         name: "new",
         group: .customProtocols,
-        summary: "create a Swift package for a custom protocol, with a sample bug to find",
+        summary: "create a Swift protocol or a test of any program, with a sample bug to find",
         operands: "NAME",
         options: [
+            Option(name: "--process", value: nil, summary: "write a scenario, a start script and an adapter instead"),
             Option(name: "--path", value: "FOLDER", summary: "depend on this checkout of mesh"),
             Option(name: "--url", value: "URL", summary: "depend on this Git repository of mesh"),
             Option(name: "--branch", value: "NAME", summary: "with --url: depend on this branch"),
@@ -24,6 +25,9 @@ enum NewSubcommand {
             that was built in a checkout makes the package depend on that checkout. With --url alone, the package
             depends on the commit that an installed mesh was built from, or else on the branch main. Without
             prebuilt libraries for your compiler, the first build takes minutes.
+
+            With --process, the folder tests an unmodified program in any language instead. It has a scenario, a
+            start script, an adapter and a sample server for your program to replace. They need only Python.
             """,
         exitStatuses: [
             .success: "the package was created",
@@ -32,6 +36,7 @@ enum NewSubcommand {
         examples: [
             ("mesh new craq", "create craq/"),
             ("cd craq && swift run craq replay scenarios", "find the sample bug"),
+            ("mesh new shop --process", "create shop/, which tests an unmodified program"),
             ("mesh new craq --url URL --branch main", "depend on a branch of your clone of mesh"),
         ],
         operandKind: .word([]),
@@ -41,10 +46,11 @@ enum NewSubcommand {
         guard arguments.operands.count == 1 else {
             throw UsageError("\"mesh new\" needs the name of a protocol", hint: "such as: mesh new craq")
         }
-        let name = try PackageName(arguments.operands[0])
+        let name = try PackageName(arguments.operands[0], isSwift: !arguments.has("--process"))
         guard !Files.exists(name.word) else {
             throw UsageError("\(name.word) already exists", hint: "choose another name or folder")
         }
+        if arguments.has("--process") { return try writeProcessStarter(name, arguments) }
         let dependency = try Dependency(arguments)
         for file in PageFiles.files("starter") {
             let path = "\(name.word)/\(name.substituted(file.path))"
@@ -70,6 +76,23 @@ enum NewSubcommand {
         if !isSwiftInstalled {
             Terminal.print("There is no swift in PATH. Install Swift 6.3 first: https://www.swift.org/install/")
         }
+        return .success
+    }
+
+    private static func writeProcessStarter(_ name: PackageName, _ arguments: Arguments) throws -> ExitStatus {
+        if let option = ["--path", "--url", "--branch", "--commit"].first(where: { arguments.has($0) }) {
+            throw UsageError("\(option) is for a Swift package, which --process does not write", hint: "leave it out")
+        }
+        try Files.makeFolder(name.word)
+        for file in PageFiles.files("process") {
+            try Files.write(Array(name.substituted(file.text).utf8), to: "\(name.word)/\(name.substituted(file.path))")
+        }
+        Terminal.print(
+            """
+            \(name.word)/ tests a sample server with a deliberate bug. Find it:
+              mesh replay \(name.word)/\(name.word).mesh
+            Then start your own program in \(name.word)/start, and call it in \(name.word)/adapter.py.
+            """)
         return .success
     }
 
@@ -114,7 +137,7 @@ struct PackageName {
 
     /// - Throws: `UsageError` if the name is not valid in a scenario, or its type name clashes with the template's
     ///   code.
-    init(_ word: String) throws {
+    init(_ word: String, isSwift: Bool = true) throws {
         self.word = word
         let parts = word.split(separator: "-", omittingEmptySubsequences: false)
         let isPlain = word.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }
@@ -123,6 +146,7 @@ struct PackageName {
                 "\"\(word)\" is not a valid protocol name",
                 hint: "use at most 40 lower-case letters, digits and hyphens, such as two-phase-commit")
         }
+        guard isSwift else { return }
         guard !Self.protocols.contains(word) else {
             throw UsageError("mesh has a protocol called \(word)", hint: "such as: mesh new my-\(word)")
         }

@@ -7,7 +7,7 @@ import VirtualHosts
 struct Host: Sendable {
     /// Why a command runs.
     enum Purpose: Sendable {
-        case setup, main
+        case setup, main, adapter, probe
         /// A line of the timeline, with what it expects.
         case operation(status: UInt64?, output: Bytes?)
     }
@@ -15,15 +15,47 @@ struct Host: Sendable {
     struct Launch: Sendable {
         var purpose: Purpose
         var text: String
-        /// What an operator's command has printed.
+        /// What an operator's command has printed; of other commands, only the end.
         var output: [UInt8] = []
+
+        /// As much of a line as a message can quote.
+        private static let tailLength: Int = 300
+
+        var lastLine: String? { output.split(separator: 10).last.map { String(decoding: $0, as: UTF8.self) } }
+
+        mutating func append(_ bytes: [UInt8]) {
+            output += bytes
+            if case .operation = purpose { return }
+            output.removeFirst(max(output.count - Self.tailLength, 0))
+        }
     }
+
+    /// The node that a self-driven client needs before it starts.
+    struct Wait: Sendable {
+        var target: Scenario.Target?
+        var nodes: [NodeID]
+        var position: Int
+        var until: Instant?
+    }
+
+    /// The only command that gets input.
+    static let adapterNumber: Int = 0
+    /// Beyond the numbers of all other commands.
+    static let probeNumber: Int = 1 << 30
 
     /// `nil` for a client.
     let node: NodeID?
     var settings: HostSettings
     var command: String?
     var setup: String?
+    var readyProbe: Scenario.Processes.Probe.Test?
+    var leaderProbe: Scenario.Processes.Probe.Test?
+    /// When the next probe starts, or the running one times out.
+    var probeTime: Instant?
+    /// `nil` once the client has started.
+    var wait: Wait?
+    /// How often its present command has been started.
+    var startCount: Int = 0
     /// `nil` until its first step, at which the seed is known.
     var machine: VirtualHost?
 
@@ -55,10 +87,15 @@ struct Host: Sendable {
     var name: String { HostAddress.name(of: settings.address) }
     var isSettingUp: Bool { launches.values.contains { if case .setup = $0.purpose { true } else { false } } }
 
-    mutating func launch(_ text: String, for purpose: Purpose) {
+    mutating func launch(_ text: String, for purpose: Purpose, as number: Int? = nil, after prefix: String = "") {
         launchCount += 1
-        launches[launchCount] = Launch(purpose: purpose, text: text)
-        actions.append(.launch(launchCount, arguments: ["-c", text]))
+        launches[number ?? launchCount] = Launch(purpose: purpose, text: text)
+        actions.append(.launch(number ?? launchCount, arguments: ["-c", prefix + text]))
+    }
+
+    mutating func launchAdapter(for node: NodeID) {
+        hasPower = true
+        launch(command ?? "", for: .adapter, as: Self.adapterNumber, after: "MESH_NODE=\(node); ")
     }
 
     /// Starts the setup, or the command if the disk is prepared.
@@ -71,6 +108,7 @@ struct Host: Sendable {
         rollsBack = false
         if let setup, !isPrepared { return launch(setup, for: .setup) }
         (isPrepared, hasRunCommand) = (true, true)
+        startCount += 1
         if let command { launch(command, for: .main) }
     }
 }
@@ -88,7 +126,7 @@ extension Host {
         let processes = scenario.cluster.custom?.processes
         let nodes = scenario.nodes(of: nil)
         let clients = scenario.workloads.flatMap { workload in
-            (0..<(workload.clients?.value ?? 1)).map { (workload, Int($0)) }
+            (0..<scenario.clientCount(of: workload)).map { (workload, $0) }
         }
         let addresses =
             nodes.indices.map { HostAddress.node($0 + 1) } + clients.indices.map { HostAddress.client($0 + 1) }
@@ -112,6 +150,8 @@ extension Host {
                 (commands ?? []).filter { scenario.nodes(of: $0.target).contains(node) }.map(\.text.text)
             }
             var host = Host(node: node, settings: settings(address, []), command: texts(processes?.commands).last)
+            host.readyProbe = processes?.readyProbes.last { scenario.nodes(of: $0.target).contains(node) }?.test
+            host.leaderProbe = processes?.leaderProbes.last { scenario.nodes(of: $0.target).contains(node) }?.test
             let setups = texts(processes?.setups)
             host.setup = setups.count > 1 ? setups.map { "(\($0)\n)" }.joined(separator: " && ") : setups.first
             host.settings.capacity = Int(clamping: scenario.disk.capacity?.value.bytes ?? 0)
@@ -120,10 +160,15 @@ extension Host {
         }
         var all: [(host: Host, workload: Scenario.Workload?)] = servers.map { ($0, nil) }
         for (index, (workload, position)) in clients.enumerated() {
-            let targets = scenario.nodes(of: workload.target)
-            let node = targets.isEmpty ? nodes[0] : targets[position % targets.count]
+            let targets = scenario.clientNodes(of: workload)
+            let node = targets[position % targets.count]
             let settings = settings(HostAddress.client(index + 1), ["MESH_CLIENT=\(index + 1)", "MESH_NODE=\(node)"])
-            all.append((Host(node: nil, settings: settings, command: workload.command?.text), workload))
+            var host = Host(node: nil, settings: settings, command: workload.command?.text)
+            if workload.generated == nil {
+                let until = workload.until.map { Instant.zero + $0.value }
+                host.wait = Wait(target: workload.target, nodes: targets, position: position, until: until)
+            }
+            all.append((host, workload))
         }
         return all
     }

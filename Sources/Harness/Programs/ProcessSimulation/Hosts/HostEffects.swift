@@ -12,11 +12,13 @@ struct HostEffects {
     /// Whether the node's command has failed after a fault of its disk, which is a correct reaction.
     private(set) var hasFailedWithDisk: Bool = false
 
-    private let host: Int
-    private let context: EventContext
+    let host: Int
+    let context: EventContext
 
     /// The statuses after `SIGHUP`, `SIGINT`, `SIGKILL` and `SIGTERM`, which only an operator sends.
     private static let stoppedStatuses: [Int] = [129, 130, 137, 143]
+    /// The statuses with which a shell says that it cannot execute a program, or cannot find it.
+    private static let notStartedStatuses: [Int] = [126, 127]
     /// A longer line is cut, so that output without line ends cannot fill the memory.
     private static let lineLimit: Int = 1 << 24
     /// How long a program may take to stop after an error of its disk; "docker stop" waits as long.
@@ -50,6 +52,8 @@ struct HostEffects {
                 observers.cluster.hosts[host].isDamaged = true
             }
         case .transferFault(let fault): observers.cluster.effectiveFaults.insert(fault)
+        case .crashed(let text) where context.node == NodeID(0) && observers.cluster.driver != nil:
+            abort("in the adapter, \(text)", &observers)
         case .crashed(let text):
             if !isExcused(observers) { fail(ProcessProperties.crashes, "on \(name), \(text)", label: text, &observers) }
         case .leak(let text):
@@ -71,16 +75,20 @@ struct HostEffects {
     private mutating func take(
         _ bytes: [UInt8], _ command: Int, _ stream: HostEvent.Stream, _ observers: inout ProcessObservers
     ) {
-        if case .operation? = observers.cluster.hosts[host].launches[command]?.purpose {
-            observers.cluster.hosts[host].launches[command]?.output += bytes
-        }
+        let isAdapter = command == Host.adapterNumber && stream != .assertions
+        if !isAdapter || stream == .error { observers.cluster.hosts[host].launches[command]?.append(bytes) }
+        guard command != Host.probeNumber else { return }
         let key = command * 4 + Int(stream.rawValue)
         var partial = observers.cluster.hosts[host].partialLines[key] ?? []
         observers.cluster.hosts[host].partialLines[key] = nil
         observers.cluster.history.beginWrite()
         for (index, piece) in bytes.split(separator: 10, omittingEmptySubsequences: false).enumerated() {
             if index > 0 {
-                take(line: partial, command, stream, &observers)
+                if isAdapter, stream == .output {
+                    takeReply(partial, &observers)
+                } else {
+                    take(line: partial, command, stream, &observers)
+                }
                 partial = []
             }
             if partial.count < Self.lineLimit { partial += piece }
@@ -88,7 +96,7 @@ struct HostEffects {
         if !partial.isEmpty { observers.cluster.hosts[host].partialLines[key] = partial }
     }
 
-    private mutating func take(
+    mutating func take(
         line: [UInt8], _ command: Int, _ stream: HostEvent.Stream, _ observers: inout ProcessObservers
     ) {
         guard stream != .assertions else { return takeAssertion(line, &observers) }
@@ -98,6 +106,7 @@ struct HostEffects {
             observers.trace("\(name): \(text)", context)
         } else {
             outputs.append(.line(text))
+            observers.cluster.scan(line, of: host, context.time)
         }
         let source = ClientHistory.Source(host: host, name: name, command: command, faultStart: observers.faultStart)
         switch stream == .output ? observers.cluster.history.add(line, from: source, context) : .other {
@@ -142,11 +151,20 @@ struct HostEffects {
         observers.cluster.hosts[host].launches[command] = nil
         let name = observers.cluster.hosts[host].name
         let text = "on \(name), \"\(launch.text)\" ended with status \(status)"
+        let cannotStart = Self.notStartedStatuses.contains(status)
+        let ending = "\"\(launch.text)\" ended with status \(status)" + (launch.lastLine.map { " (\($0))" } ?? "")
         switch launch.purpose {
+        case .main where cannotStart && observers.cluster.hosts[host].startCount == 1, .setup where cannotStart,
+            .probe where cannotStart, .adapter where cannotStart:
+            abort(
+                "a program is missing or not executable: \(ending); install it, or add its folder to PATH", &observers)
+        case .adapter:
+            abort("the adapter \(ending); it must keep running, and answer errors with fail or info", &observers)
+        case .probe: observers.cluster.probeDidExit(on: host, succeeded: status == 0, context.time)
         case .setup where status == 0:
             observers.cluster.hosts[host].actions += [.syncDisk] + (observers.cluster.savesSetups ? [.saveDisk] : [])
             observers.cluster.hosts[host].isPrepared = true
-            observers.cluster.hosts[host].boot()
+            observers.cluster.boot(host, context.time)
             observers.cluster.wake(host, after: context.time)
         case .setup: fail(ProcessProperties.crashes, text, label: "setup", &observers)
         case .main:
@@ -172,6 +190,12 @@ struct HostEffects {
         guard status != 0, !Self.stoppedStatuses.contains(status) else { return }
         guard !isExcused(observers) else { return hasFailedWithDisk = true }
         fail(ProcessProperties.crashes, text, label: context.node == NodeID(0) ? "client" : "node", &observers)
+    }
+
+    /// Ends the run without a verdict, because of a mistake in the scenario or in an adapter.
+    func abort(_ text: String, _ observers: inout ProcessObservers) {
+        guard observers.hostReport.abortReason == nil else { return }
+        observers.hostReport.abortReason = "on \(observers.cluster.hosts[host].name) at \(context.time), \(text)"
     }
 
     /// Records a violation, with the last lines of the host as evidence.

@@ -33,6 +33,7 @@ extension ProcessCluster {
             observers.hostReport.openReason = observers.cluster.openReason
             observers.hostReport.operations = observers.cluster.history.totals
         }
+        if let audit = observers.hostReport.audit { observers.cluster.beginAudit(audit, at: simulation.now) }
         while !observers.wantsStop, observers.hostReport.abortReason == nil {
             for (message, node, time) in simulation.takeMissedMessages() {
                 let host = observers.cluster.index(of: node)
@@ -78,9 +79,11 @@ extension ProcessCluster {
             guard observers.cluster.incarnations[host] == incarnation else { return }
             observers.cluster.add(.completeSync(number), to: host, after: now)
             simulation.passSync(at: node, isBefore: false, observing: &observers)
-        case .startClient(let host):
-            observers.cluster.hosts[host].boot()
-            observers.cluster.wake(host, after: now)
+        case .startClient(let host): observers.cluster.startClient(host, now)
+        case .probe(let host): observers.cluster.probe(host, now)
+        case .driveClient(let host):
+            var effects = HostEffects(host, simulation.eventContext(at: NodeID(0)))
+            effects.driveClient(&observers)
         case .stopClient(let host): observers.cluster.add(.terminate(1), to: host, after: now)
         }
     }
@@ -165,6 +168,8 @@ extension ProcessCluster {
         }
         if let node, simulation.status(of: node) == .running {
             if !effects.outputs.isEmpty { simulation.command(.emit(effects.outputs), at: node, observing: &observers) }
+            let term = observers.cluster.directory.entries[index].term
+            if simulation[node].term != term { simulation.command(.lead(term: term), at: node, observing: &observers) }
         } else {
             for case .packet(let message) in effects.outputs {
                 if let node, let peer = message.node {

@@ -14,6 +14,8 @@ struct ProcessCluster: Sendable {
         case completeSync(host: Int, number: Int, incarnation: Int)
         case startClient(host: Int)
         case stopClient(host: Int)
+        case driveClient(host: Int)
+        case probe(host: Int)
     }
 
     private struct Entry: Comparable, Sendable {
@@ -37,6 +39,9 @@ struct ProcessCluster: Sendable {
     var hosts: [Host] = []
     var lines: [Line] = []
     var history: ClientHistory
+    var directory: NodeDirectory
+    /// `nil` if the clients choose their own operations.
+    var driver: ClientDriver?
     var violations: [Violation] = []
     var hasEvaluatedAssertion: Bool = false
     var hasCheckedCommand: Bool = false
@@ -66,7 +71,14 @@ struct ProcessCluster: Sendable {
         random = Random(seed: scenario.seeds[0])
         nodeCount = Int(scenario.cluster.nodeCount)
         incarnations = [Int](repeating: 0, count: nodeCount)
-        history = ClientHistory(scenario)
+        var modelled = scenario
+        if scenario.workloads.allSatisfy({ $0.model == nil }) {
+            modelled.workloads = scenario.workloads.map(\.withDefaultModel)
+        }
+        history = ClientHistory(modelled)
+        driver = ClientDriver(scenario, random)
+        let hasReadyLine = scenario.cluster.custom?.processes?.readyProbes.isEmpty == false
+        directory = NodeDirectory(nodeCount: nodeCount, areReady: !hasReadyLine)
         tearsWrites = scenario.disk.tornWrites ?? false
         hasExpectations = !scenario.expectations.isEmpty
         savesSetups = scenario.timeline.contains {
@@ -74,10 +86,11 @@ struct ProcessCluster: Sendable {
         }
         for (index, (host, workload)) in Host.all(of: scenario).enumerated() {
             hosts.append(host)
-            guard let workload else { continue }
+            guard let workload, workload.generated == nil else { continue }
             schedule(.startClient(host: index), at: .zero + (workload.from?.value ?? .zero))
             if let until = workload.until { schedule(.stopClient(host: index), at: .zero + until.value) }
         }
+        startDrivenClients()
     }
 
     func index(of node: NodeID) -> Int { Int(node.rawValue) - 1 }
@@ -143,8 +156,9 @@ struct ProcessCluster: Sendable {
 
     mutating func didChange(_ change: HostChange, at node: NodeID, _ now: Instant) {
         let host = index(of: node)
+        if change == .paused || change == .resumed { directory.entries[host].isPaused = change == .paused }
         switch change {
-        case .started: hosts[host].boot()
+        case .started: boot(host, now)
         case .crashed(let mode):
             stop(host, mode, now)
             history.noteInterruption("\(node) stopped at \(now)", at: now)
@@ -157,7 +171,9 @@ struct ProcessCluster: Sendable {
     private mutating func stop(_ index: Int, _ mode: CrashMode, _ now: Instant) {
         if let command = hosts[index].awaitedCommand { noteUnchecked("\(hosts[index].name) stopped during \(command)") }
         incarnations[index] += 1
+        directory.note(leads: false, at: index)
         var host = hosts[index]
+        host.probeTime = nil
         host.actions.append(mode == .clean ? .kill : .powerFailure(tears: tearsWrites))
         if mode == .wiped || host.isSettingUp {
             host.actions.append(.wipeDisk)
@@ -176,7 +192,9 @@ struct ProcessCluster: Sendable {
         case .run(let command, let status, let output):
             hosts[host].launch(command.text, for: .operation(status: status, output: output))
         case .saveDisk: hosts[host].actions.append(.saveDisk)
-        case .restart(let command): hosts[host].command = command.text
+        case .restart(let command):
+            hosts[host].command = command.text
+            hosts[host].startCount = 0
         case .rollBackDisk: hosts[host].rollsBack = true
         }
         return operation.restartsNode
@@ -191,7 +209,11 @@ struct ProcessCluster: Sendable {
             if let command = host.awaitedCommand { return "the run ended during \(command) on \(host.name)" }
             if host.dueBitRot > 0 { return "no program ran on \(host.name) after its bit rot" }
             if host.isSettingUp, !host.hasRunCommand { return "the setup of \(host.name) never ended" }
+            if let wait = host.wait {
+                return "\(host.name) never started: " + directory.reasonToWait(for: wait.target, among: wait.nodes)
+            }
         }
+        if let reason = driver?.audit?.openReason { return reason }
         if let fault = TransferFault.allCases.first(where: askedFaults.subtracting(effectiveFaults).contains) {
             return "the fault \"\(fault.name)\" had no effect"
         }

@@ -7,10 +7,10 @@ import VirtualHosts
 /// Connects a run to the hosts of its processes.
 struct ProcessDialect: OpaqueDialect {
     typealias Tested = ProcessSubject
-    private typealias Base = CustomDialect<ProcessSubject>
+    typealias Base = CustomDialect<ProcessSubject>
 
     var cluster: ProcessCluster
-    private var base: Base
+    var base: Base
     /// The properties of the history that the scenario names, and why each one is undecided.
     private var historyProperties: [Property] = []
     private var undecided: [Property: UntestedReason] = [:]
@@ -37,7 +37,7 @@ struct ProcessDialect: OpaqueDialect {
         switch input {
         case .receive(let message, _), .command(.receive(let message)):
             cluster.add(.packet(message.packet), to: cluster.index(of: node), after: simulation.now)
-        case .command(.emit), .timer, .persisted, .restarted: break
+        case .command(.emit), .command(.lead), .timer, .persisted, .restarted: break
         }
     }
 
@@ -50,7 +50,10 @@ struct ProcessDialect: OpaqueDialect {
 
     mutating func didChange(
         _ change: HostChange, at node: NodeID, _ simulation: borrowing View, _ recorder: inout RunRecorder
-    ) { cluster.didChange(change, at: node, simulation.now) }
+    ) {
+        cluster.didChange(change, at: node, simulation.now)
+        base.didChange(change, at: node, simulation, &recorder)
+    }
 
     mutating func clockWasSet(of node: NodeID, at time: Instant) { cluster.wake(cluster.index(of: node), after: time) }
 
@@ -83,7 +86,7 @@ struct ProcessDialect: OpaqueDialect {
     mutating func judgeEnd(_ simulation: borrowing View) {
         cluster.quoteLastWords()
         for property in historyProperties {
-            switch cluster.history.check(property) {
+            switch cluster.checkHistory(property) {
             case .holds:
                 let end = cluster.hasRunningClient ? simulation.now : cluster.lastClientExit
                 undecided[property] = cluster.history.gap(silenceEnd: end, faultStart: cluster.faultStart).map {
@@ -129,6 +132,7 @@ struct ProcessDialect: OpaqueDialect {
 
     static func obstacle(to condition: Scenario.Condition, in run: BasicRun<ProcessSubject>) -> UntestedReason? {
         if case .compares = condition { return nil }
+        if condition.concernsLeader { return nil }
         return UntestedReason(
             reason: "the state of a process is not visible", advice: "ask it with \"run\" in the timeline")
     }
@@ -144,7 +148,7 @@ struct ProcessDialect: OpaqueDialect {
         effects.forEach {
             if case .output(.line(let text)) = $0 { facts = [Diagram.Fact(name: "log", value: .text(text))] }
         }
-        return facts
+        return facts + leadershipFacts(effects, of: node, simulation)
     }
 
     static func details(of node: NodeID, in run: BasicRun<ProcessSubject>) -> [String] {

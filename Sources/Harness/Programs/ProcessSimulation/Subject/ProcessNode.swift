@@ -12,10 +12,13 @@ struct ProcessNode: StateMachine {
         case emit([Output])
         /// A packet from a client.
         case receive(PacketMessage)
+        /// The line `leader` has become true of the node, or false.
+        case lead(term: UInt64?)
 
         var description: String {
             switch self {
             case .emit: "its programs run"
+            case .lead(let term): term == nil ? "stops leading" : "becomes leader"
             case .receive(let message): message.description
             }
         }
@@ -38,8 +41,12 @@ struct ProcessNode: StateMachine {
         func digest(into digest: inout Digest) {}
     }
 
+    private(set) var term: UInt64?
+
     mutating func step(_ input: consuming Input<ProcessNode>, at now: Instant, into outbox: inout Effects) {
-        guard case .command(.emit(let outputs)) = input else { return }
+        guard case .command(let command) = input else { return }
+        if case .lead(let term) = command { self.term = term }
+        guard case .emit(let outputs) = command else { return }
         for output in outputs {
             if case .packet(let message) = output, let node = message.node {
                 outbox.send(message, to: node)

@@ -14,6 +14,8 @@ enum ProcessSubject: Subject {
 
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> ProcessNode { ProcessNode() }
 
+    static func leads(_ machine: borrowing ProcessNode) -> UInt64? { machine.term }
+
     static func simulate(
         _ simulation: inout Simulation<ProcessNode>, until end: Instant,
         observing observers: inout RunObservers<ProcessSubject>

@@ -1,0 +1,56 @@
+import MeshCore
+import Scenarios
+
+/// The end of a run with adapters: writers stop, the system settles, and every key is read at every node.
+struct Audit: Sendable {
+    enum Stage: Sendable {
+        /// The last operations of the workloads end.
+        case stopping
+        /// Rounds of reads, until the nodes agree and have every acknowledged write.
+        case settling
+        case finalReads
+        /// Each kind of write is tried on each key; not earlier, because a write can hide a loss.
+        case writes
+        case over
+    }
+
+    /// An operation that a client repeats until it succeeds.
+    struct Goal: Sendable {
+        /// Its name in a `mix`.
+        var name: Bytes
+        var key: Int
+        /// `nil` if any node of the workload will do.
+        var node: NodeID?
+        /// Whether the client has acquired the lock, which it must then release.
+        var hasAcquired: Bool = false
+        var lastError: String = "it was not tried"
+    }
+
+    var request: AuditRequest
+    var stage: Stage = .stopping
+    /// When the present stage or round begins, or last made progress.
+    var lastProgress: Instant
+    /// When all nodes had first answered, from which on the time to settle counts.
+    var settlingStart: Instant?
+    var hasSettled: Bool = true
+    var hasFinalReads: Bool = false
+    var hasTriedWrites: Bool = false
+    /// The reads of the present round.
+    var observations: [ExpectedState.Observation] = []
+    /// What was still wrong in the final reads, after the time to settle had run out.
+    var discrepancy: ExpectedState.Discrepancy?
+    /// Why the workloads left nothing to audit.
+    var emptyReason: String?
+
+    /// How long a client waits before it acts again: a backoff from a millisecond to a second.
+    static func pause(for client: DrivenClient) -> Interval {
+        client.goals.isEmpty ? .milliseconds(25) : .milliseconds(1 << Int64(min(2 * client.failures, 10)))
+    }
+
+    /// Why a run that ends now cannot hold.
+    var openReason: String? {
+        guard stage == .over else { return "the run ended during its audit" }
+        guard let failure = request.failure else { return emptyReason }
+        return request.isExpectedToFinish ? nil : failure
+    }
+}

@@ -1,0 +1,163 @@
+import HistoryCheckers
+import MeshCore
+import Scenarios
+import Simulator
+
+/// Takes the clients through the stages of the ``Audit``.
+extension ClientDriver {
+    /// The operation that observes a key; a lock is observed by acquiring it.
+    private var readName: Bytes { generator.kind.operations[0] }
+
+    mutating func beginAudit(_ request: AuditRequest, at now: Instant) {
+        audit = Audit(request: request, lastProgress: now)
+        generator.retireAllKeys()
+        if let idle = clients.firstIndex(where: { !$0.hasInvoked }) {
+            audit?.emptyReason = "c\(idle + 1) made no operation before the audit: lengthen the duration"
+        } else if !expected.hasAcknowledgedWrite {
+            audit?.emptyReason = "no write succeeded before the audit: \"mesh replay --output\" shows the replies"
+        }
+        for index in clients.indices where clients[index].call == nil { clients[index].due = now }
+    }
+
+    mutating func auditCall(of index: Int, _ nodes: NodeDirectory, _ bits: UInt64, at now: Instant)
+        -> DrivenClient.Call?
+    {
+        if clients.allSatisfy({ $0.goals.isEmpty && $0.call == nil }) { endStage(at: now) }
+        let client = clients[index]
+        guard let audit, audit.stage != .over, now >= audit.lastProgress, let goal = client.goals.first else {
+            return nil
+        }
+        guard now < audit.lastProgress + audit.request.limit else {
+            giveUp(goal, of: client)
+            return nil
+        }
+        let (target, candidates) = goal.node.map { (nil, [$0]) } ?? (client.workload.target, client.nodes)
+        guard let node = nodes.node(for: target, among: candidates, position: client.position + client.failures) else {
+            clients[index].goals[0].lastError = nodes.reasonToWait(for: target, among: candidates)
+            clients[index].failures += 1
+            return nil
+        }
+        let operation = generator.make(goal.name, key: goal.key, client: index, bits)
+        return .init(operation: operation, node: node, isAudit: true, isFinal: audit.stage == .finalReads)
+    }
+
+    mutating func noteAudit(_ reply: AdapterReply, to call: DrivenClient.Call, of index: Int, _ context: EventContext) {
+        clients[index].failures += 1
+        guard reply.outcome == .ok else {
+            return clients[index].goals[0].lastError = reply.error ?? "it was declined"
+        }
+        let goal = clients[index].goals[0]
+        var seen: [(key: Int, value: JSON?)] = []
+        var isReached = true
+        switch call.operation {
+        case .read(let key): seen = [(key, reply.result)]
+        case .readBalances(let count): seen = (0..<count).map { ($0, reply.result?[ClientOperation.name(ofKey: $0)]) }
+        case .transaction: seen = [(goal.key, reply.result?.array?.first?.array?.last)]
+        case .dequeue(let key):
+            clients[index].goals[0].lastError = "the queue never became empty"
+            if let element = reply.result?.int, !expected.awaits(element, from: key) { return }
+            isReached = reply.result?.int == nil
+            if isReached { seen = [(key, nil)] }
+        case .acquire: return clients[index].goals[0].hasAcquired = true
+        case .release: guard goal.hasAcquired else { return }
+        // The "cas" follows at the same node.
+        case .write where goal.name == "cas": return clients[index].failures -= 1
+        case .write, .cas, .add, .enqueue, .transfer: break
+        }
+        audit?.observations += seen.map { .init(key: $0, node: call.node, value: $1 ?? .null, context: context) }
+        audit?.lastProgress = context.time
+        clients[index].failures = 0
+        if isReached { clients[index].goals.removeFirst() }
+    }
+
+    // MARK: Stages
+
+    private mutating func endStage(at now: Instant) {
+        guard var audit, audit.stage != .over else { return }
+        let firstReads: Audit.Stage = settlingLimit == nil ? .finalReads : .settling
+        audit.lastProgress = now
+        switch audit.stage {
+        case .stopping: audit.stage = firstReads
+        case .settling:
+            let start = audit.settlingStart ?? now
+            let end = start + (settlingLimit ?? .zero)
+            audit.settlingStart = start
+            audit.hasSettled = expected.discrepancy(in: audit.observations) == nil
+            if audit.hasSettled || now >= end {
+                audit.stage = .finalReads
+            } else {
+                audit.lastProgress = min(now + max(now - start, .milliseconds(250)), end)
+            }
+        case .finalReads:
+            audit.hasFinalReads = true
+            // In a system that had settled, nodes differ only while a write that timed out takes effect.
+            if !audit.hasSettled { audit.discrepancy = expected.discrepancy(in: audit.observations) }
+            let triesWrites = audit.request.triesWrites && !audit.hasTriedWrites
+            audit.stage = triesWrites ? .writes : .over
+        case .writes:
+            audit.hasTriedWrites = true
+            audit.settlingStart = nil
+            // An element that stayed in a queue would count as lost.
+            audit.stage = generator.kind == .queue ? firstReads : .over
+            audit.hasFinalReads = audit.stage == .over
+        case .over: break
+        }
+        audit.observations = []
+        audit.request.isOver = audit.stage == .over
+        self.audit = audit
+        for index in clients.indices where audit.stage != .over {
+            clients[index].goals = audit.stage == .writes ? writes(of: clients[index]) : reads(of: clients[index])
+        }
+    }
+
+    /// The clients of a workload share its nodes; one that is left over reads a single key.
+    private func reads(of client: DrivenClient) -> [Audit.Goal] {
+        let nodes: [NodeID?] = client.workload.target == .leader ? [nil] : client.nodes
+        guard client.position < nodes.count else {
+            return [Audit.Goal(name: readName, key: 0, node: nodes[client.position % nodes.count])]
+        }
+        let keys = 0..<(generator.kind == .bank ? 1 : generator.keyCount)
+        return stride(from: client.position, to: nodes.count, by: client.groupSize).flatMap { place in
+            keys.map { Audit.Goal(name: readName, key: $0, node: nodes[place]) }
+        }
+    }
+
+    /// The clients of a workload share the keys.
+    private func writes(of client: DrivenClient) -> [Audit.Goal] {
+        let mix = client.workload.customMix
+        let names = generator.kind.operations.dropFirst().filter { name in
+            mix.isEmpty || mix.contains { $0.operation == name && $0.share > .zero }
+        }
+        return stride(from: client.position, to: generator.keyCount, by: client.groupSize).flatMap { key in
+            names.map { Audit.Goal(name: $0, key: key, node: nil) }
+        }
+    }
+
+    private mutating func giveUp(_ goal: Audit.Goal, of client: DrivenClient) {
+        let place = ClientOperation.name(ofKey: goal.key) + (goal.node.map { " at \($0)" } ?? "")
+        let hint =
+            client.hasReplied || client.process == 0 ? "" : "; the adapter never replied: does it flush its output?"
+        audit?.request.failure = "the audit could not \(goal.name) \(place): \(goal.lastError.prefix(200))\(hint)"
+        audit?.request.isOver = true
+        audit?.stage = .over
+    }
+
+    // MARK: Verdict
+
+    /// Combines the check of the history with what only the audit knows.
+    func review(_ result: CheckResult, of property: Property) -> CheckResult {
+        if case .broken(let violation) = result {
+            // Without final reads, these checkers take the last read for one, although it may just be stale.
+            let needsFinalReads =
+                settlingLimit != nil && ["lost", "wrong-sum"].contains(where: violation.text.hasPrefix)
+            guard needsFinalReads, audit?.hasFinalReads != true else { return result }
+            return .unknown("the audit did not finish, so writes that are missing may yet arrive")
+        }
+        guard let discrepancy = audit?.discrepancy, let settlingLimit else { return result }
+        let evidence = discrepancy.observations.map {
+            $0.context.evidence("the final read at \($0.node) returns \($0.value.description.prefix(400))")
+        }
+        let text = "\(discrepancy.name): after \(settlingLimit) without faults or writes, \(discrepancy.text)"
+        return .broken(Violation(property, text, evidence: evidence).labeled(Bytes(discrepancy.name)))
+    }
+}

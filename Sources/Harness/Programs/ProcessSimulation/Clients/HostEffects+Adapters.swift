@@ -1,0 +1,97 @@
+import HistoryCheckers
+import MeshCore
+import Scenarios
+import Simulator
+import VirtualHosts
+
+/// Carries the calls of the ``ClientDriver`` to the adapters, and their replies to the history.
+extension HostEffects {
+    /// Begins the next call of the host's client, or ends its present one by a timeout.
+    mutating func driveClient(_ observers: inout ProcessObservers) {
+        let (index, now) = (host - observers.cluster.nodeCount, context.time)
+        guard let client = observers.cluster.driver?.clients[index], client.due == now else { return }
+        guard client.call == nil else {
+            // A late reply would be taken for that of the next call.
+            observers.cluster.stopAdapter(on: host, now)
+            return complete(AdapterReply(outcome: .info, error: "no reply within \(client.timeout)"), &observers)
+        }
+        let nodes = observers.cluster.directory
+        if let call = observers.cluster.driver?.beginCall(of: index, nodes, at: now) {
+            observers.cluster.send(call, to: host, now)
+            record(client.line(for: call, nil), &observers)
+        }
+        observers.cluster.scheduleClient(index)
+        if let audit = observers.cluster.driver?.audit { observers.hostReport.audit = audit.request }
+    }
+
+    mutating func takeReply(_ line: [UInt8], _ observers: inout ProcessObservers) {
+        let index = host - observers.cluster.nodeCount
+        guard let kind = observers.cluster.driver?.generator.kind, line.contains(where: { $0 > 32 }) else { return }
+        let text = String(decoding: line.prefix(200), as: UTF8.self)
+        guard let call = observers.cluster.driver?.clients[index].call else {
+            return abort("the adapter printed \(text) unasked: print one line for each operation", &observers)
+        }
+        do {
+            observers.cluster.driver?.clients[index].hasReplied = true
+            complete(try AdapterReply(line, to: call.operation, of: kind), &observers)
+        } catch {
+            let request = call.operation.members(at: call.node).description
+            abort("the adapter answered \(request) with \(text), but \(error.text)", &observers)
+        }
+    }
+
+    private mutating func complete(_ reply: AdapterReply, _ observers: inout ProcessObservers) {
+        let index = host - observers.cluster.nodeCount
+        guard let client = observers.cluster.driver?.clients[index], let call = client.call else { return }
+        record(client.line(for: call, reply), &observers)
+        observers.cluster.driver?.endCall(of: index, with: reply, context)
+        observers.cluster.scheduleClient(index)
+    }
+
+    /// Treats a line as if the client had printed it.
+    private mutating func record(_ line: [UInt8], _ observers: inout ProcessObservers) {
+        observers.cluster.history.beginWrite()
+        take(line: line, Host.adapterNumber, .output, &observers)
+    }
+}
+
+extension ProcessCluster {
+    mutating func startDrivenClients() {
+        for (index, client) in (driver?.clients ?? []).enumerated() {
+            driver?.clients[index].due = client.nextTurn(after: nil, index: index, random)
+            scheduleClient(index)
+        }
+    }
+
+    mutating func beginAudit(_ request: AuditRequest, at now: Instant) {
+        guard let clients = driver?.clients.indices, driver?.audit == nil else { return }
+        driver?.beginAudit(request, at: now)
+        for index in clients { scheduleClient(index) }
+    }
+
+    /// Checks the history, with the audit if there is one.
+    func checkHistory(_ property: Property) -> CheckResult {
+        let result = history.check(property)
+        return driver?.review(result, of: property) ?? result
+    }
+
+    fileprivate mutating func scheduleClient(_ index: Int) {
+        if let due = driver?.clients[index].due { schedule(.driveClient(host: nodeCount + index), at: due) }
+    }
+
+    /// An adapter serves one node for all its life, so that a connection that it keeps never leads to another.
+    fileprivate mutating func send(_ call: DrivenClient.Call, to host: Int, _ now: Instant) {
+        if driver?.clients[host - nodeCount].adapterNode != call.node {
+            stopAdapter(on: host, now)
+            driver?.clients[host - nodeCount].adapterNode = call.node
+            hosts[host].launchAdapter(for: call.node)
+        }
+        add(.input(call.operation.members(at: call.node).encoded(.minimal) + [10]), to: host, after: now)
+    }
+
+    fileprivate mutating func stopAdapter(on host: Int, _ now: Instant) {
+        guard driver?.clients[host - nodeCount].adapterNode.take() != nil else { return }
+        hosts[host].partialLines = SortedMap()
+        add(.kill, to: host, after: now)
+    }
+}

@@ -1,0 +1,45 @@
+package import MeshCore
+import Simulator
+
+/// The audit with which a run of processes ends if Mesh drives its clients; the hosts perform it.
+package struct AuditRequest: Sendable {
+    /// For how long the audit may make no progress.
+    package let limit: Interval
+    /// Whether each kind of write must succeed again after the reads.
+    package let triesWrites: Bool
+    /// Whether an audit that cannot finish breaks an expectation; otherwise it makes the verdict unknown.
+    package let isExpectedToFinish: Bool
+    package var isOver: Bool = false
+    /// Why it could not finish.
+    package var failure: String?
+}
+
+extension BasicRun {
+    mutating func beginAudit(limit: Interval) {
+        let isExpected = scenario.expectations.contains { expectation in
+            if case .compares = expectation.claim { false } else { expectation.claim.concernsRecovery }
+        }
+        recorder.hostReport.audit = AuditRequest(
+            limit: limit, triesWrites: asksForRecovery, isExpectedToFinish: isExpected)
+        recovery?.servedAt = simulation.now
+        followAudit()
+    }
+
+    /// Extends the recovery phase while the audit runs, which has limits of its own, and then ends it.
+    mutating func followAudit() {
+        guard let audit = recorder.hostReport.audit, let phase = recovery else { return }
+        guard audit.isOver else {
+            recovery?.deadline = simulation.now + phase.limit
+            return agenda.add(.convergenceCheck, at: simulation.now + RecoveryPhase.shortestInterval)
+        }
+        var result = CheckResult.holds
+        if let failure = audit.failure {
+            result = .broken(recoveryViolation(failure, label: "audit"))
+        } else if asksForRecovery {
+            result = checkConvergence(in: phase)
+        }
+        recovery?.convergence = result
+        recovery?.deadline = simulation.now
+        if result == .holds { recovery?.recoveredAt = simulation.now }
+    }
+}

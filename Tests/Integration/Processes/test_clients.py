@@ -1,0 +1,155 @@
+"""Tests the clients that Mesh drives, their audit, and the lines ready and leader."""
+
+import json
+import shutil
+
+from support import HERE, MeshTest
+
+STORE = "python3 -S $MESH_FILES/store.py"
+RECOVERS = "always cluster-recovers"
+
+
+class StoreTest(MeshTest):
+    def store(self, kind, bug="", nodes=1, cluster="", settings="", fault="", expect="", adapter=STORE + " adapter"):
+        shutil.copy(HERE / "programs/store.py", self.folder)
+        self.write(
+            "test.mesh",
+            f'scenario "Test"\nformat 2\nduration 6s\ncluster\n  nodes {nodes}\n  run process "{STORE} {kind} {bug}"\n'
+            f'  ready prints "listening"\n  {cluster}\n'
+            f'workload {kind} adapter "{adapter}"\n  clients 2  rate 20/s  {settings}\n'
+            + (f"timeline\n  {fault}\n" if fault else "")
+            + f"expect\n  always process-history\n  {expect}\n",
+        )
+
+    def replay(self, status=0):
+        return self.mesh("replay", "test.mesh", "--seed", 1, status=status)
+
+    def events(self):
+        return [{**json.loads(line), "time": time, "host": host} for time, host, line in self.output() if "{" in line]
+
+
+class WorkloadTests(StoreTest):
+    def test_each_workload_holds_only_if_the_store_syncs(self):
+        for kind in ["register", "set", "counter", "queue", "lock", "bank", "list-append"]:
+            mix = "mix enqueue 80% dequeue 20%" if kind == "queue" else ""
+            with self.subTest(kind):
+                self.store(kind, settings=mix, fault="at 2s crash n1 losing unsynced for 1s", expect=RECOVERS)
+                self.replay()
+                # Only the audit runs after this fault.
+                self.store(kind, "unsynced", settings=mix + " until 4s", fault="at 5s crash n1 losing unsynced")
+                self.assertIn("process-history", self.replay(1))
+
+    def test_a_lock_must_exclude_others_even_if_its_tokens_grow(self):
+        self.store("lock", "shared")
+        self.assertIn("two-holders", self.replay(1))
+
+    def test_a_seed_and_the_printed_scenario_give_the_same_operations(self):
+        self.store("register", cluster='leader "true" on n1', settings="keys 4 zipf  timeout 1s  settle 3s")
+        events = self.events()
+        self.mesh("check", "--write", "test.mesh")
+        self.assertEqual(self.events(), events)
+        self.assertIn("timeout 1s", (self.folder / "test.mesh").read_text())
+
+    def test_an_operation_without_a_reply_is_indeterminate(self):
+        self.store("register", settings="timeout 300ms", fault="at 2s pause n1 for 1s")
+        self.assertEqual({e["error"] for e in self.events() if e["type"] == "info"}, {"no reply within 300ms"})
+
+    def test_a_wrong_adapter_is_explained(self):
+        for command, message in [
+            ("echo hello", "write logs to standard error"),
+            ("""echo '{"type": "good"}'""", '"type" must be'),
+            ("""echo '{"type": "ok", "val": 1}'""", '"value" must be an integer or null'),
+            ("""echo '{"type": "ok", "value": "1"}'""", '"value" must be an integer or null'),
+            ("""echo '{"type": "fail"}'; echo '{"type": "fail"}'""", "unasked"),
+            ("echo oops >&2; exit 1", "status 1 (oops)"),
+            ("exit 0", "must keep running"),
+            ("exec no-such-program", "missing or not executable"),
+            (":", "does it flush"),
+        ]:
+            with self.subTest(command):
+                self.write("adapter", f"while read -r line; do {command}; done")
+                self.store("register", adapter="sh $MESH_FILES/adapter")
+                self.assertIn(message, self.replay(3))
+
+    def test_wrong_settings_are_rejected(self):
+        for kind, settings, message in [
+            ("set", "model mutex", "set-full or set"),
+            ("set", "mix cas 100%", "an operation"),
+            ("set", "on random 1", "named nodes"),
+            ("bank", "keys 1", "at least 2 keys"),
+            ("register", "consistency serializable", "no consistency model"),
+            ("set", '\nworkload process "true"', "one kind of workload"),
+        ]:
+            self.store(kind, settings=settings)
+            self.assertIn(message, self.mesh("check", "test.mesh", status=2))
+
+    def test_the_starter_has_a_bug_that_one_line_fixes(self):
+        self.mesh("new", "shop", "--process")
+        self.mesh("replay", "shop/shop.mesh", "--seed", 1, status=1)
+        self.write("shop/server.py", (self.folder / "shop/server.py").read_text().replace("# os.fsync", "os.fsync"))
+        self.mesh("replay", "shop/shop.mesh", "--seed", 1)
+
+
+class AuditTests(StoreTest):
+    def test_replicas_may_lag_but_not_diverge(self):
+        for kind in ["set", "counter"]:
+            self.store(kind, nodes=3, fault="at 2s isolate n2", expect=RECOVERS)
+            finals = {e["node"] for e in self.events() if e.get("final?") and e["type"] == "ok"}
+            self.assertEqual(finals, {"n1", "n2", "n3"})
+            self.store(kind, "diverges", nodes=3, settings="settle 10s", fault="at 4s crash n3 for 1s")
+            self.replay(1)
+
+    def test_retired_keys_are_read(self):
+        self.store("register", "forgets-k0", settings="keys 1", fault="at 5s crash n1")
+        self.assertIn("k0", self.replay(1))
+
+    def test_a_lost_commit_breaks_a_model_that_allows_stale_reads(self):
+        settings = "consistency serializable  until 4s"
+        self.store("list-append", "unsynced", settings=settings, fault="at 5s crash n1 losing unsynced")
+        self.assertIn("lacks the acknowledged element", self.replay(1))
+
+    def test_an_audit_that_cannot_finish_does_not_hold(self):
+        for expect, status in [("", 3), (RECOVERS, 1)]:
+            self.store("set", "refuses", nodes=2, fault="at 3s crash n2 for 1s", expect=expect)
+            self.assertIn("the audit could not read k0 at n2: refuses", self.replay(status))
+
+    def test_recovery_needs_writes(self):
+        self.store("set", "read-only", fault="at 5s crash n1", expect=RECOVERS)
+        self.assertIn("the audit could not add k0: read-only", self.replay(1))
+
+    def test_a_standby_can_be_left_out(self):
+        self.store("set", nodes=2, cluster='run process "sleep 999" on n2', settings="on n1", expect=RECOVERS)
+        self.replay()
+
+
+class ProbeTests(StoreTest):
+    def test_clients_follow_the_leader(self):
+        for line in ['leader "test -e /tmp/leads"', 'leader prints "I lead"']:
+            elect = 'run "touch /tmp/leads; echo I lead" on'
+            fault = f"at 1s {elect} n2\n  at 3s crash leader losing unsynced for 500ms\n  at 4s {elect} n1"
+            expect = f"{RECOVERS}\n  leader changes == 1\n  at end: leader is n1\n  at end: one leader"
+            self.store("set", nodes=2, cluster=line, settings="on leader", fault=fault, expect=expect)
+            asked = {(int(e["time"]), e["node"]) for e in self.events() if e["type"] == "invoke" and e["time"] < 6}
+            self.assertEqual(asked, {(1, "n2"), (2, "n2"), (4, "n1"), (5, "n1")})
+
+    def test_leaders_need_their_line(self):
+        for options in [
+            {"fault": "at 1s crash leader"},
+            {"fault": "when leader elected crash n1"},
+            {"settings": "on followers"},
+            {"expect": "at end: one leader"},
+        ]:
+            self.store("set", **options)
+            self.assertIn("which process leads", self.mesh("check", "test.mesh", status=2))
+
+    def test_self_driven_clients_wait_until_their_node_is_ready(self):
+        body = 'ready "test -e up"\nworkload process "echo hello"'
+        self.scenario("  " + body, "import time; time.sleep(2); open('up', 'w')")
+        self.assertEqual([int(time) for time, host, _ in self.output() if host == "c1"], [2])
+        self.scenario("  " + body)
+        self.assertIn('c1 never started: the line "ready" is not true of n1', self.replay(3))
+
+    def test_a_missing_program_is_no_bug(self):
+        for line in ['run process "no-such-program"', 'setup "/etc/passwd"', 'ready "no-such-program"']:
+            self.scenario("  " + line)
+            self.assertIn("missing or not executable", self.replay(3))
