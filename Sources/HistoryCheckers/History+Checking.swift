@@ -1,7 +1,8 @@
 extension History {
     /// Checks the history against a built-in model.
     ///
-    /// The verdict is never `held` for a history in which nothing succeeded, or in which operations stopped succeeding.
+    /// The verdict is never `held` for a history in which nothing could have been wrong. An outage is only noted,
+    /// unless the options require progress.
     ///
     /// - Throws: An error with the line of an operation that the model does not have, or with line 0 if the options
     ///   do not suit the model.
@@ -28,12 +29,6 @@ extension History {
     }
 
     private func report(_ model: Model, _ options: Options, _ budget: Budget) throws(FormatError) -> Report {
-        var options = options
-        let node = values.keyword("node")
-        // A history of `mesh test` names the node of every request, and must get the verdict that the test gave it.
-        if records.allSatisfy({ values.entry(node, in: $0.invocation.fields) != nil }) {
-            options.requiresSuccessOfEveryKind = true
-        }
         var report: Report
         if model.hasTransactions {
             report = try checkTransactions(model, options, budget)
@@ -57,7 +52,7 @@ extension History {
                 if hasPairs { report.notes.append("if the values are [key value], check with independent keys") }
             }
         }
-        return requiringProgress(report, options)
+        return weighingEvidence(report, options)
     }
 
     /// Runs the checker of a model that needs no search for an order; returns `nil` for the other models.
@@ -73,7 +68,8 @@ extension History {
         case .pnCounter: check = { part throws(FormatError) in try part.checkFinalSums(initial: initial, budget) }
         case .set where verbs.contains(.remove), .setFull where verbs.contains(.remove): return nil
         case .set: check = { part throws(FormatError) in try SetChecker(part).checkFinalReads() }
-        case .setFull: check = { part throws(FormatError) in try SetChecker(part).checkAllReads() }
+        case .setFull:
+            check = { part throws(FormatError) in try SetChecker(part).checkAllReads(calmSince: options.calmSince) }
         case .totalQueue: check = { part throws(FormatError) in try part.checkTotalQueue() }
         case .bank: check = { part throws(FormatError) in try part.checkBank(options) }
         case .uniqueIDs: check = { part throws(FormatError) in try part.checkUniqueIDs() }

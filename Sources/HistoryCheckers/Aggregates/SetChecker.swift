@@ -1,6 +1,6 @@
 /// Checks a set that only grows, like Jepsen's `set` and `set-full`.
 struct SetChecker {
-    private struct Element {
+    struct Element {
         /// The first add that did not fail; -1 if all failed.
         var attempt: Int = -1
         var failure: Int = -1
@@ -13,19 +13,20 @@ struct SetChecker {
         var lastAbsent: Int = -1
     }
 
-    private let history: History
-    private var numbers: Numbering = Numbering()
-    private var elements: [Element] = []
+    let history: History
+    let nodeField: Value
+    private(set) var numbers: Numbering = Numbering()
+    private(set) var elements: [Element] = []
     /// The successful reads, in the order of their invocations.
-    private var reads: [Int] = []
+    private(set) var reads: [Int] = []
     private var finalReads: [Int] = []
     /// For each element, the last read in which `mark` found it.
     private var marks: [Int] = []
     private var duplicates: Int = 0
-    private var report: History.Report = History.Report(property: "")
+    var report: History.Report = History.Report(property: "")
 
     init(_ history: History) throws(History.FormatError) {
-        self.history = history
+        (self.history, nodeField) = (history, history.values.keyword("node"))
         let (verbs, isFinal) = (try history.verbs(among: [.add, .read], "add and read"), history.finalMarks)
         for (index, record) in history.records.enumerated() {
             if verbs[index] == .read {
@@ -71,7 +72,10 @@ struct SetChecker {
     }
 
     /// Follows each element through all reads.
-    consuming func checkAllReads() throws(History.FormatError) -> History.Report {
+    ///
+    /// - Parameter calm: When the last fault of a simulated run ended. In other histories the last read is taken to
+    ///   follow a time of settling, as in Jepsen.
+    consuming func checkAllReads(calmSince calm: Int64?) throws(History.FormatError) -> History.Report {
         var isLost = [Bool](repeating: false, count: elements.count)
         var alwaysPresent = Array(elements.indices)
         var finals = finalReads[...]
@@ -81,6 +85,8 @@ struct SetChecker {
             alwaysPresent = alwaysPresent.filter { marks[$0] == read }
             if finals.last == read { requireAcknowledged(in: finals.removeLast(), &isLost) }
         }
+        let calm: Int64? = finalReads.isEmpty ? calm : nil
+        let undecided: String? = try checkReplicas(calmSince: calm ?? recordedCalm, &isLost)
         var (latencies, stale) = ([Int](), 0)
         for (number, element) in elements.enumerated() where !isLost[number] && element.attempt >= 0 {
             let wasMissed =
@@ -90,7 +96,7 @@ struct SetChecker {
                 let known = history.records[element.proof].completion?.time ?? -1
                 let missed = wasMissed && known >= 0 ? history.records[element.lastAbsent].invocation.time : known
                 latencies.append(Int(clamping: missed > known ? (missed - known) / 1_000_000 : 0))
-            } else if wasMissed {
+            } else if wasMissed, calm == nil {
                 isLost[number] = true
                 let summary = "\(text(number)) was in the set, and the last read does not have it"
                 report.add("lost", summary, [element.proof, element.lastAbsent], in: history)
@@ -107,6 +113,7 @@ struct SetChecker {
             report.count("stable latency \(name) (ms)", latencies[(latencies.count * percent + 99) / 100 - 1])
         }
         if latencies.isEmpty { report.unknownReason = "no element was added and then read" }
+        if calm != nil, let undecided { report.unknownReason = undecided }
         let start = reads.last.map { history.records[$0].invoked } ?? -1
         let late = elements.count {
             $0.acknowledgement >= 0 && completed($0.proof) > start && $0.lastPresent != reads.last
@@ -160,7 +167,7 @@ struct SetChecker {
         }
     }
 
-    private func completed(_ index: Int) -> Int { index < 0 ? .max : history.records[index].completed }
+    func completed(_ index: Int) -> Int { index < 0 ? .max : history.records[index].completed }
 
-    private func text(_ number: Int) -> String { history.values.text(numbers.entries[number].first) }
+    func text(_ number: Int) -> String { history.values.text(numbers.entries[number].first) }
 }

@@ -92,8 +92,12 @@ extension History {
         public var allowsNegativeBalances: Bool
         /// Whether the verdict is `unknown` unless every kind of operation succeeded at least once, as in Jepsen.
         public var requiresSuccessOfEveryKind: Bool
-        /// Whether operations may stop succeeding, as in a scenario, which knows its faults and checks progress itself.
-        package var mayEndInFault: Bool = false
+        /// Whether the verdict is also `unknown` if a kind of operation, node, key or client stopped being served.
+        public var requiresProgress: Bool = false
+        /// Whether each final read must succeed, rather than one of them.
+        package var requiresFinalReads: Bool = false
+        /// When the last fault of a simulated run ended, in nanoseconds; `Int64.max` if one is still active.
+        package var calmSince: Int64?
 
         /// Creates options.
         public init(

@@ -17,6 +17,8 @@ extension History {
         public var ruledOut: [String] = []
         /// Figures about the history, such as the number of lost elements.
         public var counts: [Count] = []
+        /// What the history has tested.
+        package var evidence: EvidenceAccount = EvidenceAccount()
 
         /// `broken` if there is an anomaly, otherwise `unknown` if there is a reason for it, otherwise `held`.
         public var verdict: Verdict { !anomalies.isEmpty ? .broken : unknownReason == nil ? .held : .unknown }

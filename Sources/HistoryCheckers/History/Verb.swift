@@ -74,9 +74,11 @@ extension History {
 
     /// Whether each operation is marked as one of the reads after the last fault.
     var finalMarks: [Bool] {
-        let name = values.keyword("final?")
+        let (name, plainName) = (values.keyword("final?"), values.keyword("final"))
         let finalRead = values.keyword("final-read")
-        return records.map { $0.function == finalRead || field(name, of: $0) == Value(true) }
+        return records.map {
+            $0.function == finalRead || field(name, of: $0) ?? field(plainName, of: $0) == Value(true)
+        }
     }
 
     /// Why the last successful read cannot stand in for final reads that are not marked; `nil` if it can.

@@ -49,7 +49,7 @@ extension History {
         -> Report
     {
         var checker = try checker(model, budget)
-        return requiringProgress(checker.checkLinearizability())
+        return weighingEvidence(checker.checkLinearizability())
     }
 
     /// Checks that the operations of all keys have one legal order that keeps the order of each process.
@@ -60,7 +60,7 @@ extension History {
         _ model: some SequentialModel, budget: Budget = Budget()
     ) throws(FormatError) -> Report {
         var checker = try checker(model, budget)
-        return requiringProgress(try checker.checkSequentialConsistency())
+        return weighingEvidence(try checker.checkSequentialConsistency())
     }
 
     private func checker<Custom: SequentialModel>(_ model: Custom, _ budget: Budget) throws(FormatError) -> OrderChecker

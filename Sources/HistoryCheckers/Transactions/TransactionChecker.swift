@@ -231,7 +231,9 @@ extension History {
         var checker = TransactionChecker(table, budget: budget)
         var report = checker.check(models)
         // A store that keeps nothing meets every level below snapshot isolation.
-        if options.requiresSuccessOfEveryKind, !checker.table.steps.contains(where: { $0.source >= 0 }) {
+        if options.requiresSuccessOfEveryKind || options.requiresProgress,
+            !checker.table.steps.contains(where: { $0.source >= 0 })
+        {
             report.unknownReason = report.unknownReason ?? "no transaction read a write of another one"
         }
         return report

@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Simulator
 
@@ -18,28 +19,27 @@ package struct PropertyTests: Equatable, Sendable {
         (self.text, self.runs, self.untested, self.isOptional) = (text, runs, untested, isOptional)
     }
 
-    private init(_ text: String, _ untested: UntestedReason?, isOptional: Bool = false) {
+    private init(_ text: String, _ untested: EvidenceAccount.Gap?, isOptional: Bool = false) {
         self.init(text: text, runs: 1, untested: untested.map { "\($0.reason): \($0.advice)" }, isOptional: isOptional)
     }
 
     /// Returns the `always` lines of a run, and one more entry for each operation and group member that they check.
     package static func all(in report: Report) -> [PropertyTests] {
-        var all = report.ownReplies.map {
-            PropertyTests("the recovery of \"\($0.name)\"", $0.untested, isOptional: !report.needsOwnReplies)
+        var all = report.ownReplies.rows.map {
+            PropertyTests("the recovery of \"\($0.name)\"", $0.gap, isOptional: !report.needsOwnReplies)
         }
         for outcome in report.outcomes {
-            guard case .always = outcome.expectation.claim else { continue }
+            guard case .always(let name) = outcome.expectation.claim else { continue }
             if outcome.untested == nil, case .unknown = outcome.result { continue }
             // The generator adds this line without knowing whether the operations have replies.
             if outcome.untested != nil, outcome.expectation.claim.concernsRecovery { continue }
             let text = outcome.expectation.description
-            all.append(PropertyTests(text, outcome.untested.map { UntestedReason($0.reason, $0.advice) }))
-            for operation in outcome.operations.requestedOperations {
-                let untested = outcome.operations.untestedReason(for: operation)
-                all.append(PropertyTests("\(text), for \(operation.word)", untested))
-            }
+            all.append(PropertyTests(text, outcome.untested.map { EvidenceAccount.Gap($0.reason, $0.advice) }))
             guard !outcome.expectation.claim.concernsRecovery else { continue }
-            all += outcome.members.map { PropertyTests("\(text), for \($0.name)", $0.untested) }
+            // The faults and workloads of one generated scenario are not those of the next.
+            for row in outcome.evidence.rows where [.operation, .property].contains(row.topic) && row.name != name {
+                all.append(PropertyTests("\(text), for \(row.name)", row.gap))
+            }
         }
         return all
     }

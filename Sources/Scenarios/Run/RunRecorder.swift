@@ -57,6 +57,7 @@ public struct RunRecorder: Sendable {
     var hostReport: HostReport = HostReport()
     /// How many faults have begun, and when the latest did; `nil` while all nodes run and at most clocks are faulty.
     var latestFault: (number: UInt64, start: Instant)?
+    var firstRestart: Instant?
 
     var leader: NodeID?
     var leaderTerm = Raft.Term.zero
@@ -126,6 +127,7 @@ extension RunRecorder {
             crashes.removeAll { $0.index == index }
             let isRestart = !started.insert(index)
             if isRestart { metrics.restarts += 1 }
+            if isRestart, firstRestart == nil { firstRestart = time }
             emit(isRestart ? .restarted : .started, to: node, time)
         case .crashed:
             metrics.crashes += 1

@@ -129,7 +129,8 @@ extension CustomDialect {
             return run.observers.activity.formUnion(.droppedOperation)
         }
         run.observers.activity.insert(.operation)
-        run.workloads[workload].own.begin(operation.name, number: run.workloads[workload].operationCount)
+        // The workloads of an external program choose their own keys.
+        run.workloads[workload].own.begin(operation, usesKey: Tested.openKinds == nil, at: node, run.simulation.now)
         run.contactedNodes.own.insertInOrder(node)
         _ = Tested.submit(command, to: node, in: &run.simulation, observing: &run.observers)
     }

@@ -138,6 +138,8 @@ public protocol SubjectDialect<Tested>: Sendable {
     static func replay(until end: Instant, in run: inout BasicRun<Tested>) -> Bool
     /// Reacts to a change of voters, which may change the disk fault budget.
     static func didChangeVoters(in run: inout BasicRun<Tested>)
+    /// Returns those of the nodes that belong to the group which serves the clients.
+    static func members(among nodes: [NodeID], in run: BasicRun<Tested>) -> [NodeID]
 }
 
 extension SubjectDialect {
@@ -178,5 +180,6 @@ extension SubjectDialect {
     public mutating func prepare(_ roll: NodeTable?, writesTrace: Bool) {}
     public mutating func takeTrace() -> [UInt8]? { nil }
     public static func replay(until end: Instant, in run: inout BasicRun<Tested>) -> Bool { true }
+    public static func members(among nodes: [NodeID], in run: BasicRun<Tested>) -> [NodeID] { nodes }
     public static func didChangeVoters(in run: inout BasicRun<Tested>) {}
 }

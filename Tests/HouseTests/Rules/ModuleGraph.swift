@@ -72,7 +72,8 @@ enum ModuleGraph {
         "CommandArguments": ["MeshCore", "UsageErrors"],
         // The engine knows no kind of subject but state machines; the others depend on it.
         "CampaignEngine": [
-            "MeshCore", "Simulator", "Scenarios", "GuidedFuzzing", "SourceAudit", "MeshPages", "CommandSupport",
+            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "GuidedFuzzing", "SourceAudit", "MeshPages",
+            "CommandSupport",
             "UsageErrors", "CPages", "CPresentRun",
         ],
         "ExternalPrograms": [
@@ -121,7 +122,7 @@ enum ModuleGraph {
         "SourceAudit": ["Scenarios"],
         "RuntimeMetadata": [],
         // The standard library is imported by name for its reflection of stored fields.
-        "ModelChecking": ["MeshCore", "Simulator", "Scenarios", "RuntimeMetadata", "Swift"],
+        "ModelChecking": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "RuntimeMetadata", "Swift"],
         "mesh": ["MeshCommand"],
         "MeshCodable": ["MeshCore", "CPresentRun", "RuntimeMetadata", "Swift"],
         "ProtocolKit": ["MeshCore", "MeshCodable", "Simulator", "Scenarios"],

@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Scenarios
 import Simulator
@@ -25,9 +26,22 @@ package enum TextPrinter {
             "        \(seeds), \(sweep.simulated) simulated, \(Units.grouped(sweep.events)) events in "
                 + "\(Units.wall(wall)) (\(Units.ratio(sweep.simulated, wall))), "
                 + "digest \(single?.digest ?? sweep.digest)")
+        if verdict == .held, let counts = tested(sweep.evidenceCounts, sweep.operations, runs: sweep.runCount) {
+            Terminal.print("        tested: " + counts)
+        }
         guard let single, single.verdict == .held else { return }
         for outcome in single.outcomes { TextPrinter.outcome(outcome, hasLines: true) }
         metrics(single.metrics)
+    }
+
+    /// Returns the counts that a pass rests on; `nil` if there are none.
+    static func tested(_ counts: EvidenceAccount, _ operations: OperationTotals, runs: UInt64) -> String? {
+        let total: UInt64 = operations.succeeded + operations.failed + operations.unanswered
+        let parts: [String?] = [
+            total > 0 ? "\(Units.grouped(operations.succeeded)) of \(Units.grouped(total)) operations succeeded" : nil,
+            counts.summary.isEmpty ? nil : (runs > 1 ? "per run up to " : "") + counts.summary,
+        ]
+        return parts == [nil, nil] ? nil : parts.compactMap(\.self).joined(separator: "; ")
     }
 
     private static func outcome(_ outcome: Outcome, hasLines: Bool) {

@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Scenarios
 import Simulator
@@ -7,9 +8,9 @@ struct SearchEvidence {
     /// The best outcome of each expectation so far.
     private var outcomes: [Outcome] = []
     private var hasChecked: Bool = false
-    private var operations: OperationCoverage
+    private var operations: EvidenceAccount
 
-    init(_ scenario: Scenario) { operations = OperationCoverage(mixOf: scenario) }
+    init(_ scenario: Scenario) { operations = EvidenceAccount(mixOf: scenario) }
 
     private static func isTested(_ outcome: Outcome) -> Bool {
         if case .sometimes = outcome.expectation.claim { return outcome.occurrences > 0 }
@@ -22,11 +23,13 @@ struct SearchEvidence {
             rank($1) > rank($0) ? $1 : $0
         }
         hasChecked = hasChecked || report.checkedVerdict == .held
-        for outcome in report.outcomes { operations.add(outcome.operations) }
+        for row in report.outcomes.flatMap(\.evidence.rows) where row.topic == .operation {
+            operations.add(row.topic, row.name, row.gap)
+        }
     }
 
     /// Whether the evidence suffices for a pass.
-    var isSufficient: Bool { hasChecked && operations.untestedReason == nil && outcomes.allSatisfy(Self.isTested) }
+    var isSufficient: Bool { hasChecked && operations.gap == nil && outcomes.allSatisfy(Self.isTested) }
 
     /// Whether further runs could not improve it.
     var isComplete: Bool { isSufficient && outcomes.allSatisfy { $0.note == nil } }
@@ -46,7 +49,7 @@ struct SearchEvidence {
             let text = "\(outcome.expectation) was not tested \(scope)"
             // The operations of all runs say more than the reason of one.
             if outcome.expectation.claim == .always(LinearizabilityProperties.linearizable.key),
-                let reason = operations.untestedReason?.reason
+                let reason = operations.gap?.reason
             {
                 return "\(text): \(reason)"
             }

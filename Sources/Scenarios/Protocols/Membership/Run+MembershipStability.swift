@@ -11,11 +11,14 @@ extension Run {
         if let reason = unreliableLinksReason(bounds) { return .untested(reason) }
         let samples = checkers.detectorActivity?.samples ?? []
         var isMeasured = false
+        // An earlier period says nothing about the members after a later fault.
+        var unsettledSince: Instant?
         for period in steadyPeriodsSoFar where period.isFaultFree {
             // Messages that a fault has delayed can arrive after its end.
             let start = period.start + simulation.network.longestDelay
             let inside = samples.filter { $0.time >= start && $0.time < period.end }
             guard let last = inside.last, last.nodeCount > 1, !last.hasDeparture else { continue }
+            unsettledSince = last.isSettled ? nil : period.start
             guard let settled = Self.settledIndex(inside, for: bounds.confirmationTime) else {
                 guard last.time - start > bounds.settlingTime(running: last.nodeCount) else { continue }
                 return .broken(
@@ -26,6 +29,12 @@ extension Run {
             }
             if let violation = Self.violation(in: Array(inside[settled...]), bounds) { return .broken(violation) }
             if last.time - inside[settled].time >= bounds.period * 5 { isMeasured = true }
+        }
+        if isMeasured, let unsettledSince {
+            return .untested(
+                UntestedReason(
+                    "the members have not settled since the faults ended at \(unsettledSince)",
+                    "write a longer \"duration\""))
         }
         if isMeasured { return .holds }
         return .untested(

@@ -112,6 +112,11 @@ extension MeshCheckers: SubjectDialect {
     public mutating func takeTrace() -> [UInt8]? { etcdTrace?.takeBytes() }
     public static func replay(until end: Instant, in run: inout Run) -> Bool { run.replay(until: end) }
     public static func didChangeVoters(in run: inout Run) { run.updateDiskBudget() }
+
+    public static func members(among nodes: [NodeID], in run: Run) -> [NodeID] {
+        guard let group = run.currentLeader().flatMap({ run.simulation[$0].raft?.configuration }) else { return nodes }
+        return nodes.filter { group.voters.contains($0) || group.learners.contains($0) }
+    }
 }
 
 // MARK: - Diagrams

@@ -15,8 +15,11 @@ extension Run {
         var isMeasured = false
         for period in steadyPeriodsSoFar where period.isFaultFree {
             if let violation = lossViolation(in: period, settings) { return .broken(violation) }
-            isMeasured =
-                isMeasured || checkers.raft.leadership.tenures.contains { length(of: $0, in: period) >= minimum }
+            let longest: Interval = checkers.raft.leadership.tenures.reduce(.zero) {
+                max($0, length(of: $1, in: period))
+            }
+            // An earlier period does not make up for one without a leader.
+            if period.length >= minimum { isMeasured = longest >= minimum || (isMeasured && longest > .zero) }
         }
         guard isMeasured else {
             return .untested(

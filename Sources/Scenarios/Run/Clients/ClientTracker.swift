@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Simulator
 
@@ -58,7 +59,10 @@ struct ClientTracker: Sendable {
     /// Whether a fault was active during an operation that has ended, or when one was due.
     var hasMetFault: Bool = false
     var outage: ClientOutage = ClientOutage()
-    var stall: StallDetector = StallDetector()
+    /// `nil` unless an expectation needs evidence from the clients.
+    var ledger: ServiceLedger?
+    /// How long the latest successful request took.
+    private(set) var lastLatency: Interval = .zero
 
     private var clients: [Client] = []
     /// The requests so far, of which those without an outcome count as unanswered.
@@ -115,6 +119,7 @@ struct ClientTracker: Sendable {
     mutating func record(_ answer: Answer, _ context: EventContext, faultCount: UInt64, isOversized: Bool) {
         guard let (client, operation) = pendingRequest(for: answer.request, at: context.node) else {
             if let late = timedOut[answer.request], late.end == nil { timedOut[answer.request]?.end = context.time }
+            ledger?.didAnswerLate(node: context.node.number)
             // A client that retries may have asked that node before.
             guard let client = client(of: answer.request), let pending = clients[client].pending else { return }
             if pending.id == answer.request, !pending.hasRetried, pending.lastNode != context.node {
@@ -125,9 +130,12 @@ struct ClientTracker: Sendable {
         if operation.faultCount != faultCount { hasMetFault = true }
         switch answer.result {
         case nil, .refused?:
+            if let entry = ledgerEntry(of: client) { ledger?.didRefuse(entry, at: context.time) }
             clients[client].tally.refusals += 1
             if isOversized, operation.isWrite { clients[client].tally.oversized += 1 }
         case let result?:
+            if let entry = ledgerEntry(of: client) { ledger?.didSucceed(entry, at: context.time) }
+            lastLatency = context.time - operation.startTime
             clients[client].tally.answers += 1
             if operation.isSteady { clients[client].tally.steadyAnswers += 1 }
             if result == .done { clients[client].tally.acknowledgedWrites += 1 }
@@ -163,7 +171,7 @@ struct ClientTracker: Sendable {
         return true
     }
 
-    private mutating func abandonRequest(of client: Int, at now: Instant) {
+    mutating func abandonRequest(of client: Int, at now: Instant) {
         guard let operation = clients[client].pending.take() else { return }
         clients[client].tally.abandon(operation, at: now)
         timedOut[operation.id] = (operation.startTime, nil)
@@ -221,7 +229,7 @@ struct ClientTracker: Sendable {
     /// - Returns: The client whose request has ended, its key, and the time of its first attempt if it succeeded.
     mutating func accept(_ answer: Answer, _ context: EventContext) -> (client: Int, key: Bytes, asked: Instant?)? {
         guard let (client, operation) = pendingRequest(for: answer.request, at: context.node) else { return nil }
-        let key: Bytes = request(of: client)?.operation.clientKey ?? Bytes()
+        let key: Bytes = request(of: client)?.key ?? Bytes()
         guard let result = answer.result else {
             // The client may try again.
             guard !operation.retries else {
@@ -241,7 +249,6 @@ struct ClientTracker: Sendable {
         } else {
             totals.succeeded += 1
             outage.didSucceed(isWrite: operation.isWrite)
-            stall.didSucceed(isWrite: operation.isWrite, madeAt: operation.startTime, at: context.time)
         }
         switch result {
         case .session(let session):
@@ -279,13 +286,4 @@ struct ClientTracker: Sendable {
 
     /// Returns the last value that a client read for a key, if any.
     func lastRead(by client: Int, _ key: Bytes) -> Bytes? { clients[client].lastRead[key] ?? nil }
-}
-
-extension KeyValueStore.Operation {
-    fileprivate var clientKey: Bytes? {
-        switch self {
-        case .put(let key, _), .get(let key), .delete(let key), .compareAndSwap(let key, _, _): key
-        case .openSession, .closeSession: nil
-        }
-    }
 }

@@ -1,3 +1,4 @@
+import HistoryCheckers
 package import MeshCore
 
 /// What became of the operations of the clients of some runs.
@@ -44,6 +45,10 @@ struct OwnOperations: Sendable {
     private var open: [Int32?] = []
     /// The kinds that have had a reply; a kind that has only failed has no detail.
     private(set) var answeredKinds: [OperationKind] = []
+    /// `nil` unless the run checks its recovery.
+    var ledger: ServiceLedger?
+    /// By the number of an operation, its entry in the ledger.
+    private var entries: SortedMap<UInt64, ServiceLedger.Request> = SortedMap()
     private var begun: UInt64 = 0
     private var ended: OperationTotals = OperationTotals()
 
@@ -60,21 +65,31 @@ struct OwnOperations: Sendable {
     /// Those of them that have had no reply.
     var silentKinds: [Bytes] { names.filter { name in !answeredKinds.contains { $0.name == name } } }
 
-    mutating func begin(_ name: Bytes, number: UInt64) {
+    mutating func begin(_ operation: CustomOperation, usesKey: Bool, at node: NodeID, _ time: Instant) {
+        let (name, number) = (operation.name, operation.number & 0xffff_ffff)
         let index = names.firstIndex(of: name) ?? names.count
         if index == names.count { names.append(name) }
         while open.count < number { open.append(nil) }
         open.append(Int32(index))
         begun += 1
+        guard ledger != nil else { return }
+        let entry = ServiceLedger.Request(
+            client: operation.client, node: node.number, kind: index, key: usesKey ? operation.key.keyNumber : nil,
+            isWrite: true, time: time)
+        entries[number] = entry
+        ledger?.didRequest(entry, during: nil)
     }
 
     /// Records the first reply to an operation, and returns its kind; `nil` if no such operation is open.
     ///
     /// - Parameter detail: The type of the reply; `nil` for a failure.
-    mutating func end(number: UInt64, detail: Bytes?) -> OperationKind? {
+    mutating func end(number: UInt64, detail: Bytes?, at time: Instant) -> OperationKind? {
         guard number < open.count, let index = open[Int(number)].take() else { return nil }
         let kind = OperationKind(name: names[Int(index)], detail: detail ?? Bytes())
         if detail == nil { ended.failed += 1 } else { ended.succeeded += 1 }
+        if let entry = entries.removeValue(forKey: number) {
+            if detail == nil { ledger?.didRefuse(entry, at: time) } else { ledger?.didSucceed(entry, at: time) }
+        }
         if !answeredKinds.contains(kind) { answeredKinds.append(kind) }
         return kind
     }
@@ -104,7 +119,10 @@ extension BasicRun {
         case .value(let type)? where Tested.openKinds != nil: detail = type ?? Bytes()
         case _: detail = Bytes()
         }
-        guard let kind = workloads[index].own.end(number: answer.request & 0xffff_ffff, detail: detail) else { return }
+        guard
+            let kind = workloads[index].own.end(
+                number: answer.request & 0xffff_ffff, detail: detail, at: now)
+        else { return }
         noteProbeReply(workload: index, succeeded: detail == nil ? nil : kind)
     }
 

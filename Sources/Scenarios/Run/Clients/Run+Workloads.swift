@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Simulator
 
@@ -60,6 +61,7 @@ extension BasicRun {
             let first = clients.add(count)
             workloads.append(WorkloadState(workload, clients: first..<first + count))
             guard workload.command == nil else { continue }
+            if workload.kind == .own, asksForRecovery { workloads[workloads.count - 1].own.ledger = ServiceLedger() }
             agenda.add(.arrival(workloads.count - 1), at: .zero + (workload.from?.value ?? .zero))
         }
     }
@@ -89,7 +91,9 @@ extension BasicRun {
         guard let client = idleClient(index) else {
             workloads[index].all.skipped += 1
             workloads[index].steady.skipped += steady
-            if workloads[index].awaitsAnswers { clients.stall.didSkip(at: now, isExcused: excusesStall) }
+            // A client may still be waiting for a request that a fault has lost.
+            let fault: Instant? = isUnobstructed && hasSettled ? nil : lastDisturbance
+            if workloads[index].awaitsAnswers { clients.ledger?.didSkip(at: now, during: fault) }
             if workloads[index].proposes { recorder.proposals.lastSkipped = simulation.now }
             return
         }
@@ -123,13 +127,6 @@ extension BasicRun {
     /// Whether no active fault can keep an answer from a client; a wrong clock alone cannot.
     @inline(__always)
     private var isUnobstructed: Bool { observers.recorder.latestFault == nil }
-
-    /// Whether a fault may explain missing responses.
-    @inline(__always)
-    private var excusesStall: Bool {
-        if isUnobstructed, hasSettled { return false }
-        return !clients.stall.hasWorked(sinceFaultAt: lastDisturbance)
-    }
 
     /// Returns the next client, in round-robin order, that has no pending request.
     mutating func idleClient(_ index: Int) -> Int? {
@@ -211,9 +208,10 @@ extension BasicRun {
         let context = EventContext(event: simulation.eventCount + 1, time: simulation.now, node: node)
         clients.didRequest(request, path, retries: retry != nil, faultCount: faultCount, isSteady: isSteady, context)
         // Unlike one that is already waiting, a new request cannot have been lost to a fault that is over.
-        let isCalm: Bool = isUnobstructed ? context.time - lastDisturbance >= StallDetector.faultDelay : false
-        clients.stall.didRequest(
-            isWrite: request.operation.isWrite, at: context.time, isExcused: isCalm ? false : excusesStall)
+        let isCalm: Bool = isUnobstructed ? context.time - lastDisturbance >= ServiceLedger.faultDelay : false
+        if let entry = clients.ledgerEntry(of: client) {
+            clients.ledger?.didRequest(entry, during: isCalm ? nil : lastDisturbance)
+        }
         observers.checkers.asked(number, context)
         submit(client, node)
         if let retry { agenda.add(.retry(index, client: client, request: number), at: simulation.now + retry) }

@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Simulator
 
@@ -92,6 +93,7 @@ extension BasicRun {
             case .never, .sometimes, .within, .atEnd, .compares, .digest: break
             }
         }
+        if scenario.steps == nil, clients.history != nil || asksForRecovery { clients.ledger = ServiceLedger() }
         for case .timeUntil(let condition) in scenario.referencedMetrics {
             stopwatches.append(Stopwatch(condition: condition))
         }

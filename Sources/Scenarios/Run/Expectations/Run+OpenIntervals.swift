@@ -27,7 +27,9 @@ extension BasicRun {
         case "recovery time":
             guard let recovery else { return Samples() }
             guard let end = recovery.recoveredAt else { return Samples().adding(open: [now - recovery.start]) }
-            return Samples(nanoseconds: [(end - recovery.start).nanoseconds])
+            // The length of the audit depends on the number of keys, not on the protocol.
+            let audit: Interval = recovery.audit.map { ($0.end ?? end) - $0.start } ?? .zero
+            return Samples(nanoseconds: [(end - recovery.start - audit).nanoseconds])
         case _: return Tested.Dialect.samples(of: name, in: self)
         }
     }

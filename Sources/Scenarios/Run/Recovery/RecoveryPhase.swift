@@ -25,22 +25,26 @@ struct RecoveryPhase: Sendable {
     }
 
     let start: Instant
+    /// When the last fault ended, which is the start at the latest.
+    let calmSince: Instant
     /// How long the operations may take, and after them the convergence.
     let limit: Interval
     var deadline: Instant
     var probes: [Probe] = []
+    /// `nil` until the probes are done.
+    var audit: RowAudit?
     /// The eventual properties that must hold once the probes are done.
     var properties: [Property] = []
     /// Whether the gossip state must converge once the probes are done.
     var awaitsGossip: Bool = false
-    /// When the probes were done.
+    /// When the probes and the audit were done.
     var servedAt: Instant?
     var recoveredAt: Instant?
     /// The result of the latest check of the convergence.
     var convergence: CheckResult = .holds
 
-    init(start: Instant, settlingTime: Interval) {
-        self.start = start
+    init(start: Instant, calmSince: Instant, settlingTime: Interval) {
+        (self.start, self.calmSince) = (start, calmSince)
         // A backoff that doubles can be as long as the run so far, and a recovery may need a few rounds of it. The
         // minimum lets a client time out six times.
         limit = max((start - .zero) * 4, ClientTracker.requestTimeout * 6, settlingTime * 3)
@@ -53,7 +57,7 @@ struct RecoveryPhase: Sendable {
     static var longestInterval: Interval { .milliseconds(250) }
     /// Enough clients for the requests that a probe makes before its first one times out.
     static var clientCount: Int { 32 }
-    /// The number of keys on which each operation of a store must succeed; most generated workloads have fewer.
+    /// The number of keys on which each operation of a store must succeed before the audit takes over the rest.
     static var keyCount: Int { 3 }
 }
 

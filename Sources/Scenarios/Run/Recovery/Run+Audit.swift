@@ -32,12 +32,7 @@ extension BasicRun {
             recovery?.deadline = simulation.now + phase.limit
             return agenda.add(.convergenceCheck, at: simulation.now + RecoveryPhase.shortestInterval)
         }
-        var result = CheckResult.holds
-        if let failure = audit.failure {
-            result = .broken(recoveryViolation(failure, label: "audit"))
-        } else if asksForRecovery {
-            result = checkConvergence(in: phase)
-        }
+        let result: CheckResult = audit.failure.map { .broken(recoveryViolation($0, label: "audit")) } ?? .holds
         recovery?.convergence = result
         recovery?.deadline = simulation.now
         if result == .holds { recovery?.recoveredAt = simulation.now }

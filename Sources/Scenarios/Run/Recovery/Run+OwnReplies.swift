@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Simulator
 
@@ -6,16 +7,15 @@ extension BasicRun {
     /// The kinds of own operations that clients made, each with the reason why nothing shows its success, if so.
     ///
     /// It is empty unless the run was to check its recovery. Another run may have the reply that this one lacks.
-    var ownReplies: [GroupMember] {
-        guard asksForRecovery, didComplete else { return [] }
-        var kinds: [GroupMember] = []
-        for state in workloads {
+    var ownReplies: EvidenceAccount {
+        var account = EvidenceAccount()
+        for state in workloads where asksForRecovery && didComplete {
             let silent = state.own.silentKinds
-            GroupMember.merge(
-                state.own.madeKinds.map { GroupMember($0, silent.contains($0) ? missingReplyReason : nil) },
-                into: &kinds)
+            for kind in state.own.madeKinds {
+                account.add(.operation, kind, silent.contains(kind) ? missingReply(to: kind) : nil)
+            }
         }
-        return kinds
+        return account
     }
 
     /// Whether only replies can show a recovery that the scenario expects.
@@ -26,14 +26,14 @@ extension BasicRun {
 
     /// The remark on a recovery that held, although some operations had no reply.
     var silentOperationsNote: String? {
-        let names = ownReplies.filter { $0.untested != nil }.map { "\"\($0.name)\"" }
+        let names = ownReplies.rows.filter { $0.gap != nil }.map { "\"\($0.name)\"" }
         guard !names.isEmpty, !needsOwnReplies else { return nil }
         return "no reply shows that \(names.joined(separator: " or ")) succeeds"
     }
 
-    private var missingReplyReason: UntestedReason {
-        UntestedReason(
-            "no reply shows that it succeeds",
+    private func missingReply(to kind: Bytes) -> EvidenceAccount.Gap {
+        EvidenceAccount.Gap(
+            "no reply shows that \"\(kind)\" succeeds",
             Tested.openKinds == nil ? "return one from Subject.answer(in:)" : "let the program answer its calls")
     }
 }

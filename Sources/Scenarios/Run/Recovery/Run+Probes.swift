@@ -72,7 +72,7 @@ extension BasicRun {
         }
         guard !probe.isDone else {
             recovery?.probes[number] = probe
-            if recovery?.probes.allSatisfy({ $0.isDone }) == true { awaitConvergence() }
+            if recovery?.probes.allSatisfy({ $0.isDone }) == true { beginRowAudit() }
             return
         }
         agenda.add(.probe(number), at: simulation.now + probe.interval)
@@ -86,9 +86,7 @@ extension BasicRun {
         workloads[index].fixedOperation = isLeftOver ? probe.unmade.first : nil
         probe.unobservedCount = max(probe.unobservedCount - 1, 0)
         recovery?.probes[number] = probe
-        // The first idle client has a session already, if any has.
-        if workloads[index].awaitsAnswers { workloads[index].nextClient = 0 }
-        guard !nodes.isEmpty, let client = idleClient(index) else { return }
+        guard !nodes.isEmpty, let client = idleProbeClient(index) else { return }
         if workloads[index].workload.kind == .kv { workloads[index].keys.fixed = probe.missing[0].detail }
         workloads[index].operationCount += 1
         if !probe.unmade.isEmpty, let name = customOperation(index, client)?.name {
@@ -97,8 +95,14 @@ extension BasicRun {
         beginOperation(index, client, nodes[probe.nodeCursor % nodes.count])
     }
 
+    mutating func idleProbeClient(_ index: Int) -> Int? {
+        // The first idle client has a session already, if any has.
+        if workloads[index].awaitsAnswers { workloads[index].nextClient = 0 }
+        return idleClient(index)
+    }
+
     /// Returns the nodes that a workload asks, or all if its target, such as `paused`, is empty in a healthy cluster.
-    private func nodesToProbe(for workload: Int) -> [NodeID] {
+    func nodesToProbe(for workload: Int) -> [NodeID] {
         let nodes: [NodeID] = runningNodes(servingWorkload: workload)
         guard nodes.isEmpty, upNodes.count == simulation.nodeCount else { return nodes }
         let awaitsLeader: Bool = workloads[workload].workload.target?.needsLeader == true && currentLeader() == nil

@@ -12,7 +12,9 @@ extension BasicRun {
         else {
             return false
         }
-        var phase = RecoveryPhase(start: simulation.now, settlingTime: Tested.PropertyChecker.settlingTime)
+        var phase = RecoveryPhase(
+            start: simulation.now, calmSince: isFaultFree ? lastDisturbance : simulation.now,
+            settlingTime: Tested.PropertyChecker.settlingTime)
         planProbes(&phase)
         guard !phase.probes.isEmpty || !phase.properties.isEmpty || scenario.drivesClients else { return false }
         settlePendingFaults()
@@ -84,7 +86,7 @@ extension BasicRun {
         agenda.add(.convergenceCheck, at: min(simulation.now + (simulation.now - servedAt), last))
     }
 
-    func checkConvergence(in phase: RecoveryPhase) -> CheckResult {
+    private func checkConvergence(in phase: RecoveryPhase) -> CheckResult {
         if phase.awaitsGossip, !isTrue(.protocolConverged(.gossip)) {
             return .broken(recoveryViolation("the gossip state has not converged", label: "gossip"))
         }
@@ -118,6 +120,7 @@ extension BasicRun {
         guard let phase = recovery, phase.recoveredAt == nil, !recorder.isViolated,
             observers.propertyChecker.excessFaultsReason == nil
         else { return .holds }
+        if let result = checkRowAudit() { return result }
         guard let probe = phase.probes.first(where: { !$0.missing.isEmpty }) else {
             guard case .broken(var violation) = phase.convergence else { return phase.convergence }
             violation.text = "\(phase.limit) after all faults and operations ended, \(violation.text)"

@@ -1,3 +1,4 @@
+package import HistoryCheckers
 public import MeshCore
 
 /// The measured values of a run; the names are those of the scenario language.
@@ -36,6 +37,8 @@ public struct Metrics: Equatable, Sendable {
     public internal(set) var crashes: Int64 = 0
     /// Restarts after a crash.
     public internal(set) var restarts: Int64 = 0
+    /// What the clients of a dialect that runs its own have tested.
+    package var evidence: EvidenceAccount = EvidenceAccount()
     /// Reports that a member is suspected.
     public internal(set) var suspicions: Int64 = 0
     /// Reports of a suspicion about a running member.

@@ -1,3 +1,4 @@
+package import HistoryCheckers
 public import MeshCore
 public import Simulator
 
@@ -34,10 +35,8 @@ public struct Outcome: Sendable {
     public var untested: UntestedLine?
     /// The facts that explain a failure, most relevant first.
     public var failureContext: [FailureContext] = []
-    /// The kinds of client operations that the expectation concerns.
-    package var operations: OperationCoverage = OperationCoverage()
-    /// The properties of the group that it names, each of which some run must test.
-    var members: [GroupMember] = []
+    /// The rows that some run must close for the expectation to pass.
+    package var evidence: EvidenceAccount = EvidenceAccount()
 
     /// Whether the run was compared with this expectation, which is not so for a digest of another seed or build.
     func isChecked(seed: UInt64) -> Bool {
@@ -92,11 +91,16 @@ public struct Report: Sendable {
     package var unfinishedMeasures: [Bool] = []
     package var hasUnfinishedMeasure: Bool { unfinishedMeasures.contains(true) }
     /// The kinds of own operations, and whether the recovery that the scenario expects rests on their replies.
-    var ownReplies: [GroupMember] = []
+    var ownReplies: EvidenceAccount = EvidenceAccount()
     var needsOwnReplies: Bool = false
 }
 
 extension Report {
+    /// How many rows of each topic the run has closed, over all of its expectations.
+    package var evidenceCounts: EvidenceAccount {
+        outcomes.reduce(into: metrics.evidence) { $0.merge($1.evidence) }.counts
+    }
+
     /// The verdict as every front end shows it: a run that checked nothing is unknown.
     package var checkedVerdict: Verdict {
         guard verdict == .held else { return verdict }
@@ -286,8 +290,7 @@ extension BasicRun {
                     expectation: monitor.expectation, result: result, occurrences: monitor.occurrences,
                     note: result == .holds ? note(on: monitor) : nil, failure: monitor.failure,
                     untested: monitor.untested,
-                    failureContext: monitor.failureContext, operations: operationCoverage(of: monitor),
-                    members: groupMembers(of: monitor)))
+                    failureContext: monitor.failureContext, evidence: evidence(of: monitor)))
             if case .failure = monitor.expectation.claim { continue }
             if monitor.untested != nil { continue }
             switch result {

@@ -1,3 +1,4 @@
+package import HistoryCheckers
 public import MeshCore
 import Simulator
 
@@ -46,10 +47,11 @@ public struct Sweep: Sendable {
     private var untested: [UntestedLine] = []
     /// For each expectation, whether a run tested it.
     private var isTested: [Bool]
-    /// For each expectation, the kinds of client operations that it concerns.
-    private var operations: [OperationCoverage]
-    /// For each expectation, the members of its group.
-    private var members: [[GroupMember]]
+    /// For each expectation, the rows that some run must close.
+    private var accounts: [EvidenceAccount]
+    /// The most rows of each topic that one run has closed.
+    package private(set) var evidenceCounts: EvidenceAccount = EvidenceAccount()
+    package private(set) var operations: OperationTotals = OperationTotals()
     /// The `outbox.sometimes` marks that some run evaluated.
     private var codeMarks: [CodeMark] = []
     /// For each expectation, the first outcome with a note.
@@ -68,8 +70,7 @@ public struct Sweep: Sendable {
         self.occurrences = [UInt64](repeating: 0, count: scenario.expectations.count)
         self.isTested = [Bool](repeating: false, count: scenario.expectations.count)
         self.hasHeldWithoutNote = [Bool](repeating: false, count: scenario.expectations.count)
-        self.operations = [OperationCoverage](repeating: OperationCoverage(), count: scenario.expectations.count)
-        self.members = scenario.expectations.map { _ in [] }
+        self.accounts = scenario.expectations.map { _ in EvidenceAccount() }
         self.noted = [Outcome?](repeating: nil, count: scenario.expectations.count)
         for (index, expectation) in scenario.expectations.enumerated() {
             guard case .digest(let seed, _) = expectation.claim else { continue }
@@ -101,6 +102,8 @@ public struct Sweep: Sendable {
         runCount += 1
         RunCount.merge(RunCount.all(in: report), into: &runCounts)
         events += report.events
+        operations.add(report.operations)
+        evidenceCounts.merge(report.evidenceCounts)
         simulated = simulated + (report.end - Instant.zero)
         digest.mix(report.digest.value)
         if report.verdict == .unknown { hasUndecidedRun = true }
@@ -129,8 +132,7 @@ public struct Sweep: Sendable {
     }
 
     private mutating func add(_ outcome: Outcome, at index: Int, isDecided: Bool) {
-        operations[index].add(outcome.operations)
-        GroupMember.merge(outcome.members, into: &members[index])
+        accounts[index].merge(outcome.evidence)
         if noted[index] == nil, outcome.note != nil { noted[index] = outcome }
         if case .always = outcome.expectation.claim, outcome.result == .holds, outcome.note == nil {
             hasHeldWithoutNote[index] = true
@@ -166,17 +168,14 @@ public struct Sweep: Sendable {
         return missed
     }
 
-    /// Returns the expectations that no run tested, or that none tested for one kind of operation or one member.
+    /// Returns the expectations that no run tested, or that have a row of evidence which no run closed.
     ///
     /// - Parameter isComplete: Whether every seed of the scenario was run; only then are the digests of other seeds
     ///   included.
     public func untested(isComplete: Bool) -> [UntestedLine] {
         var lines = untested
         for (index, expectation) in expectations.enumerated() where isTested[index] {
-            let member = members[index].first { $0.untested != nil }.flatMap { member in
-                member.untested.map { UntestedReason("\(member.name) was not tested: \($0.reason)", $0.advice) }
-            }
-            guard let untested = operations[index].untestedReason ?? member else { continue }
+            guard let untested = accounts[index].gap else { continue }
             lines.append(
                 UntestedLine(
                     location: expectation.location, text: expectation.description, reason: untested.reason,

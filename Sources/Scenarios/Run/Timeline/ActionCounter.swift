@@ -10,6 +10,8 @@ struct ActionCounter: Sendable {
     var idleCount: UInt64 = 0
     /// The number of actions that each timeline line has performed.
     private(set) var countsByLine: [UInt64]
+    /// When each line that has run first did so.
+    private(set) var firstActions: [(statement: Int, time: Instant)] = []
     /// The number of timeline actions at the current instant.
     private(set) var countAtInstant = 0
     private var instant = Instant.zero
@@ -37,6 +39,7 @@ struct ActionCounter: Sendable {
         guard let statement else { return }
         // A branch of a run has an additional line.
         while countsByLine.count <= statement { countsByLine.append(0) }
+        if countsByLine[statement] == 0 { firstActions.append((statement, now)) }
         countsByLine[statement] += 1
     }
 

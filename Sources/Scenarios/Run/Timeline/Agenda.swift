@@ -26,6 +26,8 @@ struct Agenda: Sendable {
         case check(repeats: Bool)
         /// The next operation of a probe of the recovery phase, by the probe's index.
         case probe(Int)
+        /// The next requests of the audit in the recovery phase.
+        case audit
         /// A check whether the nodes have converged in the recovery phase.
         case convergenceCheck
 
@@ -33,7 +35,7 @@ struct Agenda: Sendable {
         var isDeadline: Bool {
             switch self {
             case .deadline, .check, .convergenceCheck: true
-            case .statement, .nemesis, .aimed, .release, .undo, .arrival, .retry, .step, .probe: false
+            case .statement, .nemesis, .aimed, .release, .undo, .arrival, .retry, .step, .probe, .audit: false
             }
         }
     }

@@ -83,6 +83,7 @@ extension BasicRun {
             case .deadline(let index): expire(index)
             case .check(let repeats): performCheck(repeats: repeats)
             case .probe(let number): performProbe(number)
+            case .audit: performRowAudit()
             case .convergenceCheck: performConvergenceCheck()
             }
             if workCount == before, !item.isDeadline { actionCounter.idleCount += 1 }

@@ -60,7 +60,9 @@ struct ProgressTests {
         }
         table.append(
             FrontEnd(line: "explore system --requests 3", program: "stalling-stores", halfWay: 2) { _ in search })
-        table += SampleHistory.all.map { FrontEnd(line: "history check system --model \($0.model)", file: $0.edn) }
+        table += SampleHistory.all.map {
+            FrontEnd(line: "history check system --require-progress --model \($0.model)", file: $0.edn)
+        }
         table += [("register", SampleHistory.register), ("kv", .store), ("list-append", .lists)].map {
             FrontEnd(line: "lin check system --format edn --model \($0)", file: $1.edn)
         }
@@ -88,6 +90,10 @@ struct ProgressTests {
         let row = "\(frontEnd.line), with a system that \(behaviour.rawValue)"
         do {
             let result = try frontEnd.run(behaviour)
+            // "lin check" is only asked whether a history is consistent, so it notes an outage.
+            if frontEnd.line.hasPrefix("lin"), [.fallingSilent, .turningAway].contains(behaviour) {
+                return result.status == 0 && result.output.contains("progress: no ") ? nil : "\(row): \(result.output)"
+            }
             // Any other status, such as that of an invalid argument, is no verdict.
             let expected: [Int32] = behaviour == .correct ? [0] : frontEnd.waits ? [1, 3, 5] : [1, 3]
             return expected.contains(result.status) ? nil : "\(row): \(result.status)\n\(result.output)\(result.error)"

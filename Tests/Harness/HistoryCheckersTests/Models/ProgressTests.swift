@@ -5,6 +5,12 @@ import Testing
 struct HistoryProgressTests {
     private typealias Step = (function: String, input: History.Datum, output: History.Datum)
 
+    private var progress: History.Options {
+        var options = History.Options()
+        options.requiresProgress = true
+        return options
+    }
+
     /// The operations of one round, from 1, with the results of a correct system.
     private static func round(_ number: Int, of model: History.Model) -> [Step] {
         let (value, all) = (History.Datum(number), History.Datum.list((1...number).map { .init($0) }))
@@ -56,29 +62,29 @@ struct HistoryProgressTests {
         run(1..<21, model, .ok, &history)
         #expect(try history.check(model).verdict == .held)
         run(21..<41, model, outcome, &history)
-        let report = try history.check(model)
+        let report = try history.check(model, options: progress)
         #expect(report.verdict == .unknown, "\(report)")
     }
 
-    @Test("A few open operations at the end, a recorded fault or a scenario are no stall")
+    @Test("A few open operations at the end or a recorded fault are no stall, and a stall is only noted by default")
     func excuses() throws {
         var history = History()
         run(1..<21, .casRegister, .ok, &history)
         run(21..<25, .casRegister, nil, &history)
-        #expect(try history.check(.casRegister).verdict == .held)
+        #expect(try history.check(.casRegister, options: progress).verdict == .held)
         var faulty = history
         run(25..<45, .casRegister, .fail, &history)
-        var options = History.Options()
         #expect(
-            try history.check(.casRegister).unknownReason?.hasPrefix("no operation succeeded after line 80") == true)
-        options.mayEndInFault = true
-        #expect(try history.check(.casRegister, options: options).verdict == .held)
+            try history.check(.casRegister, options: progress).unknownReason?.hasPrefix(
+                "no operation succeeded after line 80") == true)
+        let plain = try history.check(.casRegister)
+        #expect(plain.verdict == .held && plain.notChecked == ["progress: no operation succeeded after line 80"])
 
         faulty.recordFault("kill")
         run(25..<45, .casRegister, .fail, &faulty)
         faulty.recordFault("start")
         for copy in [faulty, try History(parsing: faulty.edn())] {
-            let report = try copy.check(.casRegister)
+            let report = try copy.check(.casRegister, options: progress)
             #expect(report.verdict == .held)
             #expect(
                 report.notChecked == [
@@ -87,7 +93,7 @@ struct HistoryProgressTests {
                 ])
         }
         run(45..<55, .casRegister, .fail, &faulty)
-        #expect(try faulty.check(.casRegister).verdict == .unknown)
+        #expect(try faulty.check(.casRegister, options: progress).verdict == .unknown)
     }
 
     @Test("One kind of operation must not stop while another goes on, but a mismatch is an answer")
@@ -106,9 +112,37 @@ struct HistoryProgressTests {
                 history.complete(history.invoke(process: 0, function, input), .fail, fields: ["error": .keyword(error)])
                 history.complete(history.invoke(process: 0, "read"), .ok, 21)
             }
-            let report = try history.check(.casRegister)
+            let report = try history.check(.casRegister, options: progress)
             #expect(report.verdict == verdict && report.notChecked.isEmpty, "\(report)")
         }
+    }
+
+    @Test("Operations without any value compare nothing")
+    func values() throws {
+        var history = History()
+        for function in ["write", "read"] { history.complete(history.invoke(process: 0, function), .ok) }
+        #expect(try history.check(.casRegister).unknownReason == "no operation has the field \"value\"")
+    }
+
+    @Test("A replica of a set may lag but not diverge, whichever node is read last", arguments: 60..<63)
+    func replicas(count: Int) throws {
+        func verdict(calmSince second: Int64, lacks: (_ node: Int, _ element: Int, _ age: Int) -> Bool) throws
+            -> History.Verdict
+        {
+            var (history, options) = (History(), History.Options())
+            for step in 0..<count {
+                let (time, node) = (Int64(step) * 500_000_000, step % 3)
+                let fields: History.Datum = ["node": History.Datum(node)]
+                let all = History.Datum.list((0..<step).filter { !lacks(node, $0, step - $0) }.map { .init($0) })
+                history.complete(history.invoke(process: 0, "read", time: time, fields: fields), .ok, all, time: time)
+                history.complete(history.invoke(process: 0, "add", .init(step), time: time), .ok, time: time)
+            }
+            options.calmSince = second * 1_000_000_000
+            return try history.check(.setFull, options: options).verdict
+        }
+        #expect(try verdict(calmSince: 5) { _, _, age in age < 6 } == .held)
+        #expect(try verdict(calmSince: 5) { node, element, _ in node == 1 && element == 3 } == .broken)
+        #expect(try verdict(calmSince: 25) { node, element, _ in node == 1 && element == 3 } == .unknown)
     }
 
     @Test("A system that fails most operations by chance has not stopped", arguments: [2, 5, 20])
@@ -119,7 +153,7 @@ struct HistoryProgressTests {
             for number in 1..<30 * period {
                 run(number..<number + 1, .echo, random.oneIn(period) ? .ok : .fail, &history)
             }
-            #expect(try history.check(.echo).verdict == .held)
+            #expect(try history.check(.echo, options: progress).verdict == .held)
         }
     }
 }

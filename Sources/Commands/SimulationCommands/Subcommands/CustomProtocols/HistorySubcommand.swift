@@ -25,6 +25,9 @@ enum HistorySubcommand {
                 name: "--total-amount", value: "N", summary: "the total of a bank (default: that of the first read)"),
             Option(name: "--allow-negative-balances", value: nil, summary: "let the accounts of a bank be overdrawn"),
             Option(
+                name: "--require-progress", value: nil,
+                summary: "do not pass if a kind of operation, a node, a key or a client stopped being served"),
+            Option(
                 name: "--budget", value: "N",
                 summary: "give up a search after N steps (default: \(History.Budget().steps))"),
             Option(name: "--directory", value: "FOLDER", summary: "draw cycles and illegal orders there, as SVG"),
@@ -46,7 +49,7 @@ enum HistorySubcommand {
             .success: "every history held",
             .failure: "a history is broken",
             .usage: "invalid arguments or files",
-            .unknown: "the verdict is unknown: the budget ran out, or too little succeeded",
+            .unknown: "the verdict is unknown: the budget ran out, or nothing could have been wrong",
         ],
         examples: [
             ("mesh history check history.edn", "infer the model"),
@@ -98,6 +101,7 @@ enum HistorySubcommand {
                 try Suggestion.choice(word, "value of --independent", among: ["yes", "no"]) { $0 } == "yes"
             }
             check.allowsNegativeBalances = arguments.has("--allow-negative-balances")
+            check.requiresProgress = arguments.has("--require-progress")
             steps =
                 try arguments.value("--budget").map { UInt64(try OptionValueParser.count($0, of: "--budget")) }
                 ?? History.Budget().steps
@@ -222,6 +226,7 @@ extension HistorySubcommand {
         for line in report.description.split(separator: "\n", omittingEmptySubsequences: false) {
             Terminal.print(line.isEmpty ? "" : "  \(line)")
         }
+        if report.verdict == .held { Terminal.print("    tested: " + report.evidence.summary) }
         if report.verdict == .unknown, report.unknownReason?.contains("budget") == true {
             Terminal.print("  raise the budget with --budget N")
         }

@@ -18,7 +18,7 @@ extension Scenario {
         let text = """
             scenario "mesh test \(options.workload)"
             format 2
-            duration \(options.timeLimit + options.progressLimit + options.recovery + rest + reads)
+            duration \(options.timeLimit * 2 + options.progressLimit + options.recovery + rest + reads)
             cluster
               nodes \(options.nodes.count) as servers
               nodes 1 as services

@@ -7,7 +7,7 @@ struct TestClients: Sendable {
         case preparing = "setting up"
         case testing
         case draining = "waiting for replies"
-        /// The clients continue without faults, until each kind of request has succeeded and each node replies.
+        /// The clients continue without faults, until each kind of request, node, key and client has been served.
         case progressing = "waiting for progress"
         case settling = "waiting for the last replies"
         case recovering = "waiting for recovery"
@@ -53,6 +53,7 @@ struct TestClients: Sendable {
     private var random: TestRandom
     private var now: Instant = .zero
     private var lastStamp: Instant = .zero
+    private var lastKill: Instant = .zero
     /// When the phase ends at the latest, and when the next request is due.
     private var phaseEnd: Instant = .distantFuture
     private var nextRequest: Instant = .distantFuture
@@ -128,7 +129,10 @@ struct TestClients: Sendable {
         case .draining:
             guard waiting.isEmpty else { return nil }
             try requireAnAnswer()
-            (timedCount, goal) = (history.operations.count, ProgressGoal(history.operations))
+            (timedCount, goal) = (
+                history.operations.count,
+                ProgressGoal(history.operations, nodes: options.nodes, calmSince: lastKill, at: makeStamp())
+            )
             (phaseEnd, nextRequest) = (now + options.progressLimit, now)
             return .progressing
         case .progressing: return sendRequests(rate: max(options.rate, Self.progressRate)) ? nil : .settling
@@ -168,12 +172,12 @@ struct TestClients: Sendable {
         return true
     }
 
-    /// The client that has been idle longest, among those whose node is up; nodes that have to reply come first.
+    /// The client that has been idle longest, among those whose node is up; open rows get every other turn.
     private mutating func takeIdleClient() -> Int? {
-        let silent = goal.silentNodes
         func isUp(_ client: Int) -> Bool { isReady[clients[client].node] }
         let urgent =
-            silent.isEmpty ? nil : idle.firstIndex { isUp($0) && silent.contains(options.nodes[clients[$0].node]) }
+            goal.openParts.isEmpty || history.operations.count % 2 == 0
+            ? nil : idle.firstIndex { isUp($0) && goal.awaits(client: clients[$0].index, at: clients[$0].node) }
         guard let position = urgent ?? idle.firstIndex(where: isUp) else { return nil }
         return idle.remove(at: position)
     }
@@ -230,7 +234,7 @@ extension TestClients {
             beginSetup(of: node, [first] + (second.map { [$0] } ?? []))
         case .killed:
             // The node's clients notice the crash, and send new requests once it has restarted.
-            isReady[node] = false
+            (isReady[node], lastKill) = (false, now)
             for entry in waiting where clients[entry.client].node == node { try complete(entry.client, with: nil) }
         case .paused, .resumed:
             for (position, entry) in waiting.enumerated()
@@ -332,7 +336,10 @@ extension TestClients {
         history.complete(index, as: operation)
         guard client.index >= 0 else { return }
         workload.didComplete(operation)
-        goal.didComplete(operation)
+        // The limit is for a system that is stuck, not for one with many keys, which may take as long as the workload.
+        if goal.didComplete(operation), phase == .progressing, let start {
+            phaseEnd = max(phaseEnd, min(now, start + options.timeLimit * 2) + options.progressLimit)
+        }
         guard operation.outcome == .unknown else { return idle.append(number) }
         // The operation may still be running, so its process can start no other.
         let successor = workload.reusesClients ? number : add(Client(node: client.node, index: client.index))

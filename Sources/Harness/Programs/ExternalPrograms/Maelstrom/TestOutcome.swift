@@ -77,9 +77,14 @@ package struct TestOutcome {
         let requests = history.operations.filter { !$0.isFinal }
         for node in clients.options.nodes.filter(clients.goal.silentNodes.contains) {
             let streak = requests.filter { $0.node == node }.reversed().prefix { $0.reply == nil }.count
+            guard streak > 0 else { continue }
             let text = "\(node) did not reply to its last \(streak) \(streak == 1 ? "request" : "requests")"
             let isSilent = !hasLoss || streak >= Self.silentStreakWithLoss
             addMissingReplies(text + ", although no fault was active at the end", preventsPass: isSilent)
+        }
+        if unknownReason == nil, let gap = clients.goal.account.gap {
+            // With loss, the few attempts that fit into the limit may all fail by chance.
+            addMissingReplies("at the end, without a fault, " + gap.reason, preventsPass: !hasLoss)
         }
         guard !hadFault, !hasLoss, let start = requests.firstIndex(where: { $0.outcome == .succeeded }) else { return }
         // A cluster may drop requests until it has started.

@@ -66,7 +66,7 @@ struct ExternalHistory {
         guard !calls.isEmpty else { return .unknown("no client called \(model.operations.joined(separator: " or "))") }
         var options = History.Options(
             consistencyModels: workload.consistency.map { [$0] } ?? [], hasIndependentKeys: model == .casRegister)
-        (options.requiresSuccessOfEveryKind, options.mayEndInFault) = (true, true)
+        options.requiresSuccessOfEveryKind = true
         let history = history(for: model)
         kept.keep(history, model, options.consistencyModels)
         let report: History.Report

@@ -54,6 +54,10 @@ enum ExternalSubject: Subject {
         guard case .object(let members)? = CanonicalForm.parse(body.storage),
             let type = members.first(where: { $0.0 == "type" })?.1.string
         else { return (id, .done) }
+        let steps: [JSON] = members.first { $0.0 == "txn" }?.1.array ?? []
+        if type == "txn_ok", !steps.isEmpty {
+            return (id, .value(steps.allSatisfy { $0.array?.first?.string == "r" } ? "only reads" : "writes"))
+        }
         // Only a type such as "read_ok" tells the kinds of operations apart; others may depend on the state.
         return (id, type == "error" ? nil : type.hasSuffix("_ok") ? .value(Bytes(type)) : .done)
     }

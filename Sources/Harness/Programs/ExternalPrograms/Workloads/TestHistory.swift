@@ -82,12 +82,12 @@ package struct TestHistory: Sendable {
     // MARK: - Checking
 
     package func check(
-        _ model: History.Model, _ consistencyModels: [String], mayEndInFault: Bool = false,
+        _ model: History.Model, _ consistencyModels: [String],
         budget: History.Budget = History.Budget()
     ) -> Result<History.Report, History.FormatError> {
         var options = History.Options(
             consistencyModels: consistencyModels, hasIndependentKeys: model == .casRegister)
-        (options.requiresSuccessOfEveryKind, options.mayEndInFault) = (true, mayEndInFault)
+        options.requiresSuccessOfEveryKind = true
         return Result { () throws(History.FormatError) in try history.check(model, options: options, budget: budget) }
     }
 

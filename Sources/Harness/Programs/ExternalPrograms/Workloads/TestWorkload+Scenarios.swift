@@ -65,7 +65,8 @@ extension TestWorkload {
         if let other = operations.first(where: { !kinds.contains($0.kind) }) { return "no \(other.kind) succeeded" }
         // These operations do not include the final reads, without which the checker would always be undecided.
         if hasFinalRequests { return nil }
-        return (try? makeHistory(operations).check(model, consistencyModels, mayEndInFault: true).get())?.unknownReason
+        let history: TestHistory = makeHistory(operations)
+        return (try? history.check(model, consistencyModels).get())?.unknownReason ?? history.history.unservedKeys
     }
 }
 

@@ -10,7 +10,6 @@ struct ClientHistory: Sendable {
         var host: Int
         var name: String
         var command: Int
-        var faultStart: Instant?
     }
 
     /// What a line was.
@@ -25,23 +24,29 @@ struct ClientHistory: Sendable {
         case malformed
     }
 
+    /// The way of an operation, by the indices of hosts.
+    struct Route {
+        var client: Int
+        /// The node that the line names, or else the one that the client contacted last.
+        var node: Int?
+        var isNamed: Bool
+        /// Whether that node has sent the client any data since.
+        var isAnswered: Bool = false
+    }
+
     struct Entry {
         var context: EventContext
         var text: String
         /// For an invocation, the index of its completion.
         var completion: Int?
+        /// For an invocation, who made it and whom it reached.
+        var route: Route?
     }
 
     private struct OpenOperation {
         var entry: Int
         var write: Int
         var isDrawn: Bool = false
-    }
-
-    private struct Kind {
-        var invocations: Int = 0
-        /// When the last operation that has succeeded was invoked.
-        var lastSuccess: Instant?
     }
 
     private static let types: [String] = ["invoke", "ok", "fail", "info"]
@@ -55,19 +60,18 @@ struct ClientHistory: Sendable {
     private var processes: SortedMap<Bytes, Int> = SortedMap()
     private var open: SortedMap<Int, OpenOperation> = SortedMap()
     private var undrawn: [(host: Int, process: Int)] = []
-    private var kinds: SortedMap<Bytes, Kind> = SortedMap()
-    private var writers: [Int] = []
+    private(set) var writers: [Int] = []
     private var writeCount: Int = 0
-    /// The last crash or pause of a node.
-    private var interruption: (text: String, time: Instant)?
-    /// When the last operation succeeded, and the longest time that there was between two successes.
-    private var lastCompletion: Instant = .zero
-    private var longestPause: Interval = .zero
-    private var wasExcused: Bool = false
+    var faults: FaultPeriods = FaultPeriods()
+    private var wasFaulty: Bool = false
+    private let nodeNames: [String]
+    private let isAudited: Bool
     private(set) var totals: OperationTotals = OperationTotals()
     private(set) var hasLinesOfNodes: Bool = false
 
     init(_ scenario: Scenario) {
+        isAudited = scenario.workloads.contains { $0.generated != nil }
+        nodeNames = scenario.nodes(of: nil).map { "\($0)" }
         model = scenario.workloads.lazy.compactMap { $0.model.flatMap { History.Model(name: $0.text) } }.first
         consistency = scenario.workloads.compactMap(\.consistency).prefix(1).map(\.text)
     }
@@ -93,9 +97,9 @@ struct ClientHistory: Sendable {
             Self.types.contains(type), let function = json["f"]?.string
         else { return resemblesEvent(line, from: origin, context) ? .malformed : .other }
         guard json["process"]?.string != "nemesis" else { return .other }
-        if isExcused(byFaultAt: origin.faultStart) != wasExcused {
-            wasExcused.toggle()
-            append(["process": "nemesis", "type": "info", "f": wasExcused ? "start" : "stop"], "", context)
+        if faults.isActive != wasFaulty {
+            wasFaulty.toggle()
+            append(["process": "nemesis", "type": "info", "f": wasFaulty ? "start" : "stop"], "", context)
         }
         let key = Bytes(Array("\(origin.host) \(origin.command) ".utf8) + (json["process"]?.encoded(.minimal) ?? []))
         let process = processes[key] ?? processes.count
@@ -103,15 +107,20 @@ struct ClientHistory: Sendable {
         writers.insertInOrder(origin.host)
         totals.count(Bytes(type), ofHost: origin.host)
         if context.node != NodeID(0) { hasLinesOfNodes = true }
-        let own = members.filter { $0.0 != "process" && $0.0 != "time" && $0.0 != "index" }
+        var own = members.filter { $0.0 != "process" && $0.0 != "time" && $0.0 != "index" }
+        if type != "invoke", json["node"] == nil, let node = open[process].flatMap({ entries[$0.entry].route?.node }) {
+            own.append(("node", .text(nodeNames[node])))
+        }
         let value = json["value"].map { " " + String(decoding: $0.encoded(.minimal).prefix(200), as: UTF8.self) } ?? ""
         let text = "\(origin.name) \(type) \(function)\(value)"
         append(
             .object([("process", .int(process)), ("time", .int(Int(context.time.nanoseconds)))] + own), text, context)
-        guard type == "invoke" else { return complete(process, type, Bytes(function), value) }
+        guard type == "invoke" else { return complete(process, type, value) }
         open[process] = OpenOperation(entry: entries.count - 1, write: writeCount)
         undrawn.append((origin.host, process))
-        kinds[Bytes(function), default: Kind()].invocations += 1
+        let named: Int? = json["node"]?.string.flatMap(nodeNames.firstIndex)
+        let node: Int? = named ?? (origin.host < nodeNames.count ? origin.host : nil)
+        entries[entries.count - 1].route = Route(client: origin.host, node: node, isNamed: node != nil)
         totals.unanswered += 1
         return .event
     }
@@ -124,14 +133,27 @@ struct ClientHistory: Sendable {
         return line.contains(UInt8(ascii: "{")) && words.contains("type") && (hasType || words.contains("f"))
     }
 
-    mutating func noteInterruption(_ text: String, at time: Instant) { interruption = (text, time) }
+    /// Notes that a host has sent another one data or a request to connect.
+    mutating func noteContact(from sender: Int, to receiver: Int) {
+        for operation in open.values {
+            guard var route = entries[operation.entry].route else { continue }
+            if route.client == receiver, route.node == sender { route.isAnswered = true }
+            if route.client == sender, receiver < nodeNames.count, !route.isNamed, route.node != receiver {
+                (route.node, route.isAnswered) = (receiver, false)
+            }
+            entries[operation.entry].route = route
+        }
+    }
+
+    /// The routes of the operations that have not ended.
+    var openRoutes: [Route] { open.values.compactMap { entries[$0.entry].route } }
 
     private mutating func append(_ json: JSON, _ text: String, _ context: EventContext) {
         source += json.encoded(.minimal) + [10]
         entries.append(Entry(context: context, text: text))
     }
 
-    private mutating func complete(_ process: Int, _ type: String, _ function: Bytes, _ value: String) -> Line {
+    private mutating func complete(_ process: Int, _ type: String, _ value: String) -> Line {
         guard let operation = open[process] else { return .event }
         open[process] = nil
         undrawn.removeAll { $0.process == process }
@@ -139,16 +161,7 @@ struct ClientHistory: Sendable {
         guard operation.write != writeCount else { return .buffered }
         guard type != "info" else { return .event }
         totals.unanswered -= 1
-        if type == "ok" {
-            let now = entries[entries.count - 1].context.time
-            if totals.succeeded > 0 { longestPause = max(longestPause, now - lastCompletion) }
-            lastCompletion = now
-            totals.succeeded += 1
-            let time = max(entries[operation.entry].context.time, kinds[function]?.lastSuccess ?? .zero)
-            kinds[function]?.lastSuccess = time
-        } else {
-            totals.failed += 1
-        }
+        if type == "ok" { totals.succeeded += 1 } else { totals.failed += 1 }
         return operation.isDrawn
             ? .answer(.answer(client: process, type == "ok" ? .ok : .refused, type + value)) : .event
     }
@@ -164,45 +177,6 @@ struct ClientHistory: Sendable {
 
     // MARK: Checking
 
-    /// Names what has not succeeded since a time; a kind that each client makes only once need not recur.
-    func kindWithoutSuccess(since start: Instant) -> String? {
-        func hasSucceeded(_ kind: Kind) -> Bool { kind.lastSuccess.map { $0 >= start } ?? false }
-        guard kinds.values.contains(where: hasSucceeded) else { return "operation" }
-        return zip(kinds.keys, kinds.values).first { $1.invocations > writers.count && !hasSucceeded($1) }.map {
-            "\"\($0.0)\""
-        }
-    }
-
-    /// Whether a fault may explain missing answers, because the system has not yet worked in spite of it.
-    private func isExcused(byFaultAt start: Instant?) -> Bool {
-        start.map { kindWithoutSuccess(since: $0 + StallDetector.faultDelay) != nil } ?? false
-    }
-
-    /// Why a history without anomalies shows too little: nothing has looked at the system since it was interrupted, or
-    /// it has fallen silent.
-    ///
-    /// - Parameter silenceEnd: Until when the clients could have got answers.
-    /// - Parameter faultStart: The start of the latest fault, if any is active.
-    func gap(silenceEnd: Instant?, faultStart: Instant?) -> String? {
-        if let (text, time) = interruption {
-            let reads = [kinds["read"], kinds["get"]].compactMap { $0 }
-            let witnesses = reads.isEmpty ? Array(kinds.values) : reads
-            if !witnesses.contains(where: { $0.lastSuccess ?? .zero >= time }) {
-                return "no \(reads.isEmpty ? "operation" : "read") succeeded after \(text)"
-            }
-        }
-        guard !isExcused(byFaultAt: faultStart), let silenceEnd, let start = entries.first?.context.time,
-            !open.isEmpty || entries.last?.context.time ?? .zero > lastCompletion
-        else { return nil }
-        // As for any history, ten successes must be missing; so must a tenth of the time, and more than ever before.
-        let (silence, activity) = (silenceEnd - lastCompletion, lastCompletion - start)
-        let expected = activity.nanoseconds / max(Int64(totals.succeeded), 1) * 10
-        guard silence.nanoseconds > max(expected, activity.nanoseconds / 10, longestPause.nanoseconds) else {
-            return nil
-        }
-        return "no operation succeeded after \(lastCompletion), although the clients waited until \(silenceEnd)"
-    }
-
     func check(_ property: Property) -> CheckResult {
         guard !isEmpty else { return .unknown("no program printed an operation") }
         let history: History
@@ -213,8 +187,11 @@ struct ClientHistory: Sendable {
                 return .unknown("the operations fit no model; name one with \"model\" in the workload")
             }
             let strongest = model == .listAppend || model == .rwRegister ? "strict-serializable" : "linearizable"
-            let options = History.Options(
+            var options = History.Options(
                 consistencyModels: property == ProcessProperties.history ? consistency : [strongest])
+            // An audit repeats a read elsewhere if the leader changes, and reports one that it gives up.
+            options.requiresFinalReads = !isAudited
+            options.calmSince = faults.calmSince?.nanoseconds ?? .max
             report = try history.check(model, options: options)
         } catch {
             let line = entries.indices.contains(error.line - 1) ? " (\(entries[error.line - 1].text))" : ""

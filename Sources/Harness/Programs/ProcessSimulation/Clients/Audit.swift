@@ -21,6 +21,8 @@ struct Audit: Sendable {
         var key: Int
         /// `nil` if any node of the workload will do.
         var node: NodeID?
+        /// Whether the node may be a standby, which only has to answer.
+        var acceptsRefusal: Bool = false
         /// Whether the client has acquired the lock, which it must then release.
         var hasAcquired: Bool = false
         var lastError: String = "it was not tried"

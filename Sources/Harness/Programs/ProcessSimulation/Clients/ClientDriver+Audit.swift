@@ -44,6 +44,11 @@ extension ClientDriver {
     mutating func noteAudit(_ reply: AdapterReply, to call: DrivenClient.Call, of index: Int, _ context: EventContext) {
         clients[index].failures += 1
         guard reply.outcome == .ok else {
+            // The client is due when its call times out, so an earlier error is an answer.
+            if clients[index].goals[0].acceptsRefusal, context.time < clients[index].due ?? .zero {
+                clients[index].goals.removeFirst()
+                return clients[index].failures = 0
+            }
             return clients[index].goals[0].lastError = reply.error ?? "it was declined"
         }
         let goal = clients[index].goals[0]
@@ -122,15 +127,21 @@ extension ClientDriver {
         }
     }
 
-    /// The clients of a workload share the keys.
+    /// The clients of a workload share the keys, and each then writes at its own node.
     private func writes(of client: DrivenClient) -> [Audit.Goal] {
         let mix = client.workload.customMix
         let names = generator.kind.operations.dropFirst().filter { name in
             mix.isEmpty || mix.contains { $0.operation == name && $0.share > .zero }
         }
-        return stride(from: client.position, to: generator.keyCount, by: client.groupSize).flatMap { key in
+        var goals = stride(from: client.position, to: generator.keyCount, by: client.groupSize).flatMap { key in
             names.map { Audit.Goal(name: $0, key: key, node: nil) }
         }
+        guard let name = names.first else { return goals }
+        if goals.isEmpty { goals = [Audit.Goal(name: name, key: 0, node: nil)] }
+        guard client.workload.target != .leader, client.position < client.nodes.count else { return goals }
+        let node: NodeID = client.nodes[client.position]
+        let isStandby: Bool = writeLedger[.init(.node, Int(node.rawValue), isWrite: true)]?.servesBesideOthers != true
+        return goals + [Audit.Goal(name: name, key: 0, node: node, acceptsRefusal: isStandby)]
     }
 
     private mutating func giveUp(_ goal: Audit.Goal, of client: DrivenClient) {

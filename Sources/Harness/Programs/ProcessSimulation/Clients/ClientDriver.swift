@@ -13,6 +13,8 @@ struct ClientDriver: Sendable {
     /// For how long the audit waits for the nodes to agree; `nil` if the model allows no stale read.
     let settlingLimit: Interval?
     let random: Random
+    /// The successful writes, from which the audit tells the nodes that accept writes from the standbys.
+    var writeLedger: ServiceLedger = ServiceLedger()
 
     /// Returns `nil` if no workload has an adapter.
     init?(_ scenario: Scenario, _ random: Random) {
@@ -59,6 +61,11 @@ struct ClientDriver: Sendable {
     mutating func endCall(of index: Int, with reply: AdapterReply, _ context: EventContext) {
         guard let call = clients[index].call.take() else { return }
         if reply.outcome == .info { clients[index].process += 1 }
+        if reply.outcome == .ok, call.operation.isWrite {
+            let write = ServiceLedger.Request(
+                client: index, node: Int(call.node.rawValue), kind: nil, key: nil, isWrite: true, time: context.time)
+            writeLedger.didSucceed(write, at: context.time)
+        }
         if call.isAudit { noteAudit(reply, to: call, of: index, context) }
         generator.note(reply, to: call.operation, client: index)
         expected.note(reply, to: call.operation)

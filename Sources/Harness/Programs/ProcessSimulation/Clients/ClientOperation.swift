@@ -67,6 +67,14 @@ enum ClientOperation: Equatable, Sendable {
         }
     }
 
+    var isWrite: Bool {
+        switch self {
+        case .read, .readBalances, .dequeue: false
+        case .transaction(let steps): steps.contains { $0.element != nil }
+        case .write, .cas, .add, .enqueue, .acquire, .release, .transfer: true
+        }
+    }
+
     /// Whether a healthy system may refuse it, so that a failure without an error is an answer.
     var isConditional: Bool {
         switch self {

@@ -32,6 +32,7 @@ struct HostEffects {
         case .packet(let packet):
             let message = PacketMessage(packet: packet)
             outputs.append(.packet(message))
+            if !packet.payload.isEmpty { observers.cluster.lastHeard[host] = context.time }
             if let node = message.node, !packet.payload.isEmpty {
                 for (client, text) in observers.cluster.history.takeUndrawn(of: host) {
                     observers.draw(.asks(client: client, node, text), at: context.time)
@@ -108,7 +109,7 @@ struct HostEffects {
             outputs.append(.line(text))
             observers.cluster.scan(line, of: host, context.time)
         }
-        let source = ClientHistory.Source(host: host, name: name, command: command, faultStart: observers.faultStart)
+        let source = ClientHistory.Source(host: host, name: name, command: command)
         switch stream == .output ? observers.cluster.history.add(line, from: source, context) : .other {
         case .other: if context.node == NodeID(0) { observers.draw(.deed("\(name): \(text)"), at: context.time) }
         case .answer(let record): observers.draw(record, at: context.time)

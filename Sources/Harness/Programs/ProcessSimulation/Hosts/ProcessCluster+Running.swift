@@ -23,13 +23,13 @@ extension ProcessCluster {
     static func run(
         _ simulation: inout Simulation<ProcessNode>, until end: Instant, observing observers: inout ProcessObservers
     ) -> Bool {
+        observers.cluster.history.faults.note(latestStart: observers.faultStart, at: simulation.now)
         defer {
             for index in 0..<observers.cluster.nodeCount {
                 let node = NodeID(UInt64(index + 1))
                 observers.cluster.hosts[index].dueBitRot += simulation.takeBitRot(of: node)
                 observers.cluster.askedFaults.formUnion(transferFaults(of: node, simulation))
             }
-            observers.cluster.faultStart = observers.faultStart
             observers.hostReport.openReason = observers.cluster.openReason
             observers.hostReport.operations = observers.cluster.history.totals
         }

@@ -49,8 +49,8 @@ struct ProcessCluster: Sendable {
     var askedFaults: Set<TransferFault> = []
     var effectiveFaults: Set<TransferFault> = []
     var lastClientExit: Instant?
-    /// The start of the latest fault, if any was active when the hosts last ran.
-    var faultStart: Instant?
+    /// When each host last sent data to another one.
+    var lastHeard: SortedMap<Int, Instant> = SortedMap()
     /// How often each node has stopped.
     var incarnations: [Int]
     let random: Random
@@ -140,6 +140,7 @@ struct ProcessCluster: Sendable {
     mutating func sendOverClientLink(_ packet: Packet, _ simulation: borrowing Simulation<ProcessNode>) {
         let ends = [packet.source, packet.destination].compactMap { index(of: $0.address) }
         guard ends.count == 2 else { return }
+        if packet.kind == .syn || !packet.payload.isEmpty { history.noteContact(from: ends[0], to: ends[1]) }
         let conditions =
             ends.first { $0 < nodeCount }.map { simulation.network.conditions(from: $0, to: $0) }
             ?? simulation.network.base
@@ -161,8 +162,8 @@ struct ProcessCluster: Sendable {
         case .started: boot(host, now)
         case .crashed(let mode):
             stop(host, mode, now)
-            history.noteInterruption("\(node) stopped at \(now)", at: now)
-        case .paused: history.noteInterruption("\(node) was paused at \(now)", at: now)
+            history.faults.noteInterruption("\(node) stopped at \(now)", isCrash: true, at: now)
+        case .paused: history.faults.noteInterruption("\(node) was paused at \(now)", isCrash: false, at: now)
         case .resumed, .storageFailed, .refused, .salvaged: break
         }
         wake(host, after: now)

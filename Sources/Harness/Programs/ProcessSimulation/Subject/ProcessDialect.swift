@@ -14,6 +14,8 @@ struct ProcessDialect: OpaqueDialect {
     /// The properties of the history that the scenario names, and why each one is undecided.
     private var historyProperties: [Property] = []
     private var undecided: [Property: UntestedReason] = [:]
+    /// What the history had tested at the end of the run.
+    private var coverage: EvidenceAccount = EvidenceAccount()
 
     init(_ scenario: Scenario, _ simulation: Simulation<ProcessNode>) {
         cluster = ProcessCluster(scenario)
@@ -85,13 +87,10 @@ struct ProcessDialect: OpaqueDialect {
 
     mutating func judgeEnd(_ simulation: borrowing View) {
         cluster.quoteLastWords()
+        coverage = ClientEvidence(cluster, at: simulation.now)?.coverage ?? coverage
         for property in historyProperties {
             switch cluster.checkHistory(property) {
-            case .holds:
-                let end = cluster.hasRunningClient ? simulation.now : cluster.lastClientExit
-                undecided[property] = cluster.history.gap(silenceEnd: end, faultStart: cluster.faultStart).map {
-                    UntestedReason(reason: $0, advice: "let the clients run on, or expect \"always cluster-recovers\"")
-                }
+            case .holds: break
             case .broken(let violation): cluster.violations.append(violation)
             case .unknown(let reason):
                 let advice = "let the clients print each invocation and completion as a line of JSON, and flush it"
@@ -102,6 +101,8 @@ struct ProcessDialect: OpaqueDialect {
         }
     }
 
+    func complete(_ metrics: inout Metrics) { metrics.evidence = coverage.counts }
+
     static func needsQuiet(_ property: Property) -> Bool { property == ProcessProperties.progress }
 
     static func judge(
@@ -109,13 +110,19 @@ struct ProcessDialect: OpaqueDialect {
     ) -> CheckResult {
         let cluster = run.dialect.cluster
         let start = run.recoveryStart ?? run.now - faultFreeTime
-        guard let missing = cluster.history.kindWithoutSuccess(since: start) else { return .holds }
+        let progress: ClientEvidence.Progress =
+            ClientEvidence(cluster, at: run.now)?.progress(since: start, canWait: run.recoveryStart != nil)
+            ?? .missing("no operation has succeeded again", .operation)
+        guard case .missing(let text, let topic) = progress else {
+            if case .undecided(let reason) = progress { return .unknown(reason) }
+            return .holds
+        }
         guard cluster.hasRunningClient else { return .unknown("no client was running after the faults") }
         guard faultFreeTime >= ProcessSubject.PropertyChecker.settlingTime else {
             return .unknown("the run ended only \(faultFreeTime) after its last fault")
         }
         let evidence = EventContext(event: run.eventCount, time: run.now, node: NodeID(0)).evidence("the run ends")
-        return .broken(Violation(property, "no \(missing) has succeeded again", evidence: [evidence]))
+        return .broken(Violation(property, text, evidence: [evidence]).labeled(Bytes(topic.noun(for: 1))))
     }
 
     static func obstacle(to property: Property, in run: BasicRun<ProcessSubject>) -> UntestedReason? {
@@ -126,7 +133,12 @@ struct ProcessDialect: OpaqueDialect {
         case ProcessProperties.commands where !cluster.hasCheckedCommand:
             return UntestedReason(
                 reason: "no command of the timeline ended", advice: "add: at 5s run \"COMMAND\" on n1")
-        case _: return run.dialect.undecided[property]
+        case _ where run.dialect.historyProperties.contains(property):
+            var account: EvidenceAccount = run.dialect.coverage
+            let last: Instant? = cluster.history.openRoutes.isEmpty ? cluster.history.entries.last?.context.time : nil
+            account.merge(run.faultRows(lastOperation: last ?? run.now))
+            return run.dialect.undecided[property] ?? account.gap.map(UntestedReason.init)
+        case _: return nil
         }
     }
 

@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Simulator
 
@@ -36,8 +37,10 @@ extension BasicRun {
     /// Why the history would be linearizable even for a store that keeps nothing or stops; `nil` if it would not.
     var untestedHistoryReason: UntestedReason? {
         if clients.history?.entries.contains(where: { $0.operation.action.observesValue }) == true {
-            return clients.stall.description.map {
-                UntestedReason("\($0), although the clients kept asking", "look for the cause with \"mesh trace\"")
+            return clients.ledger?.coverage(ClientTracker.names).gap.map {
+                UntestedReason(
+                    "\($0.reason), although the clients kept asking",
+                    recovery == nil ? $0.advice : "look for the cause with \"mesh trace\"")
             }
         }
         return untestedWritesReason
