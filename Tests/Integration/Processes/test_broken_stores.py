@@ -35,7 +35,7 @@ class BrokenStoreTests(MeshTest):
                     self.assertIn(result.returncode, expected, (result.stdout + result.stderr)[:3000])
 
     def replay(self, cluster, workload, chance):
-        fault = chance.choice(["pause n2", "pause n3", "isolate n2", "isolate n3"])
+        fault = chance.choice(["pause n1", "pause n2", "pause n3"])
         self.write(
             "test.mesh",
             f"""

@@ -1,3 +1,4 @@
+package import HistoryCheckers
 package import MeshCore
 package import Scenarios
 
@@ -122,13 +123,14 @@ extension TallyRecord: RecordValue {
         caveats.notes = try json.optionalField("notes") ?? []
         caveats.counts = try json.optionalField("run_counts") ?? []
         operations = try json.optionalField("operations") ?? OperationTotals()
+        evidenceCounts = try json.optionalField("tested") ?? EvidenceAccount().counts
     }
 
     package var json: JSON {
         .fields([
             "runs": runs, "futures": branches, "undecided": unknown, "broken": broken, "unlisted": unlisted,
             "verified": verified, "events": events, "simulated_nanoseconds": simulatedNanoseconds, "digest": digest,
-            "marks": marks, "failures": failures, "operations": operations,
+            "marks": marks, "failures": failures, "operations": operations, "tested": evidenceCounts,
             "unknown_reasons": caveats.unknownReasons.isEmpty ? nil : caveats.unknownReasons,
             "not_recovered": caveats.stalledRuns.isEmpty ? nil : caveats.stalledRuns,
             "timed_out": caveats.timedOutRuns.isEmpty ? nil : caveats.timedOutRuns,
@@ -166,6 +168,19 @@ extension OperationTotals: RecordValue {
             "replies_from_other_nodes": misrouted,
         ])
     }
+}
+
+/// Only the numbers of closed rows are stored.
+extension EvidenceAccount: RecordValue {
+    package init(json: JSON) throws(RecordError) {
+        self.init()
+        for topic in Topic.allCases {
+            let closed: UInt64 = try json.optionalField("\(topic)") ?? 0
+            count(topic, closed: Int(clamping: closed))
+        }
+    }
+
+    package var json: JSON { .object(Topic.allCases.map { ("\($0)", .int(closedCount(of: $0))) }) }
 }
 
 extension UnknownRuns: RecordValue {

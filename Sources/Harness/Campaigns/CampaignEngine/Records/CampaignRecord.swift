@@ -1,3 +1,4 @@
+package import HistoryCheckers
 import Foundation
 import MeshCore
 package import Scenarios
@@ -192,6 +193,7 @@ package struct TallyRecord: Sendable {
     package var caveats: RunCaveats = RunCaveats()
     /// Optional in the stored format.
     package var operations: OperationTotals = OperationTotals()
+    package var evidenceCounts: EvidenceAccount = EvidenceAccount().counts
 }
 
 extension TallyRecord {
@@ -204,6 +206,7 @@ extension TallyRecord {
         verified = tally.verified
         events = tally.events
         operations = tally.operations
+        evidenceCounts = tally.evidenceCounts
         simulatedNanoseconds = tally.simulated.nanoseconds
         digest = tally.digest.description
         marks = tally.marks.map {
@@ -239,6 +242,7 @@ extension TallyRecord {
         tally.verified = verified
         tally.events = events
         tally.operations = operations
+        tally.evidenceCounts = evidenceCounts
         tally.simulated = Interval(nanoseconds: simulatedNanoseconds)
         tally.digest = CampaignDigest(high: high, low: low)
         for mark in marks {

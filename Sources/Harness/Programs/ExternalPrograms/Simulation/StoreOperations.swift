@@ -1,3 +1,4 @@
+import HistoryCheckers
 import MeshCore
 import Scenarios
 import Simulator
@@ -39,7 +40,7 @@ enum StoreOperations {
         scenario.cluster.custom?.operand = Bytes(command)
         var run = BasicRun<ExternalSubject>(scenario, seed: 1)
         while !run.advance() {}
-        let coverage = run.report.outcomes[0].operations
-        return optional.filter { coverage.untestedReason(for: $0) == nil }
+        let served = run.report.outcomes[0].evidence.rows.filter { $0.topic == .operation && $0.gap == nil }.map(\.name)
+        return optional.filter { served.contains($0.word) }
     }
 }

@@ -1,3 +1,4 @@
+import HistoryCheckers
 import Foundation
 import MeshCore
 import Scenarios
@@ -150,6 +151,8 @@ enum FuzzPrinter {
         }
         if totals.unobserved > 0 { parts.append("\(Units.grouped(totals.unobserved)) of kinds without replies") }
         if !parts.isEmpty { Terminal.print("operations: \(parts.joined(separator: ", "))") }
+        let counts: String = outcome.record.campaign.evidenceCounts.summary
+        if outcome.verdict == .held, !counts.isEmpty { Terminal.print("tested: per run up to \(counts)") }
     }
 
     /// Prints why runs were unknown, and the files that no run decided.
@@ -248,7 +251,8 @@ enum FuzzPrinter {
             "notes": .texts(outcome.notes),
         ]
         json += [
-            "operations": tally.operations.json, "not_recovered": .list(tally.caveats.stalledRuns.map(\.json)),
+            "operations": tally.operations.json, "tested": tally.evidenceCounts.json,
+            "not_recovered": .list(tally.caveats.stalledRuns.map(\.json)),
             "unlisted_broken": .number(tally.unlisted),
             "failures": .list(outcome.findings.map { Self.json($0.failure, outcome) }),
         ]

@@ -48,6 +48,9 @@ struct TestReport {
             lines.append("\(finding.property): \(finding.text)")
             lines += finding.lines.map { "  " + $0 }
         }
+        if result.status == .success, let counts = outcome.report?.evidence {
+            lines.append("tested: " + counts.summary)
+        }
         if result.status == .success { lines += (outcome.report?.notChecked ?? []).map { "not checked: " + $0 } }
         return lines + result.notes.map { "note: " + $0 }
     }
