@@ -68,7 +68,7 @@ class WorkloadTests(StoreTest):
         ]:
             with self.subTest(command):
                 self.write("adapter", f"while read -r line; do {command}; done")
-                self.store("register", adapter="sh $MESH_FILES/adapter")
+                self.store("register", adapter="sh $MESH_FILES/adapter", expect=RECOVERS)
                 self.assertIn(message, self.replay(3))
 
     def test_wrong_settings_are_rejected(self):

@@ -1,7 +1,8 @@
-"""Tests etcd, Redis Sentinel and SQLite with the scenarios of Examples/processes."""
+"""Tests real servers with the scenarios of Examples/processes."""
 
 import re
 import shutil
+import subprocess
 
 from support import HERE, IS_LONG, MeshTest
 
@@ -14,6 +15,35 @@ class ExampleTests(MeshTest):
             text, count = re.subn(pattern, replacement, text)
             self.assertEqual(count, 1, pattern)
         self.write(file, text)
+
+    def check_adapter(self, example, scenario, file, change):
+        self.copy(example, scenario)
+        self.mesh("replay", scenario, "--seed", 1)
+        self.copy(example, file, change)
+        self.assertIn("process-history", self.mesh("replay", scenario, "--seed", 1, status=1))
+
+    def require(self, program, module):
+        check = subprocess.run(["python3", "-c", f"import {module}"], capture_output=True, check=False)
+        if check.returncode or not shutil.which(program):
+            self.skipTest(f"needs {program} and the Python module {module}")
+
+    def test_the_adapter_for_etcd_finds_stale_reads(self):
+        self.check_adapter("etcd", "failover.mesh", "failover.mesh", ("adapter.py", "adapter.py serializable"))
+
+    def test_the_adapter_for_redis_finds_unsynced_writes(self):
+        self.check_adapter("redis", "redis.mesh", "start", ("appendfsync always", "appendfsync no"))
+
+    def test_the_adapter_for_postgresql_finds_lost_commits(self):
+        self.require("initdb", "psycopg")
+        self.check_adapter("postgresql", "postgresql.mesh", "start", ("commit=on", "commit=off"))
+
+    def test_the_adapter_for_mongodb_finds_rollbacks(self):
+        self.require("mongod", "pymongo")
+        self.check_adapter("mongodb", "mongodb.mesh", "adapter.py", ("w=majority.*able", "w=1&readConcernLevel=local"))
+
+    def test_the_adapter_for_nats_finds_unsynced_messages(self):
+        self.require("nats-server", "nats")
+        self.check_adapter("nats", "nats.mesh", "nats.mesh", ("crash all", "crash all losing unsynced"))
 
     def test_etcd_is_linearizable_unless_reads_are_serializable(self):
         self.copy("etcd", "etcd.mesh")

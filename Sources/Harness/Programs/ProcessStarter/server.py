@@ -1,12 +1,14 @@
 """A sample store with a deliberate bug. Start your own program instead of it."""
 
 import os
+import re
 import socket
 
-log = open("log", "a+", buffering=1)
+log = open("log", "a+", buffering=1, errors="replace")
+os.fsync(log.fileno())
 os.fsync(os.open(".", os.O_RDONLY))
 log.seek(0)
-values = dict(line.split() for line in log)
+values = dict(re.findall(r"(k\d+) (\d+)\n", log.read()))  # This skips a torn write.
 server = socket.create_server(("", 7000))
 print("listening")
 while True:

@@ -50,17 +50,22 @@ def apply(f, key, value):
 
 
 def commit(name, entry):
-    log.write(json.dumps([name, entry]) + "\n")
+    log.write(f"\n{json.dumps([name, entry])}\n")
     if bug != "unsynced":
         os.fsync(log)
     entries[name] = entry
     return apply(*entry)
 
 
-log = open("log", "a+", buffering=1)
+log = open("log", "a+", buffering=1, errors="replace")
+os.fsync(log)
 os.fsync(os.open(".", os.O_RDONLY))
 log.seek(0)
-for name, entry in map(json.loads, log):
+for line in log:
+    try:
+        name, entry = json.loads(line)
+    except ValueError:  # A torn write.
+        continue
     entries[name] = entry
     apply(*entry)
 is_restart = bool(entries)

@@ -48,11 +48,4 @@ struct Audit: Sendable {
     static func pause(for client: DrivenClient) -> Interval {
         client.goals.isEmpty ? .milliseconds(25) : .milliseconds(1 << Int64(min(2 * client.failures, 10)))
     }
-
-    /// Why a run that ends now cannot hold.
-    var openReason: String? {
-        guard stage == .over else { return "the run ended during its audit" }
-        guard let failure = request.failure else { return emptyReason }
-        return request.isExpectedToFinish ? nil : failure
-    }
 }

@@ -11,8 +11,13 @@ extension ClientDriver {
     mutating func beginAudit(_ request: AuditRequest, at now: Instant) {
         audit = Audit(request: request, lastProgress: now)
         generator.retireAllKeys()
-        if let idle = clients.firstIndex(where: { !$0.hasInvoked }) {
-            audit?.emptyReason = "c\(idle + 1) made no operation before the audit: lengthen the duration"
+        let idle = clients.indices.first { first in
+            clients[first].position == 0
+                && !clients[first...].prefix(clients[first].groupSize).contains { $0.hasInvoked }
+        }
+        if let idle {
+            audit?.emptyReason =
+                "the workload of c\(idle + 1) made no operation before the audit: lengthen the duration"
         } else if !expected.hasAcknowledgedWrite {
             audit?.emptyReason = "no write succeeded before the audit: \"mesh replay --output\" shows the replies"
         }
@@ -155,12 +160,20 @@ extension ClientDriver {
 
     // MARK: Verdict
 
+    /// Why a run that ends now cannot hold.
+    var openReason: String? {
+        guard let audit else { return nil }
+        guard audit.stage == .over else { return "the run ended during its audit" }
+        guard let failure = audit.request.failure else { return audit.emptyReason }
+        // Without any reply, the mistake is more likely in the adapter or in the line "ready" than in the system.
+        return audit.request.isExpectedToFinish && clients.contains(where: \.hasReplied) ? nil : failure
+    }
+
     /// Combines the check of the history with what only the audit knows.
     func review(_ result: CheckResult, of property: Property) -> CheckResult {
         if case .broken(let violation) = result {
             // Without final reads, these checkers take the last read for one, although it may just be stale.
-            let needsFinalReads =
-                settlingLimit != nil && ["lost", "wrong-sum"].contains(where: violation.text.hasPrefix)
+            let needsFinalReads = settlingLimit != nil && ["lost", "wrong-sum"].contains(violation.site.label)
             guard needsFinalReads, audit?.hasFinalReads != true else { return result }
             return .unknown("the audit did not finish, so writes that are missing may yet arrive")
         }

@@ -3,7 +3,7 @@ import MeshCore
 import Scenarios
 import Simulator
 
-/// Decides what the clients with adapters do, and when. It knows nothing of hosts.
+/// Decides what the clients with adapters do, and when; it knows nothing of hosts.
 struct ClientDriver: Sendable {
     var clients: [DrivenClient] = []
     var generator: OperationGenerator

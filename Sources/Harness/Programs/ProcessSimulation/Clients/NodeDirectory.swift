@@ -22,7 +22,7 @@ struct NodeDirectory: Sendable {
             .max { entries[$0].term ?? 0 < entries[$1].term ?? 0 }.map { NodeID(UInt64($0 + 1)) }
     }
 
-    /// Notes whether a node says that it leads. An old claim counts as a new one once all later ones have ended.
+    /// Notes whether a node says that it leads; an old claim counts as a new one once all later ones have ended.
     mutating func note(leads: Bool, at index: Int) {
         guard leads else { return entries[index].term = nil }
         if let term = entries[index].term, term == lastTerm || leader != NodeID(UInt64(index + 1)) { return }

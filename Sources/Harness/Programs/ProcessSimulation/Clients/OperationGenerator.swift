@@ -2,10 +2,12 @@ import HistoryCheckers
 import MeshCore
 import Scenarios
 
-/// Chooses the operations of all clients, which share their keys. No value is written twice.
+/// Chooses the operations of all clients, which share their keys; no value is written twice.
 struct OperationGenerator: Sendable {
-    /// A register or list is replaced by a new key after this many writes. That keeps the search for an order short,
-    /// and leaves old data that only the audit reads. At the default rate, a key lasts for about seven seconds.
+    /// A register or list is replaced by a new key after this many writes.
+    ///
+    /// That keeps the search for an order short, and leaves old data that only the audit reads. At the default rate, a
+    /// key lasts for about seven seconds.
     private static let writesPerKey: Int = 16
     /// Long enough for two reads and two writes, which write skew needs.
     private static let longestTransaction: Int = 4

@@ -7,7 +7,7 @@ import VirtualHosts
 extension ProcessCluster {
     /// Half of etcd's election timeout, which is among the shortest; each probe costs the start of a process.
     private static let probeInterval: Interval = .milliseconds(500)
-    /// A probe that takes longer counts as "no". This leaves a tool in Java the time to start.
+    /// A probe that takes longer counts as "no"; this leaves a tool in Java the time to start.
     private static let probeTimeout: Interval = .seconds(5)
     /// How often a self-driven client looks whether its node is ready; that starts no process.
     private static let waitInterval: Interval = .milliseconds(25)

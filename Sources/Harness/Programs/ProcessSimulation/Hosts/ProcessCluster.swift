@@ -214,7 +214,7 @@ struct ProcessCluster: Sendable {
                 return "\(host.name) never started: " + directory.reasonToWait(for: wait.target, among: wait.nodes)
             }
         }
-        if let reason = driver?.audit?.openReason { return reason }
+        if let reason = driver?.openReason { return reason }
         if let fault = TransferFault.allCases.first(where: askedFaults.subtracting(effectiveFaults).contains) {
             return "the fault \"\(fault.name)\" had no effect"
         }
