@@ -28,6 +28,7 @@ package struct PropertyTests: Equatable, Sendable {
         var all = report.ownReplies.rows.map {
             PropertyTests("the recovery of \"\($0.name)\"", $0.gap, isOptional: !report.needsOwnReplies)
         }
+        all += report.codeEvidence.rows.map { PropertyTests("\($0.name)", $0.gap) }
         for outcome in report.outcomes {
             guard case .always(let name) = outcome.expectation.claim else { continue }
             if outcome.untested == nil, case .unknown = outcome.result { continue }

@@ -3,12 +3,10 @@ import Simulator
 
 /// Ends a run early without losing what it has shown.
 extension BasicRun {
-    /// The virtual time after which a run of processes checks for a stop, because a busy process causes no event.
-    ///
-    /// A run has at most 100,000 such slices, which take far less time than its processes do.
-    var pollSlice: Interval? {
-        guard scenario.runsProcesses else { return nil }
-        return max(.milliseconds(10), Interval(nanoseconds: end.nanoseconds / 100_000))
+    /// When a run of processes checks for a stop at the latest, because a busy process causes no event.
+    var nextPollTime: Instant? {
+        // A busy loop makes some thousands of system calls in this time.
+        checkers.nextHostTime.map { max($0, simulation.now) + .milliseconds(10) }
     }
 
     /// Ends the run now and checks its history, so that it is either broken or unknown for the given reason.

@@ -13,7 +13,7 @@ public struct RunObservers<Tested: Subject>: Observer {
     @usableFromInline var notices: [ClientNotice] = []
     @usableFromInline var recorder = RunRecorder()
     @usableFromInline var activity: RunActivity = []
-    /// The event from which the next write has the snapshots checked.
+    /// The event from which the next write has the snapshots checked; `max` without snapshot code of the user's.
     @usableFromInline var nextSnapshotCheck: UInt64 = 0
     // These come last, so that unspecialised code knows the offsets of the others.
     @usableFromInline package var propertyChecker = Tested.PropertyChecker()

@@ -1,15 +1,25 @@
+import HistoryCheckers
 import MeshCore
 public import Simulator
 
 /// Calls the parts of the user's code that a run would otherwise not reach; Embedded Swift runs no such code.
 extension RunObservers {
     /// Whether the durable state has snapshot code of the user's.
-    static var hasOwnSnapshots: Bool {
+    private static var hasOwnSnapshots: Bool {
         #if hasFeature(Embedded)
         false
         #else
         !Machine.Stable.keepsNothing && !Reflection.isLibraryType(Machine.Stable.self)
         #endif
+    }
+
+    /// The row of the user's snapshot code, which only a state with records can test.
+    var snapshotEvidence: EvidenceAccount {
+        var account = EvidenceAccount()
+        guard nextSnapshotCheck != .max, nextSnapshotCheck > 0 else { return account }
+        let gap = EvidenceAccount.Gap("no node wrote a record", "call \"outbox.persist\" in code that the runs reach")
+        account.add(.property, "the snapshot of the durable state", activity.contains(.persist) ? nil : gap)
+        return account
     }
 
     /// Checks that the snapshot of each node rebuilds its durable state, since few runs write enough to take one.

@@ -58,6 +58,8 @@ public protocol SubjectDialect<Tested>: Sendable {
     mutating func acknowledged(_ request: UInt64, _ result: KeyValueStore.Result, _ context: EventContext)
     /// The timeline set the clock of a node.
     mutating func clockWasSet(of node: NodeID, at time: Instant)
+    /// When a host that the dialect runs by itself acts next; `nil` if there is none.
+    var nextHostTime: Instant? { get }
 
     // MARK: Properties
 
@@ -167,6 +169,7 @@ extension SubjectDialect {
     public mutating func asked(_ request: UInt64, _ context: EventContext) {}
     public mutating func acknowledged(_ request: UInt64, _ result: KeyValueStore.Result, _ context: EventContext) {}
     public mutating func clockWasSet(of node: NodeID, at time: Instant) {}
+    public var nextHostTime: Instant? { nil }
     public mutating func demand(_ properties: [Property], nodeCount: Int) {}
     public mutating func judgeEnd(_ simulation: borrowing View) {}
     public static func needsQuiet(_ property: Property) -> Bool { ScenarioProperties.isEventual(property) }

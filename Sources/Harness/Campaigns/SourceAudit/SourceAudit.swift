@@ -2,11 +2,12 @@ import Foundation
 package import Scenarios
 import Synchronization
 
-/// Finds the checkers and methods of a custom protocol that nothing calls, by reading its source.
+/// Finds the checkers, methods and marks of a custom protocol that nothing calls, by reading its source.
 ///
 /// Neither types nor symbols can show them, because any name is legal and the optimiser removes unused code.
 package enum SourceAudit {
     private static let findings: Mutex<[ObjectIdentifier: String?]> = Mutex([:])
+    private static let declarations: Mutex<[ObjectIdentifier: [PropertyTests]]> = Mutex([:])
     private static let outlines: Mutex<[String: SourceOutline]> = Mutex([:])
 
     /// The methods of `Checker` and `Observer` whose absence no type shows.
@@ -30,6 +31,16 @@ package enum SourceAudit {
     package static func unevaluated<Tested: Subject>(of subject: Tested.Type, besides evaluated: [String])
         -> [PropertyTests]
     {
+        let declared = declarations.withLock { declarations in
+            let declared = declarations[ObjectIdentifier(subject)] ?? openRows(of: subject)
+            declarations[ObjectIdentifier(subject)] = declared
+            return declared
+        }
+        return declared.filter { !evaluated.contains($0.text) }
+    }
+
+    /// Every mark of a subject, as if no run had reached it, and each property that cannot fail.
+    private static func openRows<Tested: Subject>(of subject: Tested.Type) -> [PropertyTests] {
         let (module, path) = name(of: subject)
         let machine = name(of: Tested.Machine.self)
         var lines: [PropertyTests] = []
@@ -37,7 +48,7 @@ package enum SourceAudit {
             let outline = outline(of: module)
             for mark in outline.marks(reachableFrom: Array(path.prefix(1) + machine.path.prefix(1))) {
                 let text = "sometimes \"\(mark.name)\""
-                guard !evaluated.contains(text), !lines.contains(where: { $0.text == text }) else { continue }
+                guard !lines.contains(where: { $0.text == text }) else { continue }
                 let reason = "no run reached its code: run more seeds, or write a scenario that reaches it"
                 lines.append(
                     PropertyTests(text: text, runs: 1, untested: reason, isOptional: outline.isConfigurable(mark)))

@@ -77,14 +77,13 @@ public func fuzz<Tested: Subject>(
         basis.add(counts.filter { $0.runs >= min(counts[0].runs, VerdictBasis.sampleSize) })
         lines = basis.excesses
         let isCustom = Tested.vocabulary.custom != nil
-        for property in properties where isCustom || property.runs >= PropertyTests.sampleSize {
-            guard let reason = property.untested else { continue }
-            let line = "no run tested \(property.text): \(reason)"
-            if property.isOptional { print("note: \(line)") } else { lines.append(line) }
+        if isCustom { properties += SourceAudit.unevaluated(of: subject, besides: tally.marks.map(\.text)) }
+        var evidence = CampaignEvidence(properties, isOwnCode: isCustom)
+        for mark in tally.marks {
+            evidence.add(mark: mark.text, evaluations: mark.asked, isSatisfied: mark.first != nil, isOwnCode: isCustom)
         }
-        for mark in tally.marks where isCustom && mark.first == nil && mark.text.hasPrefix("sometimes ") {
-            lines.append("no run satisfied \(mark.text)")
-        }
+        for note in evidence.notes { print("note: \(note)") }
+        lines += evidence.openRows.map { "no run \($0.isMark ? "satisfied" : "tested") \($0.text): \($0.reason)" }
     }
     guard !lines.isEmpty else { return }
     Issue.record("\((lines + Tested.generatorWarnings).joined(separator: "\n"))", sourceLocation: sourceLocation)

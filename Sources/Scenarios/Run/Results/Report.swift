@@ -93,6 +93,8 @@ public struct Report: Sendable {
     /// The kinds of own operations, and whether the recovery that the scenario expects rests on their replies.
     var ownReplies: EvidenceAccount = EvidenceAccount()
     var needsOwnReplies: Bool = false
+    /// The rows that no expectation needs, but that a campaign of generated scenarios does.
+    var codeEvidence: EvidenceAccount = EvidenceAccount()
 }
 
 extension Report {
@@ -317,7 +319,7 @@ extension BasicRun {
             hasCheckedInvariant: recorder.assertions.hasEvaluated || (!constant.isEmpty && simulation.eventCount > 0),
             operations: operationTotals, recoveryShortfall: recoveryShortfall,
             unfinishedMeasures: scenario.measures.map { measurement(of: $0.metric).isUnfinished },
-            ownReplies: ownReplies, needsOwnReplies: needsOwnReplies)
+            ownReplies: ownReplies, needsOwnReplies: needsOwnReplies, codeEvidence: observers.snapshotEvidence)
     }
 
     /// The properties whose violation a `failure` line expects.

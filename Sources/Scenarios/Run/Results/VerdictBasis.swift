@@ -24,12 +24,12 @@ package struct VerdictBasis: Sendable {
 
     /// The share of unknown runs that is accepted by default.
     ///
-    /// Faults leave some runs of a correct system without evidence; docs/internals/benchmarks.md has their shares.
-    package static var defaultMaxUnknown: Ratio { .percent(25) }
+    /// It is four times the largest share that a correct system was seen to give; see docs/internals/benchmarks.md.
+    package static var defaultMaxUnknown: Ratio { .percent(20) }
 
     /// The number of runs from which a part of a campaign, such as a shard, is held to the share by itself.
     ///
-    /// If one run in twenty is unknown, so many exceed the default share by chance once in 3,000 times.
+    /// If one run in twenty is unknown, so many exceed the default share by chance once in 400 times.
     package static var sampleSize: UInt64 { 20 }
 
     package init(hasFailure: Bool, hasPass: Bool, lacksResult: Bool, maxUnknown: Ratio?) {

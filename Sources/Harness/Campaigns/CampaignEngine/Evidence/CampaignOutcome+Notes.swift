@@ -17,14 +17,15 @@ extension CampaignOutcome {
             let count = Units.grouped(tally.operations.misrouted)
             notes.append("clients ignored \(count) replies from a node that they had not asked")
         }
-        if verdict != .broken { notes += untestedOptional.map { "no run tested \($0.text): \($0.untested ?? "")" } }
+        let (evidence, verdict) = (evidence, verdict)
+        if verdict != .broken { notes += evidence.notes }
         notes += tally.caveats.stalledRuns.map { "the cluster did not recover in \($0.text)" }
         notes += (record.regressions.caveats.notes + tally.caveats.notes).map(\.text)
         notes += unlistedFaults.map {
             "the code queries \($0), which is never injected: add its name to Subject.faults"
         }
-        if verdict == .held, !rarelyGenerated.isEmpty {
-            notes.append("not tested yet, so run more seeds: \(rarelyGenerated.map(\.text).joined(separator: "; "))")
+        if verdict == .held, !evidence.rareLines.isEmpty {
+            notes.append("not tested yet, so run more seeds: \(evidence.rareLines.joined(separator: "; "))")
         }
         return notes
     }

@@ -1,6 +1,7 @@
 package import CommandSupport
 package import MeshCore
 package import Scenarios
+import SourceAudit
 
 /// The result of a campaign, from one process or merged from several.
 package struct CampaignOutcome {
@@ -94,50 +95,32 @@ package struct CampaignOutcome {
 
     /// The lines that no run exercised, for each file or for the profile.
     package var untested: [UntestedFile] {
-        let marks = record.plan.sources.prefix(1).map { UntestedFile(file: $0, lines: unreachedMarks) }
-        guard let profile = record.plan.profile else { return (record.untested ?? []) + marks }
-        let ungenerated = ScenarioProfile.customSubject(of: profile)?.ungeneratedProperties ?? []
-        let sampled = record.properties.filter { $0.runs >= sampleSize && !$0.isOptional } + ungenerated
-        return (record.untested ?? []) + record.plan.sources.map { UntestedFile($0, sampled) } + marks
+        (record.untested ?? []) + record.plan.sources.prefix(1).map { UntestedFile($0, evidence) }
     }
 
-    /// The `sometimes` marks that no run satisfied, and that are not lines of a file.
-    private var unreachedMarks: [UntestedFile.Line] {
-        let isGenerated = record.plan.profile != nil
-        let prefixes = SubjectCatalog.current.external.compactMap(\.markPrefix)
-        return record.campaign.marks.filter { mark in
-            guard mark.first == nil, mark.text.hasPrefix("sometimes ") else { return false }
-            if mark.text.hasPrefix("sometimes \""), testsOwnCode { return true }
-            if prefixes.contains(where: { mark.text.hasPrefix("sometimes \"" + $0) }) { return true }
-            return isGenerated && mark.asked >= Self.builtInMarkSampleSize
-        }.map { mark in
-            UntestedFile.Line(
-                line: 0, text: mark.text, reason: "none of the \(mark.asked) runs that evaluated it satisfied it",
-                advice: "run more seeds, or write a scenario that reaches it", isExpectation: true, isMissed: true)
+    /// The rows that are not lines of a file.
+    var evidence: CampaignEvidence {
+        var lines = record.properties
+        if let subject = record.plan.profile.flatMap(ScenarioProfile.customSubject) {
+            lines += subject.ungeneratedProperties
+            // A failure can end every run before it reaches the rest of the code.
+            if record.campaign.broken == 0 {
+                lines += SourceAudit.unevaluated(of: subject, besides: record.campaign.marks.map(\.text))
+            }
         }
+        var evidence = CampaignEvidence(lines, isOwnCode: testsOwnCode)
+        let prefixes = testsOwnCode ? [""] : SubjectCatalog.current.external.compactMap(\.markPrefix)
+        for mark in record.campaign.marks {
+            let isOwn = prefixes.contains { mark.text.hasPrefix("sometimes \"" + $0) }
+            guard isOwn || record.plan.profile != nil else { continue }
+            evidence.add(mark: mark.text, evaluations: mark.asked, isSatisfied: mark.first != nil, isOwnCode: isOwn)
+        }
+        return evidence
     }
-
-    /// The number of runs in which a built-in mark must be reached; the rarest is in one run of a hundred.
-    private static let builtInMarkSampleSize: UInt64 = 1_000
 
     /// Whether the campaign tests the user's protocol or program, rather than the built-in protocols.
     package var testsOwnCode: Bool {
         record.plan.profile.map(ScenarioProfile.isCustom) ?? !SubjectCatalog.current.customSubjects.isEmpty
-    }
-
-    /// The lines of generated scenarios that no run tested, but that occurred too rarely to prevent a pass.
-    package var rarelyGenerated: [PropertyTests] {
-        record.properties.filter { $0.untested != nil && $0.runs < sampleSize && !$0.isOptional }
-    }
-
-    /// What no run tested of the user's code, although that does not prevent a pass.
-    package var untestedOptional: [PropertyTests] {
-        testsOwnCode ? record.properties.filter { $0.untested != nil && $0.isOptional } : []
-    }
-
-    private var sampleSize: UInt64 {
-        // The user has declared these properties, so a pass must cover each of them.
-        testsOwnCode ? 1 : PropertyTests.sampleSize
     }
 
     /// Whether planned runs are missing; an interruption ends a campaign as a time limit does, so it leaves none.

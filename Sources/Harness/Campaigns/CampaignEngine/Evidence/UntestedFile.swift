@@ -1,4 +1,4 @@
-package import Scenarios
+import Scenarios
 
 /// The lines of a scenario file that tested nothing in any of its runs.
 package struct UntestedFile: Equatable, Sendable {
@@ -67,15 +67,11 @@ extension UntestedFile {
             file: runs.file, lines: lines + runs.undecidedCells, runs: runs.seedCount, plannedRuns: sweep.plannedRuns)
     }
 
-    /// Creates the entry of a profile, with those of the lines that none of its scenarios tested.
-    package init(_ profile: String, _ properties: [PropertyTests]) {
-        let lines = properties.compactMap { property in
-            property.untested.map { reason in
-                Line(
-                    line: 0, text: property.text, reason: reason,
-                    advice: "--effective prints a scenario", isExpectation: true)
-            }
+    /// Creates the entry for the open rows of a campaign as a whole.
+    init(_ source: String, _ evidence: CampaignEvidence) {
+        let lines = evidence.openRows.map { text, reason, advice, isMark in
+            Line(line: 0, text: text, reason: reason, advice: advice, isExpectation: true, isMissed: isMark)
         }
-        self.init(file: profile, lines: lines)
+        self.init(file: source, lines: lines)
     }
 }

@@ -100,6 +100,8 @@ extension CampaignRecord {
                 !tally.marks.contains(where: {
                     $0.count > most || $0.runs > $0.asked || $0.asked > tally.runs + tally.branches
                 }),
+                tally.caveats.counts.allSatisfy({ $0.unknown <= $0.runs && $0.runs <= most }),
+                (tally.caveats.notes + tally.caveats.timedOutRuns).allSatisfy({ $0.runs <= most }),
                 !tally.caveats.unknownReasons.contains(where: { $0.runs > tally.unknown }),
                 tally.caveats.unknownReasons.reduce(0, { $0 &+ $1.runs }) <= tally.unknown, tally.tally != nil
             else { return "the numbers of \"\(name)\" are inconsistent" }

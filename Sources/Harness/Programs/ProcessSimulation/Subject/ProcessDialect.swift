@@ -57,6 +57,8 @@ struct ProcessDialect: OpaqueDialect {
         base.didChange(change, at: node, simulation, &recorder)
     }
 
+    var nextHostTime: Instant? { cluster.nextTime }
+
     mutating func clockWasSet(of node: NodeID, at time: Instant) { cluster.wake(cluster.index(of: node), after: time) }
 
     static func perform(_ action: Scenario.Action, statement: Int, in run: inout BasicRun<ProcessSubject>) {

@@ -1,0 +1,29 @@
+"""Tests campaigns whose runs do not end."""
+
+from support import MeshTest
+
+# It loses its number in a crash, and then looks for a missing file without a pause or a word.
+FORGETFUL = """
+    import json, os, time
+    def say(kind, verb, value):
+        print(json.dumps({"type": kind, "f": verb, "value": value}), flush=True)
+    is_restart = os.path.exists("started")
+    open("started", "w").close()
+    os.sync()
+    verb, value = ("read", []) if is_restart else ("add", 1)
+    say("invoke", verb, None if is_restart else value)
+    say("ok", verb, value)
+    while is_restart:
+        os.path.exists("snapshot")
+    time.sleep(1e6)
+"""
+
+
+class TimeLimitTests(MeshTest):
+    def test_the_history_of_a_run_that_is_cut_short_is_checked(self):
+        body = "timeline\n  at 1s crash n1 for 1s\nexpect\n  always process-history\n"
+        self.scenario(body, FORGETFUL, duration="100h")
+        text = self.mesh("fuzz", "test.mesh", "--seeds", "1+1", "--run-time", "3s", "--shrink-budget", "0",
+                         "--out", "out", status=1)
+        self.assertIn("TIMED OUT", text)
+        self.assertIn("lost: ", self.mesh("replay", next(self.folder.glob("out/*/scenario.mesh")), status=1))
