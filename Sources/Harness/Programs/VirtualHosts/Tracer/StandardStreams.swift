@@ -10,7 +10,8 @@ struct StandardStreams {
 
     private let isInteractive: Bool
     private var inputPipe: Descriptor?
-    private var openEnds: [Descriptor] = []
+    /// By command; a probe runs under one number again and again.
+    private var openEnds: [Int: [Descriptor]] = [:]
 
     init(_ settings: HostSettings) {
         isInteractive = settings.isInteractive
@@ -26,7 +27,7 @@ struct StandardStreams {
         guard ids.count == 3 else { return nil }
         outputs[ids[1]] = (command, .output)
         outputs[ids[2]] = (command, .error)
-        openEnds += [pipes[1].0, pipes[2].0]
+        openEnds[command] = [pipes[1].0, pipes[2].0]
         if command == 0 {
             inputPipe = pipes[0].1
             inputPipe?.flags |= OpenFlag.nonblocking
