@@ -1,5 +1,5 @@
 package import MeshCore
-import Simulator
+package import Simulator
 
 /// The faults and the changes of leader in a run of external programs, for the report of a failure.
 package struct FaultLog: Sendable {
@@ -27,12 +27,23 @@ package struct FaultLog: Sendable {
         case stop
         /// Any other fault, with its number in ``FaultChangeTracker``.
         case fault(Int)
+        /// A node's program ends by itself, as it may after a fault of its disk.
+        case exit
         case leader
         case action
     }
 
     package private(set) var entries: [Entry] = []
     private var faults: FaultChangeTracker = FaultChangeTracker()
+    /// Whether the node that is stopping has ended by itself.
+    var isExiting: Bool = false
+
+    /// Begins with the faults that a scenario has throughout.
+    init(_ scenario: Scenario) {
+        for share in scenario.disk.shares where share.share.value != .zero {
+            add(Entry(.action, "throughout, at random on all disks: \(share.fault.words)", at: .zero))
+        }
+    }
 
     mutating func add(_ entry: Entry) { entries.append(entry) }
 
@@ -41,7 +52,7 @@ package struct FaultLog: Sendable {
         guard change != .started, change != .resumed else { return }
         let kind: Kind =
             change == .crashed(.losingUnsynced) ? .powerFailure : change == .crashed(.wiped) ? .wipe : .stop
-        begin(Entry(kind, text, of: node, at: time))
+        begin(Entry(isExiting ? .exit : kind, text, of: node, at: time))
     }
 
     /// Records the faults that began or ended since the last call.
@@ -74,6 +85,15 @@ extension Scenario {
     /// Whether the nodes are external programs of any kind, rather than Swift values.
     var runsExternalPrograms: Bool {
         runsProcesses || cluster.custom?.name == "program" || cluster.custom?.name == "maelstrom"
+    }
+}
+
+extension RunObservers {
+    /// Stops a node whose program has failed after a fault of its disk, and starts it again later.
+    package mutating func supervise(_ node: NodeID, in simulation: inout Simulation<Tested.Machine>) {
+        recorder.faultLog?.isExiting = true
+        simulation.supervise(node, observing: &self)
+        recorder.faultLog?.isExiting = false
     }
 }
 

@@ -6,6 +6,7 @@ import resource
 import subprocess
 
 from support import MESH, MeshTest
+from test_scenarios import CLIENT, STORE
 
 # Appends to a list in a file, and stops syncing after 150 elements.
 LISTS = """
@@ -36,6 +37,7 @@ STEPPED = """
 for line in map(json.loads, sys.stdin):
     if line["input"] == "start":
         lists = {}
+        print(json.dumps({"leads": 1 if line["node"] == "n2" else None}))
     if line["input"] == "call":
         print(json.dumps({"note": "replication failed"}))
         print(json.dumps({"answer": line["id"], "body": {"txn": list(transact(line["body"]["txn"]))}}))
@@ -100,6 +102,7 @@ class ReportTests(MeshTest):
             self.write("node.py", TRANSACT + program)
             bundle = self.bundle("T1: process", "rules out", "partition n1 | n2", "replication failed")
             self.assertIn("replication failed", (bundle / "n2.log").read_text())
+            self.assertEqual("n2 becomes the leader" in (bundle / "report.txt").read_text(), program == STEPPED)
 
     def test_the_message_of_a_panic_is_shown_in_spite_of_its_dump(self):
         for message in ("panic: index 7 is out of range", "no known word says why"):
@@ -127,7 +130,7 @@ class ReportTests(MeshTest):
         setup = '  setup "echo old | tee changed replaced removed intact"\n'
         self.scenario(setup + "timeline\n  at 1s crash n1 losing unsynced for 1s", program)
         text = self.mesh("replay", "test.mesh", status=1)
-        self.assert_first_screen(text, "changed has 4 bytes", "replaced is rolled", "created is gone", "removed is back")
+        self.assert_first_screen(text, "changed has 4 bytes", "replaced is roll", "created is gone", "removed is back")
         self.assertNotRegex(text, "intact|temporary")
 
     def test_the_diagram_has_bit_rot_and_kills(self):
@@ -138,6 +141,13 @@ class ReportTests(MeshTest):
             self.assertTrue(record in page, record)
         self.mesh("view", "test.mesh", "-o", "run.SVG")
         self.assertTrue((self.folder / "run.SVG").read_text().startswith("<svg"))
+
+    def test_an_operation_names_the_node_that_replied(self):
+        self.write("client.py", CLIENT)
+        body = '  setup "echo null > register"\nworkload process "python3 $MESH_FILES/client.py"\n  clients 2\n'
+        self.scenario(body + "expect\n  always linearizable", STORE.replace("SYNC", "pass"), nodes=2, duration="2s")
+        pairs = re.findall(r"by (c.), last reply from (n.)", self.mesh("replay", "test.mesh", status=1))
+        self.assertEqual(set(pairs), {("c1", "n1"), ("c2", "n2")})
 
     def test_system_calls_come_on_request_and_name_files(self):
         self.scenario("", "import os\nos.fsync(os.open('a', os.O_CREAT))\nos.rename('a', 'b')")

@@ -85,12 +85,34 @@ package struct FailureExplanation: Sendable {
 
     // MARK: Faults
 
+    /// The faults up to the last evidence, with each crash loop as one.
+    private var faults: [ProgramRecord.Fault] {
+        let end = end
+        var groups: [(fault: ProgramRecord.Fault, count: Int)] = []
+        for fault in record.faults where fault.entry.time <= end {
+            guard fault.entry.kind == .exit,
+                let index = groups.lastIndex(where: { $0.fault.entry.node == fault.entry.node }),
+                groups[index].fault.entry.kind == .exit
+            else {
+                groups.append((fault, 1))
+                continue
+            }
+            groups[index].count += 1
+            groups[index].fault.entry.end = fault.entry.end
+            groups[index].fault.entry.text = "\(fault.entry.text) \(groups[index].count) times"
+        }
+        return groups.map(\.fault)
+    }
+
     /// The faults that were active at the evidence or nearest to it.
     private var faultRows: [Row] {
         let (times, end) = (times, end)
-        let faults = record.faults.filter { $0.entry.time <= end }
-        guard !faults.isEmpty else { return [(nil, "none before the failure")] }
+        let faults = faults
+        guard !faults.isEmpty else { return [(nil, "none in the timeline before the failure")] }
+        // Damage outlasts its fault, so the latest is shown however old it is.
+        let damage = faults.last { !$0.files.isEmpty }?.entry.time
         let distances = faults.map { entry, _ -> Interval in
+            if entry.time == damage { return .zero }
             // A node leads until the next one does.
             let until =
                 entry.kind != .leader
@@ -124,7 +146,7 @@ package struct FailureExplanation: Sendable {
 
     private func logRows(limit: Int) -> [Row] {
         let first = times.min() ?? end
-        let faults = record.faults.map(\.entry).filter { $0.kind != .leader && $0.kind != .action && $0.time <= end }
+        let faults = faults.map(\.entry).filter { $0.kind != .leader && $0.kind != .action }
         let start = faults.last { $0.time <= first }?.time ?? (faults.isEmpty ? .zero : first)
         let selection = LogSelection(lines: record.lines, period: start...end, firstFault: faults.first?.time)
         // Where the evidence quotes the last words of a program, what lies between them is its dump.

@@ -8,6 +8,7 @@ struct LogSelection {
     private struct Candidate {
         var index: Int
         var words: [Substring]
+        var changes: Set<String>
         var score: Int
         var count: Int = 1
     }
@@ -34,9 +35,11 @@ struct LogSelection {
             // Prefer other statements and other moments for the remaining lines.
             for index in rest.indices {
                 if rest[index].words == next.words { rest[index].score -= 8 }
+                if !rest[index].changes.isDisjoint(with: next.changes) { rest[index].score -= 2 }
                 let distance = lines[rest[index].index].time - lines[next.index].time
                 if abs(distance.nanoseconds) < Self.burst.nanoseconds { rest[index].score -= 1 }
             }
+            rest.removeAll { $0.score <= 0 }
         }
         return chosen.sorted { $0.index < $1.index }.map { (lines[$0.index], $0.count) }
     }
@@ -51,18 +54,19 @@ struct LogSelection {
             let text = LogText(line.text)
             guard !text.words.isEmpty else { continue }
             if let firstFault, line.time < firstFault { usual.insert(text.words) }
+            let changes = text.changes
             let isNew = !usual.contains(text.words)
             let number = dumps[line.host].flatMap { line.time - $0.time < Self.burst ? $0.number + 1 : nil }
             dumps[line.host] = (number ?? (text.isFatal ? 0 : nil)).map { (line.time, $0) }
             var score = (period.contains(line.time) ? 6 : -4) + (isNew ? 4 : -6)
-            score += (text.isError ? 5 : 0) + (text.isChange ? 6 : 0)
+            score += (text.isError ? 5 : 0) + (changes.isEmpty ? 0 : 6)
             if text.isFatal, isNew {
                 score += 30
             } else if let number {
                 // Rust and Redis state the reason in the next line.
                 score += number <= 2 ? 8 : -9
             }
-            var candidate = Candidate(index: index, words: text.words, score: score)
+            var candidate = Candidate(index: index, words: text.words, changes: changes, score: score)
             let key = text.words + [line.host[...]]
             if let earlier = found[key] {
                 if earlier.score >= score { candidate = earlier }

@@ -32,14 +32,16 @@ package struct LogText {
     var isError: Bool {
         words.contains { word in Self.errorStems.contains { word.hasPrefix($0) || word.hasSuffix($0) } }
     }
-    var isChange: Bool { words.contains { word in Self.changeStems.contains { word.hasPrefix($0) } } }
+    var changes: Set<String> { Set(Self.changeStems.filter { stem in words.contains { $0.hasPrefix(stem) } }) }
 
     /// A line for a report, without the program's own timestamp.
     package static func shortened(_ text: String) -> String {
         let date = #"(\d{4}[-/]\d\d[-/]\d\d|\d\d? [A-Z][a-z]{2} \d{4})"#
         let stamp = date + #"[ T]\d\d:\d\d:\d\d([.,]\d+)?(Z| UTC|\+00:?00)? ?"#
         var line = String(text.prefix(2 * width).map { $0 == "\t" ? " " : $0 })
-        if let range = line.range(of: stamp, options: .regularExpression) { line.removeSubrange(range) }
+        if let range = line.range(of: stamp, options: .regularExpression) {
+            line.replaceSubrange(range, with: line[..<range.lowerBound].last?.isLetter == true ? " " : "")
+        }
         return line.count > width ? line.prefix(width) + "..." : line
     }
 

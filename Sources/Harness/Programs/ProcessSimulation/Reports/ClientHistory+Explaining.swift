@@ -9,13 +9,16 @@ extension ClientHistory {
         let evidence = history.explanation(of: anomaly) { operation in
             let invocation = entries[history[operation].line - 1]
             var context = invocation.completion.map { entries[$0].context } ?? invocation.context
-            let client = context.node == NodeID(0) ? " by \(invocation.text.prefix { $0 != " " })" : ""
+            let client = String(invocation.text.prefix { $0 != " " })
+            var remark = context.node == NodeID(0) ? " by \(client)" : ""
             if let name = history.nodeName(ofOperation: operation), name.hasPrefix("n"),
                 let number = UInt16(name.dropFirst())
             {
                 context.node = NodeID(UInt64(number))
+            } else if let node = replies.lastSender(to: client, during: invocation.context.time...context.time) {
+                remark += ", last reply from \(node)"
             }
-            return context.evidence(client)
+            return context.evidence(remark)
         }
         return Violation(property, "\(anomaly.name): \(anomaly.summary)", evidence: evidence).labeled(
             Bytes(anomaly.name))

@@ -28,8 +28,13 @@ extension ProcessCluster {
                 }
             }
             for rot in damage where rot.cause == .bitRot {
-                let time = Instant(nanoseconds: Int64(rot.time))
-                record.faults += rot.files.map { (FaultLog.Entry(.action, "on \(node), \($0)", at: time), []) }
+                let text = "\(Scenario.DiskFault.bitRot.words) on \(node)"
+                if let index = record.faults.firstIndex(where: { $0.entry.text == text && $0.files.isEmpty }) {
+                    record.faults[index].files = rot.files
+                } else {
+                    let time = Instant(nanoseconds: Int64(rot.time))
+                    record.faults.append((FaultLog.Entry(.action, text, at: time), rot.files))
+                }
             }
         }
         record.faults.sort { $0.entry.time < $1.entry.time }

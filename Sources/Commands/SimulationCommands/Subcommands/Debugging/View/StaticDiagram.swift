@@ -104,6 +104,11 @@ struct StaticDiagram {
         var isNew = false
         for fact in facts {
             if fact.name == "role", case .text(let role) = fact.value { (roles[node], isNew) = (role, true) }
+            // Custom protocols and stepped programs state only the term that they lead.
+            if fact.name == "leads" {
+                (roles[node], isNew) = (fact.value == .none ? "follower" : "leader", true)
+                if case .number(let term) = fact.value { terms[node] = term }
+            }
             if fact.name == "term", case .number(let term) = fact.value { (terms[node], isNew) = (term, true) }
         }
         guard isNew else { return }
