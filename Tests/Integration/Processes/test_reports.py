@@ -146,8 +146,8 @@ class ReportTests(MeshTest):
         self.write("client.py", CLIENT)
         body = '  setup "echo null > register"\nworkload process "python3 $MESH_FILES/client.py"\n  clients 2\n'
         self.scenario(body + "expect\n  always linearizable", STORE.replace("SYNC", "pass"), nodes=2, duration="2s")
-        pairs = re.findall(r"by (c.), last reply from (n.)", self.mesh("replay", "test.mesh", status=1))
-        self.assertEqual(set(pairs), {("c1", "n1"), ("c2", "n2")})
+        pairs = re.findall(r"(n.) +process .* by (c.)", self.mesh("replay", "test.mesh", status=1))
+        self.assertEqual(set(pairs), {("n1", "c1"), ("n2", "c2")})
 
     def test_system_calls_come_on_request_and_name_files(self):
         self.scenario("", "import os\nos.fsync(os.open('a', os.O_CREAT))\nos.rename('a', 'b')")

@@ -220,7 +220,7 @@ extension TextPrinter {
         Terminal.print("")
         Terminal.print("\(label(report.verdict)) \(file.path), seed \(report.seed), at \(report.end)")
         var known: [FailureContext] = []
-        let isOfPrograms = file.scenario.kind is any ProgramInspector
+        let isOfPrograms = file.scenario.kind is any ExternalInspector
         for outcome in report.outcomes where isShown(outcome, report.verdict) {
             let line = outcome.expectation.location.line
             Terminal.print("  line \(line): \(Terminal.bold(outcome.expectation.claim.description))")

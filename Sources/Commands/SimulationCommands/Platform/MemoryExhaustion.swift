@@ -1,4 +1,5 @@
 import Foundation
+import MeshCore
 import Synchronization
 
 /// Ends the process with a message and a status when an allocation fails, which Swift cannot throw.
@@ -14,7 +15,7 @@ enum MemoryExhaustion {
     {
         let message =
             "mesh: \(path): out of memory, so its verdict is unknown\nraise the limit, or split the history by key\n"
-        ending.withLock { $0 = (Array(message.utf8), ReplaySubcommand.worse(earlier, .unknown).rawValue) }
+        ending.withLock { $0 = (Array(TerminalText.text(message).utf8), ReplaySubcommand.worse(earlier, .unknown).rawValue) }
         var previous = sigaction()
         unsafe sigaction(SIGABRT, nil, &previous)
         defer { unsafe sigaction(SIGABRT, &previous, nil) }

@@ -70,7 +70,7 @@ enum TraceSubcommand {
         try file.scenario.kind.checkExport(of: .history, file)
         var run = file.scenario.run(seed: seed ?? file.scenario.seeds[0], until: until)
         _ = run.advance()
-        let record = (file.scenario.kind as? any ProgramInspector)?.record(of: run)
+        let record = (file.scenario.kind as? any ExternalInspector)?.record(of: run)
         guard let history = record?.history?.bytes ?? run.jepsenHistory else {
             throw UsageError(
                 "\(file.path) records no history of its clients", hint: "add the expectation \"always linearizable\"")

@@ -15,14 +15,14 @@ package struct FailureExplanation: Sendable {
     private static let fileLimit: Int = 6
     private static let logLimits: ClosedRange<Int> = 8...16
 
-    package let record: ProgramRecord
+    package let record: ExternalRunRecord
     private let violation: Violation
     /// Whether the record is of the run that had the violation; a run in real time cannot be repeated.
     private let isOfSameRun: Bool
 
     /// Explains a finished run; `nil` unless it has external programs and a violation.
     init?(of run: any ErasedRun, original: Report? = nil) {
-        guard let inspector = run.scenario.kind as? any ProgramInspector, case let report = run.report,
+        guard let inspector = run.scenario.kind as? any ExternalInspector, case let report = run.report,
             let violation = (original ?? report).violation
         else { return nil }
         self.violation = violation
@@ -32,7 +32,7 @@ package struct FailureExplanation: Sendable {
 
     /// Repeats the run of a report, because reports do not keep logs.
     package init?(_ report: Report, of scenario: Scenario, until limit: Instant? = nil) {
-        guard scenario.kind is any ProgramInspector, report.violation != nil else { return nil }
+        guard scenario.kind is any ExternalInspector, report.violation != nil else { return nil }
         var run = scenario.run(seed: report.seed, until: limit)
         var status = StatusLine()
         while !run.advance(events: scenario.policy.cost.eventsPerUpdate) {
@@ -86,9 +86,9 @@ package struct FailureExplanation: Sendable {
     // MARK: Faults
 
     /// The faults up to the last evidence, with each crash loop as one.
-    private var faults: [ProgramRecord.Fault] {
+    private var faults: [ExternalRunRecord.Fault] {
         let end = end
-        var groups: [(fault: ProgramRecord.Fault, count: Int)] = []
+        var groups: [(fault: ExternalRunRecord.Fault, count: Int)] = []
         for fault in record.faults where fault.entry.time <= end {
             guard fault.entry.kind == .exit,
                 let index = groups.lastIndex(where: { $0.fault.entry.node == fault.entry.node }),
@@ -129,7 +129,7 @@ package struct FailureExplanation: Sendable {
         return nearest.sorted { $0.index < $1.index }.flatMap(\.rows) + (rest > 0 ? [(nil, "and \(rest) more")] : [])
     }
 
-    private static func rows(of fault: ProgramRecord.Fault, fileLimit: Int) -> [Row] {
+    private static func rows(of fault: ExternalRunRecord.Fault, fileLimit: Int) -> [Row] {
         let (entry, files) = fault
         var text = (entry.node.map { "\($0) " } ?? "") + entry.text
         if entry.end != entry.time {

@@ -67,7 +67,7 @@ package struct FailureBundle {
         do {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
             let others = (0..<OtherCauses.limit).map(Self.fileName(ofOtherCause:))
-            let logs = try FileManager.default.contentsOfDirectory(atPath: folder).filter(ProgramRecord.isLog)
+            let logs = try FileManager.default.contentsOfDirectory(atPath: folder).filter(ExternalRunRecord.isLog)
             let ofPrograms = ["history.jsonl", "history.edn", "faults.txt"] + logs
             for old in ["shrunk.mesh", "report.txt", "trace.jsonl", "run.html"] + ofPrograms + others {
                 try? FileManager.default.removeItem(atPath: path(old))

@@ -23,7 +23,7 @@ struct MaelstromChecker: Checker {
 
     private(set) var violations: [Violation] = []
     let checkedHistory: CheckedHistory = CheckedHistory()
-    private(set) var logs: ProgramOutput = ProgramOutput()
+    private(set) var logs: ExternalLog = ExternalLog()
     private(set) var isOver: Bool = false
     var hadFault: Bool = false
     let isInRealTime: Bool

@@ -31,7 +31,7 @@ struct ExternalChecker: Checker {
 
     var violations: [Violation] = []
     let checkedHistory: CheckedHistory = CheckedHistory()
-    private(set) var logs: ProgramOutput = ProgramOutput()
+    private(set) var logs: ExternalLog = ExternalLog()
     /// The client calls, in order.
     var calls: [RecordedCall] = []
     var callIndices: [UInt64: Int] = [:]

@@ -56,7 +56,6 @@ struct ClientHistory: Sendable {
     /// The lines, as `mesh history check` reads them, and an entry for each.
     private(set) var source: [UInt8] = []
     private(set) var entries: [Entry] = []
-    var replies: ReplyLog = ReplyLog()
     /// The number in the history of each process of each command, which programs need not keep distinct.
     private var processes: SortedMap<Bytes, Int> = SortedMap()
     private var open: SortedMap<Int, OpenOperation> = SortedMap()

@@ -10,13 +10,11 @@ extension ClientHistory {
             let invocation = entries[history[operation].line - 1]
             var context = invocation.completion.map { entries[$0].context } ?? invocation.context
             let client = String(invocation.text.prefix { $0 != " " })
-            var remark = context.node == NodeID(0) ? " by \(client)" : ""
+            let remark = context.node == NodeID(0) ? " by \(client)" : ""
             if let name = history.nodeName(ofOperation: operation), name.hasPrefix("n"),
                 let number = UInt16(name.dropFirst())
             {
                 context.node = NodeID(UInt64(number))
-            } else if let node = replies.lastSender(to: client, during: invocation.context.time...context.time) {
-                remark += ", last reply from \(node)"
             }
             return context.evidence(remark)
         }
@@ -25,11 +23,11 @@ extension ClientHistory {
     }
 
     /// The history as a file, with the options that check it for a property.
-    func file(for property: Property?) -> ProgramRecord.HistoryFile? {
+    func file(for property: Property?) -> ExternalRunRecord.HistoryFile? {
         guard !isEmpty else { return nil }
         let model = model ?? (try? History(parsing: source))?.inferredModel
         let strongest = model == .listAppend || model == .rwRegister ? "strict-serializable" : "linearizable"
-        return ProgramRecord.HistoryFile(
+        return ExternalRunRecord.HistoryFile(
             "history.jsonl", source, model: model?.name,
             consistency: property == LinearizabilityProperties.linearizable ? [strongest] : consistency)
     }

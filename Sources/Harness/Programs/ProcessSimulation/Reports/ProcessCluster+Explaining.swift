@@ -9,7 +9,7 @@ extension ProcessCluster {
     private static let dumpPause: Interval = .milliseconds(100)
 
     /// Adds the logs, the history and the damaged files to the record of a run that has broken a property.
-    func complete(_ record: inout ProgramRecord, for property: Property?) {
+    func complete(_ record: inout ExternalRunRecord, for property: Property?) {
         record.history = history.file(for: property)
         record.lines = lines.filter { !$0.isOperation }.map {
             OutputLine(time: $0.time, host: hosts[$0.host].name, text: $0.text)

@@ -47,7 +47,6 @@ struct ProcessDialect: OpaqueDialect {
         _ output: ProcessNode.Output, _ context: EventContext, in simulation: borrowing Simulation<ProcessNode>,
         _ recorder: inout RunRecorder
     ) {
-        cluster.history.replies.add(output, context)
         if case .packet(let message) = output { cluster.sendOverClientLink(message.packet, simulation) }
     }
 

@@ -54,8 +54,8 @@ package struct ProcessKind: ProcessInspector {
         }
     }
 
-    package func record(of run: any ErasedRun) -> ProgramRecord {
-        var record = ProgramRecord(run)
+    package func record(of run: any ErasedRun) -> ExternalRunRecord {
+        var record = ExternalRunRecord(run)
         (run as? BasicRun<ProcessSubject>)?.dialect.cluster.complete(&record, for: run.report.violation?.property)
         return record
     }

@@ -4,7 +4,7 @@ import MeshCore
 import Synchronization
 
 /// What the programs of a run have logged, for the report of a failure.
-struct ProgramOutput: Sendable {
+struct ExternalLog: Sendable {
     /// A run keeps between half of this and all of it, as the end of its logs; one step may print as much.
     private static let byteLimit: Int = ExternalProcess.byteLimit
 
@@ -49,7 +49,9 @@ final class CheckedHistory: Sendable {
         latest.withLock { $0 = (history, model.name, consistency) }
     }
 
-    var file: ProgramRecord.HistoryFile? {
-        latest.withLock { $0 }.map { ProgramRecord.HistoryFile("history.edn", $0.edn(), model: $1, consistency: $2) }
+    var file: ExternalRunRecord.HistoryFile? {
+        latest.withLock { $0 }.map {
+            ExternalRunRecord.HistoryFile("history.edn", $0.edn(), model: $1, consistency: $2)
+        }
     }
 }

@@ -3,13 +3,13 @@ import MeshCore
 import Scenarios
 import Simulator
 
-extension ExternalKind: ProgramInspector {
-    package func record(of run: any ErasedRun) -> ProgramRecord {
-        var record = ProgramRecord(run)
+extension ExternalKind: ExternalInspector {
+    package func record(of run: any ErasedRun) -> ExternalRunRecord {
+        var record = ExternalRunRecord(run)
         guard let checker = (run as? BasicRun<ExternalSubject>)?.propertyChecker else { return record }
         let property = run.report.violation?.property
         let ofStore = run.jepsenHistory.map {
-            ProgramRecord.HistoryFile("history.edn", $0, model: nil, consistency: [])
+            ExternalRunRecord.HistoryFile("history.edn", $0, model: nil, consistency: [])
         }
         record.history =
             property == ExternalChecker.workload ? checker.checkedHistory.file : ofStore ?? checker.checkedHistory.file
@@ -20,9 +20,9 @@ extension ExternalKind: ProgramInspector {
     }
 }
 
-extension MaelstromKind: ProgramInspector {
-    package func record(of run: any ErasedRun) -> ProgramRecord {
-        var record = ProgramRecord(run)
+extension MaelstromKind: ExternalInspector {
+    package func record(of run: any ErasedRun) -> ExternalRunRecord {
+        var record = ExternalRunRecord(run)
         guard let checker = (run as? BasicRun<MaelstromSubject>)?.propertyChecker else { return record }
         // The last two nodes stand for the services and the clients.
         record.nodes = record.nodes.dropLast(2)

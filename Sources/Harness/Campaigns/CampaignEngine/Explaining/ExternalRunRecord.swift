@@ -2,13 +2,13 @@ package import MeshCore
 package import Scenarios
 
 /// A kind of subject whose nodes are external programs, whose failures are explained by faults and logs.
-package protocol ProgramInspector: SubjectKind {
+package protocol ExternalInspector: SubjectKind {
     /// Collects what the programs of a finished run have left behind.
-    func record(of run: any ErasedRun) -> ProgramRecord
+    func record(of run: any ErasedRun) -> ExternalRunRecord
 }
 
 /// The faults, the logs and the history of a run of external programs.
-package struct ProgramRecord: Sendable {
+package struct ExternalRunRecord: Sendable {
     /// A fault or a change of leader, with a phrase for each file that it has damaged.
     package typealias Fault = (entry: FaultLog.Entry, files: [String])
 
