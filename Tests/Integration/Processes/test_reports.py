@@ -6,6 +6,7 @@ import resource
 import subprocess
 
 from support import MESH, MeshTest
+from test_clients import StoreTest
 from test_scenarios import CLIENT, STORE
 
 # Appends to a list in a file, and stops syncing after 150 elements.
@@ -149,6 +150,13 @@ class ReportTests(MeshTest):
         pairs = re.findall(r"(n.) +process .* by (c.)", self.mesh("replay", "test.mesh", status=1))
         self.assertEqual(set(pairs), {("n1", "c1"), ("n2", "c2")})
 
+    def test_a_crash_loop_is_one_line_and_no_kill(self):
+        timeline = 'timeline\n  at 1s bit-rot on n1\n  at 2s restart n1\n  at 14500ms run "false" on n2'
+        program = "assert open('file', 'rb').read() == b'data'"
+        self.scenario(f'  setup "printf data > file"\n{timeline}', program, nodes=2, duration="15s")
+        text = self.mesh("replay", "test.mesh", status=1)
+        self.assert_first_screen(text, "flipped bit", "n1 is killed", "exits with an error 13 times", "AssertionError")
+
     def test_system_calls_come_on_request_and_name_files(self):
         self.scenario("", "import os\nos.fsync(os.open('a', os.O_CREAT))\nos.rename('a', 'b')")
         self.assertNotIn("fsync(", self.mesh("trace", "test.mesh"))
@@ -179,3 +187,9 @@ class ReportTests(MeshTest):
             )
             self.assertEqual(result.returncode, 3, result.stderr)
             self.assertIn("out of memory", result.stderr)
+
+
+class AuditReportTests(StoreTest):
+    def test_long_final_reads_are_not_cut_at_their_start(self):
+        self.store("list-append", nodes=2, settings="keys 1  consistency read-uncommitted  settle 1s")
+        self.assertRegex(self.replay(1), r"the final read at n. returns \d+ elements")

@@ -178,8 +178,9 @@ extension ClientDriver {
             return .unknown("the audit did not finish, so writes that are missing may yet arrive")
         }
         guard let discrepancy = audit?.discrepancy, let settlingLimit else { return result }
+        let values = discrepancy.observations.map(\.value)
         let evidence = discrepancy.observations.map {
-            $0.context.evidence("the final read at \($0.node) returns \($0.value.description.prefix(400))")
+            $0.context.evidence("the final read at \($0.node) returns \($0.value.excerpt(among: values))")
         }
         let text = "\(discrepancy.name): after \(settlingLimit) without faults or writes, \(discrepancy.text)"
         return .broken(Violation(property, text, evidence: evidence).labeled(Bytes(discrepancy.name)))

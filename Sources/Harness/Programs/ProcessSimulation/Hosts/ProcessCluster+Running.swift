@@ -185,7 +185,7 @@ extension ProcessCluster {
             observers.hostReport.noteHit(of: diskFaults[Int(fault.rawValue)], at: node)
             simulation.noteHit(of: diskFaults[Int(fault.rawValue)], at: node, observing: &observers)
         }
-        if effects.hasFailedWithDisk { simulation.supervise(node, observing: &observers) }
+        if effects.hasFailedWithDisk { observers.supervise(node, in: &simulation) }
     }
 }
 
