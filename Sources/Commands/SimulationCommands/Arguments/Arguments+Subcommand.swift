@@ -28,7 +28,7 @@ extension Arguments {
         guard let text = value("--max-unknown") else { return nil }
         guard text.hasSuffix("%"), let percent = Double(text.dropLast()), percent >= 0, percent <= 100 else {
             throw UsageError(
-                "--max-unknown takes a share from 0% to 100%, not \"\(text)\"", hint: "write --max-unknown 10%")
+                "--max-unknown takes a share from 0% to 100%, not \"\(text)\"", hint: "write --max-unknown 25%")
         }
         return Ratio(millionths: Int64((percent * 10_000).rounded()))
     }

@@ -198,7 +198,7 @@ public struct Sweep: Sendable {
 
     /// The verdict over all runs.
     ///
-    /// It is unknown if a run is, if more than a fifth of the runs checked nothing or left the clients' history
+    /// It is unknown if a run is, if more than a tenth of the runs checked nothing or left the clients' history
     /// untested, or if no run tested an expectation or had an expected failure. After as many runs as the scenario has
     /// seeds, it is also unknown if a timeline line never had an effect or a `sometimes` was never met.
     ///

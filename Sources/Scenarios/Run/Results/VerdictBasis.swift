@@ -24,12 +24,12 @@ package struct VerdictBasis: Sendable {
 
     /// The share of unknown runs that is accepted by default.
     ///
-    /// It is four times the largest share that a correct system was seen to give; see docs/internals/benchmarks.md.
-    package static var defaultMaxUnknown: Ratio { .percent(20) }
+    /// It is twice the largest share that a correct system was seen to give; see docs/internals/benchmarks.md.
+    package static var defaultMaxUnknown: Ratio { .percent(10) }
 
     /// The number of runs from which a part of a campaign, such as a shard, is held to the share by itself.
     ///
-    /// If one run in twenty is unknown, so many exceed the default share by chance once in 400 times.
+    /// If one run in a hundred is unknown, so many exceed the default share by chance once in 1,000 times.
     package static var sampleSize: UInt64 { 20 }
 
     package init(hasFailure: Bool, hasPass: Bool, lacksResult: Bool, maxUnknown: Ratio?) {

@@ -111,7 +111,7 @@ struct FuzzUnknownTests {
             for line in [line, "merge p1 p2"] {
                 let strict = try workspace.fuzz("\(line) --junit out.xml")
                 #expect(strict.status == 3 && strict.output.contains("too many runs are unknown"), "\(strict)")
-                #expect(try workspace.read("out.xml").contains("of 12 runs are unknown, more than 20%"))
+                #expect(try workspace.read("out.xml").contains("of 12 runs are unknown, more than 10%"))
                 let lenient = try workspace.fuzz("\(line) --max-unknown 95% --junit out.xml")
                 #expect(lenient.status == 0 && lenient.output.contains("the metric has no value"), "\(lenient)")
                 #expect(try workspace.read("out.xml").contains(Self.pass))
