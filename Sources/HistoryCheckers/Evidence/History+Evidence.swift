@@ -51,7 +51,7 @@ extension History {
 
     /// What the account of evidence says about the history, for a caller that checks the results itself.
     package var progressReport: Report {
-        let reads: [Record] = zip(records, verbs).filter { $0.1 == .read }.map { $0.0 }
+        let reads: [Record] = zip(records, verbs).compactMap { $1 == .read ? $0 : nil }
         let isBlind: Bool = !reads.isEmpty && !reads.contains { $0.outcome == .ok }
         return weighingEvidence(Report(property: "progress", unknownReason: isBlind ? "no read succeeded" : nil))
     }

@@ -15,7 +15,9 @@ enum MemoryExhaustion {
     {
         let message =
             "mesh: \(path): out of memory, so its verdict is unknown\nraise the limit, or split the history by key\n"
-        ending.withLock { $0 = (Array(TerminalText.text(message).utf8), ReplaySubcommand.worse(earlier, .unknown).rawValue) }
+        ending.withLock {
+            $0 = (Array(TerminalText.text(message).utf8), ReplaySubcommand.worse(earlier, .unknown).rawValue)
+        }
         var previous = sigaction()
         unsafe sigaction(SIGABRT, nil, &previous)
         defer { unsafe sigaction(SIGABRT, &previous, nil) }
