@@ -33,7 +33,9 @@ extension History {
                 if holder == lastAcquires.count { lastAcquires.append(index) } else { lastAcquires[holder] = index }
                 if newest.map({ tokens[$0] < tokens[index] }) ?? true { newest = index }
             } else if let newest, verbs[index] == .acquire, tokens[index] < tokens[newest] {
-                let summary = "the token \(tokens[index]) was granted after the token \(tokens[newest])"
+                let summary =
+                    "the token \(tokens[index]) was granted after the token \(tokens[newest])"
+                    + ", to the holders \(values.text(records[index].input)) and \(values.text(records[newest].input))"
                 report.add("stale-token", summary, [newest, index], in: self)
             } else if let newest, verbs[index] == .release, let holder = holders.find(records[index].input),
                 tokens[lastAcquires[holder]] < tokens[newest]

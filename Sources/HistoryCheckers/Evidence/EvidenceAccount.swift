@@ -104,6 +104,15 @@ package struct EvidenceAccount: Equatable, Sendable {
         return Gap((named + rest).joined(separator: "; "), gaps[0].advice)
     }
 
+    /// The reasons of the first ten open rows, those of ``openTopic`` first.
+    ///
+    /// A violation has the first as its text and the others as evidence, so that their number is no part of its
+    /// signature.
+    package var openReasons: [String] {
+        Array(
+            Topic.allCases.flatMap { topic in rows.compactMap { $0.topic == topic ? $0.gap?.reason : nil } }.prefix(10))
+    }
+
     /// The numbers of closed rows, such as `3 nodes, 10 keys, 1 fault`; empty if there are none.
     package var summary: String {
         Topic.allCases.compactMap { topic -> String? in

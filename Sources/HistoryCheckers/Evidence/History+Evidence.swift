@@ -60,7 +60,7 @@ extension History {
     package var unservedKeys: String? {
         var activity = Activity(self)
         for index in activity.calls.indices { activity.calls[index].client = activity.calls[index].node ?? 0 }
-        return activity.ledger(hasTimes: false).coverage(names(activity), of: [.key]).gap?.reason
+        return activity.ledger(hasTimes: false).coverage(names(activity), of: { $0.scope == .key }).gap?.reason
     }
 
     private func names(_ activity: Activity) -> ServiceLedger.Names {

@@ -32,11 +32,14 @@ extension ServiceLedger {
     package static var stallCount: Int64 { 10 }
 
     /// The numbers of kinds, nodes, keys and clients that were served.
-    package var counts: EvidenceAccount {
+    package var counts: EvidenceAccount { counts(usedBefore: .distantFuture) }
+
+    /// The same without the clients that begin later, as those of an audit do.
+    package func counts(usedBefore end: Instant) -> EvidenceAccount {
         var account = EvidenceAccount()
         for scope in [Scope.kind, .node, .key, .client] {
             let served: Int = tracks.count { track in
-                track.part.scope == scope && track.lastSuccess != nil
+                track.part.scope == scope && track.lastSuccess != nil && (scope != .client || track.firstUse < end)
                     && (!track.part.isWrite || self[Part(scope, track.part.number)]?.lastSuccess == nil)
             }
             account.count(scope.topic, closed: served)
@@ -50,11 +53,12 @@ extension ServiceLedger {
     ///
     /// - Parameter waited: For clients without a timeout: from when no fault was active, and until when they waited.
     package func coverage(
-        _ names: Names, of scopes: [Scope] = Scope.allCases, waited: (Part) -> ClosedRange<Instant>? = { _ in nil }
+        _ names: Names, of isCovered: (Part) -> Bool = { _ in true },
+        waited: (Part) -> ClosedRange<Instant>? = { _ in nil }
     ) -> EvidenceAccount {
         var account: EvidenceAccount = counts
-        for scope in scopes where account.rows.isEmpty {
-            for track in tracks where track.part.scope == scope {
+        for scope in Scope.allCases where account.rows.isEmpty {
+            for track in tracks where track.part.scope == scope && isCovered(track.part) {
                 guard hasStalled(track) || waited(track.part).map({ track.isSilent(during: $0) }) == true else {
                     continue
                 }
@@ -141,12 +145,16 @@ extension ServiceLedger {
 }
 
 extension ServiceLedger.Track {
-    /// Whether a node has taken turns with others; no leader loses and regains its office within a second five times.
-    package var servesBesideOthers: Bool { turnCount >= 5 }
+    /// Whether a node has taken turns with others, five times and for one in eight of its successes.
+    ///
+    /// Nodes that share the clients do so for half or more. A leader that loses and regains its office does not.
+    package var servesBesideOthers: Bool { turnCount >= 5 && turnCount * 8 >= successCount }
 
     /// Whether a request has been open for the time of ten answers, a tenth of the run, and longer than ever before.
     fileprivate func isSilent(during period: ClosedRange<Instant>) -> Bool {
-        guard lastAsked > max(lastServed, lastRefusal?.time ?? ServiceLedger.never) else { return false }
+        guard part.scope == .client || lastAsked > max(lastServed, lastRefusal?.time ?? ServiceLedger.never) else {
+            return false
+        }
         let activity: Interval = max(lastAnswer - firstUse, .zero)
         let expected: Interval = activity / max(answerCount, 1) * ServiceLedger.stallCount
         // One client may wait for a few retransmissions of TCP, which double from 200 ms.

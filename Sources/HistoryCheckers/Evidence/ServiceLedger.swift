@@ -63,6 +63,7 @@ package struct ServiceLedger: Sendable {
         var longestPause: Interval = .zero
         /// How often a node has served again just after another one.
         var turnCount: Int = 0
+        var successCount: Int = 0
         /// The last event that was counted, so that the steps of one transaction count once.
         fileprivate var event: Int = 0
 
@@ -154,6 +155,7 @@ package struct ServiceLedger: Sendable {
                 tracks[index].turnCount += 1
             }
             tracks[index].noteAnswer(at: time)
+            tracks[index].successCount += 1
             if request.time >= tracks[index].lastServed { tracks[index].lastSuccess = request }
         }
         if request.isWrite, let key = request.key { expect(Part(.key, key), from: time) }

@@ -47,8 +47,13 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
                 original.expectations[index].claim = .always(name)
             }
         }
-        let resolved = original.sampled(seed: seed)
-        let (events, failure) = Self.outcome(of: resolved, events: UInt64.max, observer)
+        var resolved = original.sampled(seed: seed)
+        var (events, failure) = Self.outcome(of: resolved, events: UInt64.max, observer)
+        // This measure adds the recovery phase, whose reads may be what shows the failure.
+        if failure == nil, let measure = scenario.measures.first(where: { $0.metric == RecoveryProperties.time }) {
+            resolved.measures = [measure]
+            (events, failure) = Self.outcome(of: resolved, events: UInt64.max, observer)
+        }
         guard let (report, signature, identity, excuses) = failure else { return nil }
         self.best = resolved
         self.length = resolved.text.count

@@ -60,6 +60,9 @@ public protocol Subject: Sendable {
     /// This defines `crash leader`, `one leader` and `leader elected`.
     static func leads(_ machine: borrowing Machine) -> UInt64?
 
+    /// Whether a node must answer clients; return `false` for a standby or a retired node that need not.
+    static func serves(_ machine: borrowing Machine) -> Bool
+
     /// Returns named values for reports, conditions and metrics: `at end: all epoch == 3`, `max epoch <= 9`.
     ///
     /// Every machine must return the same names, each a single word.
@@ -143,6 +146,8 @@ extension Subject {
     public static func command(for operation: CustomOperation) -> Machine.Command? { nil }
     /// `nil`: there are no leaders.
     public static func leads(_ machine: borrowing Machine) -> UInt64? { nil }
+    /// `true`: every node that clients ask must answer.
+    public static func serves(_ machine: borrowing Machine) -> Bool { true }
     public static func facts(of machine: borrowing Machine) -> [Fact] { [] }
     public static var faults: [StaticString] { [] }
     /// The message itself.

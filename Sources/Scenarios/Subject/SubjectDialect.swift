@@ -183,6 +183,8 @@ extension SubjectDialect {
     public mutating func prepare(_ roll: NodeTable?, writesTrace: Bool) {}
     public mutating func takeTrace() -> [UInt8]? { nil }
     public static func replay(until end: Instant, in run: inout BasicRun<Tested>) -> Bool { true }
-    public static func members(among nodes: [NodeID], in run: BasicRun<Tested>) -> [NodeID] { nodes }
+    public static func members(among nodes: [NodeID], in run: BasicRun<Tested>) -> [NodeID] {
+        nodes.filter { Tested.serves(run.simulation[$0]) }
+    }
     public static func didChangeVoters(in run: inout BasicRun<Tested>) {}
 }

@@ -80,6 +80,20 @@ class BrokenStoreTests(MeshTest):
         workload = 'register adapter "python3 -S $MESH_FILES/broken_store.py adapter" keys 3 rate 30/s from 100ms'
         self.check(lambda flaw, chance: self.replay(run.format(flaw), workload, chance))
 
+    def test_a_store_that_is_wrong_only_in_its_swaps(self):
+        source = (HERE / "programs/broken_store.py").read_text()
+        workload = 'register adapter "python3 -S $MESH_FILES/broken_store.py adapter" rate 30/s from 100ms'
+        changes = {
+            "data.get(key) != value[0]": "(data.get(key) != value[0] or 2 < time.time() - 1.6e9 < 5)",
+            "manner = manner_for": 'manner = "refuses" if request["f"] == "cas" and node == 1 else manner_for',
+        }
+        for old, new in changes.items():
+            with self.subTest(new):
+                self.write("broken_store.py", source.replace(old, new))
+                run = 'run process "python3 -S $MESH_FILES/broken_store.py server none 0 ignores 0"'
+                text = self.mesh(*self.replay(run, workload, random.Random(1)), status=1)
+                self.assertRegex(text, "not-linearizable|could not cas k. at n2")
+
     def test_a_recorded_history_that_must_show_progress(self):
         def prepare(flaw, chance):
             lines, data = [], {}

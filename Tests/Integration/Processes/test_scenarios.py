@@ -282,6 +282,8 @@ class VerdictTests(MeshTest):
                 self.store(sync=hang, client=client, timeline=timeline)
                 self.assertIn("no operation succeeded after", self.mesh("replay", "test.mesh", status=3))
         self.assertIn('"invoke"', self.mesh("trace", "test.mesh", "--format", "jepsen"))
+        self.store(client=CLIENT.replace("sleep(0.1)", "sleep(0.1 if time.time() < 1600000001 else 99)"))
+        self.assertIn("no operation of c1 succeeded after", self.mesh("replay", "test.mesh", status=3))
         self.store(timeline="  until 4s\ntimeline\n  at 5s crash n1 wiped for 1s")
         self.assertIn("no read succeeded after n1 stopped", self.mesh("replay", "test.mesh", status=3))
         for line in ('INFO {"type": "ok", "f": "read"}', '{"type": "OK", "f": "read"}', '{"type": "ok", "f": "re'):

@@ -3,8 +3,10 @@ import Scenarios
 import Simulator
 import Testing
 
-/// A store on n1 to which the other nodes forward, as in `run flawed "key 7 refuses 2"`: the last number is the second
+/// A store on n1 to which the other nodes forward, as in `run flawed "key 7 refuses 2"`: the second number is the time
 /// from which it treats that node, key, client or kind of operation so.
+///
+/// A fifth word names a standby.
 private struct Flawed: StateMachine, Subject {
     enum Message: NetworkMessage, FieldListable {
         case request(KeyValueStore.Request)
@@ -35,6 +37,8 @@ private struct Flawed: StateMachine, Subject {
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> Flawed {
         Flawed(id: plan.id, words: plan.operand.description.split(separator: " ").map(String.init))
     }
+
+    static func serves(_ machine: borrowing Flawed) -> Bool { machine.words.last != "\(machine.id)" }
 
     static func command(for operation: CustomOperation) -> KeyValueStore.Request? {
         let key = operation.key
@@ -113,6 +117,7 @@ struct BrokenStoreTests {
         let (workload, fault) = ("kv clients 30 keys 2 rate 20/s", "at 5s crash all")
         #expect(try verdict("node 4 refuses 0", workload, fault) == "held")
         #expect(try verdict("node 4 ignores 0", workload + " on n1..n3", fault) == "held")
+        #expect(try verdict("node 4 ignores 0 n4", workload, fault) == "held")
         #expect(try verdict("node 4 ignores 0", workload, fault).hasPrefix("broken"))
     }
 

@@ -72,6 +72,9 @@ package enum BFTSubject: Subject {
         if case .reply(let reply, _) = output { reply } else { nil }
     }
 
+    /// The outputs of twins are dropped.
+    package static func serves(_ machine: borrowing Machine) -> Bool { !machine.isTwinned }
+
     /// The term is the view, plus a million for each epoch.
     package static func leads(_ machine: borrowing Machine) -> UInt64? {
         // This runs after every step, so it reads single fields instead of copying the node.

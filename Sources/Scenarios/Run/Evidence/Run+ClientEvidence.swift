@@ -37,7 +37,10 @@ extension BasicRun {
     /// Why the history would be linearizable even for a store that keeps nothing or stops; `nil` if it would not.
     var untestedHistoryReason: UntestedReason? {
         if clients.history?.entries.contains(where: { $0.operation.action.observesValue }) == true {
-            return clients.ledger?.coverage(ClientTracker.names).gap.map {
+            let members: [Int] = Tested.Dialect.members(among: upNodes, in: self).map { $0.number }
+            let account = clients.ledger?.coverage(
+                ClientTracker.names, of: { $0.scope != .node || members.contains($0.number) })
+            return account?.gap.map {
                 UntestedReason(
                     "\($0.reason), although the clients kept asking",
                     recovery == nil ? $0.advice : "look for the cause with \"mesh trace\"")

@@ -19,19 +19,16 @@ extension BasicRun {
         let history: ClientHistory? = name == LinearizabilityProperties.linearizable.key ? clients.history : nil
         if let history, scenario.cluster.custom != nil { account.addOperations(of: history) }
         guard monitor.result == .holds, !recorder.isViolated else { return account }
-        if history != nil, let ledger = clients.ledger, let all = ledger.tracks.first {
-            account.merge(ledger.counts)
-            if stopsAt == nil {
-                account.merge(faultRows(lastOperation: max(all.lastAsked, clients.outage.lastDue)))
-                addClientRows(ledger, to: &account)
-            }
+        if history != nil, let ledger = clients.ledger, !ledger.tracks.isEmpty {
+            account.merge(ledger.counts(usedBefore: end))
+            if stopsAt == nil { addClientRows(ledger, to: &account) }
         }
         // Nodes that need no clients meet every fault that has an effect.
         account.merge(faultRows(lastOperation: .distantFuture).counts)
         if name == RecoveryProperties.recovers.key {
             if needsOwnReplies { account.merge(ownReplies) }
             for ledger in [clients.ledger] + workloads.map({ $0.own.ledger }) {
-                if let ledger { account.merge(ledger.counts) }
+                if let ledger { account.merge(ledger.counts(usedBefore: end)) }
             }
         }
         let properties = Tested.Dialect.promises(named: name)
@@ -65,6 +62,9 @@ extension BasicRun {
                 "workload \(index + 1) made no request", "let its nodes run between its \"from\" and \"until\"")
             account.add(.workload, Bytes("\(index)"), state.begunCount > 0 ? nil : gap)
         }
+        // This property looks into the logs after every fault, and needs no client for that.
+        guard !recorder.requiredProperties.contains(RaftProperties.noLostWrite) else { return }
+        account.merge(faultRows(lastOperation: max(ledger.tracks[0].lastAsked, clients.outage.lastDue)))
         guard let restart = recorder.firstRestart else { return }
         // These clients draw their keys at random, so those that they read are a fair sample.
         let isRead: Bool =

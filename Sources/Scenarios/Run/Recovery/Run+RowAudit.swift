@@ -81,12 +81,17 @@ extension BasicRun {
                 refused.open(row.part.scope.topic, gap)
             }
         }
+        let ways =
+            "\"on\"" + (scenario.cluster.custom != nil && Tested.openKinds == nil ? " or Subject.serves(_:)" : "")
         let time = "within \(phase.limit) after all faults ended"
-        if let topic = unserved.openTopic, let gap = unserved.gap {
-            let advice = topic == .node ? " (a standby must refuse requests, or be left out with \"on\")" : ""
-            return .broken(recoveryViolation("\(time), \(gap.reason)\(advice)", label: Bytes(topic.noun(for: 1))))
+        if let topic = unserved.openTopic {
+            let reasons: [String] = unserved.openReasons
+            let advice = topic == .node ? " (a standby must refuse requests, or be left out with \(ways))" : ""
+            var violation = recoveryViolation("\(reasons[0]) \(time)\(advice)", label: Bytes(topic.noun(for: 1)))
+            violation.evidence += reasons.dropFirst().map { simulation.eventContext(at: NodeID(0)).evidence($0) }
+            return .broken(violation)
         }
-        let advice = refused.openTopic == .node ? ": if such a node has retired, leave it out with \"on\"" : ""
+        let advice = refused.openTopic == .node ? ": if such a node has retired, leave it out with \(ways)" : ""
         return .unknown(
             refused.gap.map { "\(time), the requests were refused: \($0.reason)\(advice)" } ?? "the audit did not end")
     }
@@ -161,12 +166,12 @@ extension BasicRun {
         {
             return true
         }
-        let latest = ledger(of: row.workload)?[.init(.access, isWrite: part.isWrite || row.workload != nil)]
+        let latest = ledger(of: row.workload)?[.init(.access, isWrite: workloads[index].workload.operations != [.get])]
         let earlier = ledger(of: row.workload)?[part]
         let model: ServiceLedger.Request? = round % 2 == 0 ? nil : (round % 4 == 1 ? latest : earlier)?.lastSuccess
         let wanted: Int? = part.scope == .node ? part.number : model?.node
         guard !nodes.isEmpty else { return true }
-        let node: NodeID = nodes.first { $0.number == wanted } ?? nodes[round / 2 % nodes.count]
+        let node: NodeID = nodes.first { $0.number == wanted } ?? nodes[(round / 2 + part.number) % nodes.count]
         guard let client = part.scope == .client ? part.number : idleProbeClient(index) else { return false }
         guard part.scope != .client || clients.interrupt(client, at: simulation.now) else { return true }
         // A request's id has its client and this number, and the client may belong to another workload.

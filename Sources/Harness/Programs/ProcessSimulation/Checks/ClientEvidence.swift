@@ -7,7 +7,7 @@ struct ClientEvidence {
     enum Progress {
         case recovered
         /// What has not succeeded again so far.
-        case missing(String, EvidenceAccount.Topic)
+        case missing([String], EvidenceAccount.Topic)
         /// Why waiting would show nothing more.
         case undecided(String)
     }
@@ -63,7 +63,8 @@ struct ClientEvidence {
             let advice = "let it print each invocation and completion to its standard output, as a line of JSON"
             account.open(.workload, .init("no operation of \(host.name) reached the history", advice))
         }
-        for kind in activity.failedKinds where kind.count >= ServiceLedger.stallCount && !kind.isOnlyDeclined {
+        // With Jepsen's five values, four swaps in five find another one.
+        for kind in activity.failedKinds where kind.count >= ServiceLedger.stallCount * (kind.isOnlyDeclined ? 5 : 1) {
             let reason = "no \(kind.name) succeeded (\(kind.count) tried)"
             account.open(.operation, .init(reason, "\"mesh replay --output\" shows the lines"))
         }
@@ -90,7 +91,12 @@ struct ClientEvidence {
     /// When clients without a timeout could have got an answer.
     private func waitingPeriod(of part: ServiceLedger.Part) -> ClosedRange<Instant>? {
         let faults: FaultPeriods = cluster.history.faults
-        if part.scope == .client, isWaiting(part), let calm = faults.calmSince { return calm...now }
+        if part.scope == .client, let calm = faults.calmSince {
+            // One that has neither exited nor begun another operation hangs between two.
+            let host: Host = cluster.hosts[part.number]
+            let isRunning: Bool = cluster.driver == nil && host.node == nil && !host.launches.isEmpty
+            if isRunning || isWaiting(part) { return calm...now }
+        }
         guard part.scope == .all, !faults.isActive || ledger.hasWorked(sinceFaultAt: faults.lastChange) else {
             return nil
         }
@@ -113,7 +119,7 @@ struct ClientEvidence {
     /// - Parameter canWait: Whether the run continues while something is missing.
     func progress(since start: Instant, canWait: Bool) -> Progress {
         guard ledger.tracks.first?.lastServed ?? ServiceLedger.never >= start else {
-            return .missing("no operation has succeeded again", .operation)
+            return .missing(["no operation has succeeded again"], .operation)
         }
         let calm: Instant = min(cluster.history.faults.lastChange, start)
         let isEarly: Bool = canWait && now < start + Self.returnTime
@@ -137,8 +143,8 @@ struct ClientEvidence {
                 if isEarly { open(track.part, in: &missing) } else { open(track.part, in: &undecided, advice) }
             }
         }
-        if let topic = missing.openTopic, let gap = missing.gap { return .missing(gap.reason, topic) }
-        if isEarly, !unreadKeys.isEmpty || isSettling { return .missing("not all data has been read again", .key) }
+        if let topic = missing.openTopic { return .missing(missing.openReasons, topic) }
+        if isEarly, !unreadKeys.isEmpty || isSettling { return .missing(["not all data has been read again"], .key) }
         return undecided.gap.map { .undecided("\($0.reason): \($0.advice)") } ?? .recovered
     }
 

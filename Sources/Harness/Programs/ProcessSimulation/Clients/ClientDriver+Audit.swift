@@ -33,7 +33,7 @@ extension ClientDriver {
             return nil
         }
         guard now < audit.lastProgress + audit.request.limit else {
-            giveUp(goal, of: client)
+            giveUp(goal, of: index)
             return nil
         }
         let (target, candidates) = goal.node.map { (nil, [$0]) } ?? (client.workload.target, client.nodes)
@@ -54,7 +54,7 @@ extension ClientDriver {
                 clients[index].goals.removeFirst()
                 return clients[index].failures = 0
             }
-            return clients[index].goals[0].lastError = reply.error ?? "it was declined"
+            return clients[index].goals[0].lastError = reply.error ?? "the \(call.operation.function) was declined"
         }
         let goal = clients[index].goals[0]
         var seen: [(key: Int, value: JSON?)] = []
@@ -146,13 +146,22 @@ extension ClientDriver {
         guard client.workload.target != .leader, client.position < client.nodes.count else { return goals }
         let node: NodeID = client.nodes[client.position]
         let isStandby: Bool = writeLedger[.init(.node, Int(node.rawValue), isWrite: true)]?.servesBesideOthers != true
-        return goals + [Audit.Goal(name: name, key: 0, node: node, acceptsRefusal: isStandby)]
+        return goals
+            + names.map {
+                Audit.Goal(name: $0, key: client.position % generator.keyCount, node: node, acceptsRefusal: isStandby)
+            }
     }
 
-    private mutating func giveUp(_ goal: Audit.Goal, of client: DrivenClient) {
+    private mutating func giveUp(_ goal: Audit.Goal, of index: Int) {
+        let client: DrivenClient = clients[index]
         let place = ClientOperation.name(ofKey: goal.key) + (goal.node.map { " at \($0)" } ?? "")
-        let hint =
-            client.hasReplied || client.process == 0 ? "" : "; the adapter never replied: does it flush its output?"
+        var hint: String = " (client c\(index + 1))"
+        if !client.hasReplied, client.process > 0 { hint += "; the adapter never replied: does it flush its output?" }
+        if let node = goal.node, !writeLedger.tracks.isEmpty,
+            writeLedger[.init(.node, Int(node.rawValue), isWrite: true)] == nil
+        {
+            hint += "; if \(node) is a standby, leave it out with \"on\""
+        }
         audit?.request.failure = "the audit could not \(goal.name) \(place): \(goal.lastError.prefix(200))\(hint)"
         audit?.request.isOver = true
         audit?.stage = .over
@@ -171,10 +180,16 @@ extension ClientDriver {
 
     /// Combines the check of the history with what only the audit knows.
     func review(_ result: CheckResult, of property: Property) -> CheckResult {
-        if case .broken(let violation) = result {
+        if case .broken(var violation) = result {
             // Without final reads, these checkers take the last read for one, although it may just be stale.
             let needsFinalReads = settlingLimit != nil && ["lost", "wrong-sum"].contains(violation.site.label)
-            guard needsFinalReads, audit?.hasFinalReads != true else { return result }
+            if needsFinalReads, let intact = audit?.discrepancy?.intact, let settlingLimit {
+                let text =
+                    "has every write of \(ClientOperation.name(ofKey: intact.key)), "
+                    + "but the nodes did not agree within \(settlingLimit)"
+                violation.evidence.append(intact.context.evidence("\(intact.node) \(text)"))
+            }
+            guard needsFinalReads, audit?.hasFinalReads != true else { return .broken(violation) }
             return .unknown("the audit did not finish, so writes that are missing may yet arrive")
         }
         guard let discrepancy = audit?.discrepancy, let settlingLimit else { return result }

@@ -60,6 +60,8 @@ struct DrivenClient: Sendable {
         json += call.operation.members(at: call.node, result: reply?.result)
         json.add("fencing-token", reply?.fencingToken.map { .int($0) })
         json.add("error", reply?.error.map { .text($0) })
+        // Without this, the checker would take the failure to say nothing about the register.
+        if case .cas = call.operation, reply?.isDeclined == true { json.add("error", .text("mismatch")) }
         if call.isFinal { json.add("final?", .flag(true)) }
         json.add("process", .int(process))
         return json.encoded(.minimal)

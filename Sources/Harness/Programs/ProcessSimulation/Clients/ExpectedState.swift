@@ -18,6 +18,8 @@ struct ExpectedState: Sendable {
         var name: String
         var text: String
         var observations: [Observation]
+        /// A read of the same key at a node that lacks nothing.
+        var intact: Observation?
     }
 
     private struct Key {
@@ -81,7 +83,10 @@ struct ExpectedState: Sendable {
         for seen in observations {
             guard let text = shortfall(of: seen.value, keys[seen.key] ?? Key()) else { continue }
             let name = kind == .counter || kind == .bank ? "wrong-sum" : "lost"
-            return Discrepancy(name: name, text: "\(subject(seen)) \(text)", observations: [seen])
+            let intact = observations.first {
+                $0.key == seen.key && shortfall(of: $0.value, keys[$0.key] ?? Key()) == nil
+            }
+            return Discrepancy(name: name, text: "\(subject(seen)) \(text)", observations: [seen], intact: intact)
         }
         var firsts: SortedMap<Int, Observation> = SortedMap()
         for seen in observations {

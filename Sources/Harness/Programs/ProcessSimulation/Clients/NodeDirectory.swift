@@ -43,7 +43,9 @@ struct NodeDirectory: Sendable {
     }
 
     func reasonToWait(for target: Scenario.Target?, among nodes: [NodeID]) -> String {
-        if let node = nodes.first(where: { !isReady($0) }) { return "the line \"ready\" is not true of \(node)" }
+        if let node = nodes.first(where: { !isReady($0) }) {
+            return "the line \"ready\" is not true of \(node), whose lines \"mesh replay --output\" shows"
+        }
         guard target == .leader || target == .followers else { return "its time was over before a node was ready" }
         return leader == nil ? "the line \"leader\" is true of no node" : "there is no follower"
     }

@@ -114,8 +114,8 @@ struct ProcessDialect: OpaqueDialect {
         let start = run.recoveryStart ?? run.now - faultFreeTime
         let progress: ClientEvidence.Progress =
             ClientEvidence(cluster, at: run.now)?.progress(since: start, canWait: run.recoveryStart != nil)
-            ?? .missing("no operation has succeeded again", .operation)
-        guard case .missing(let text, let topic) = progress else {
+            ?? .missing(["no operation has succeeded again"], .operation)
+        guard case .missing(let reasons, let topic) = progress else {
             if case .undecided(let reason) = progress { return .unknown(reason) }
             return .holds
         }
@@ -123,8 +123,9 @@ struct ProcessDialect: OpaqueDialect {
         guard faultFreeTime >= ProcessSubject.PropertyChecker.settlingTime else {
             return .unknown("the run ended only \(faultFreeTime) after its last fault")
         }
-        let evidence = EventContext(event: run.eventCount, time: run.now, node: NodeID(0)).evidence("the run ends")
-        return .broken(Violation(property, text, evidence: [evidence]).labeled(Bytes(topic.noun(for: 1))))
+        let context = EventContext(event: run.eventCount, time: run.now, node: NodeID(0))
+        let evidence = (["the run ends"] + reasons.dropFirst()).map { context.evidence($0) }
+        return .broken(Violation(property, reasons[0], evidence: evidence).labeled(Bytes(topic.noun(for: 1))))
     }
 
     static func obstacle(to property: Property, in run: BasicRun<ProcessSubject>) -> UntestedReason? {
@@ -139,7 +140,13 @@ struct ProcessDialect: OpaqueDialect {
             var account: EvidenceAccount = run.dialect.coverage
             let last: Instant? = cluster.history.openRoutes.isEmpty ? cluster.history.entries.last?.context.time : nil
             account.merge(run.faultRows(lastOperation: last ?? run.now))
-            return run.dialect.undecided[property] ?? account.gap.map(UntestedReason.init)
+            var gap: EvidenceAccount.Gap? = account.gap
+            if run.scenario.expectations.contains(where: { $0.claim == .always("cluster-recovers") }),
+                gap?.advice.firstRange(of: "cluster-recovers") != nil
+            {
+                gap?.advice = "\"mesh replay --output\" shows the replies"
+            }
+            return run.dialect.undecided[property] ?? gap.map(UntestedReason.init)
         case _: return nil
         }
     }
