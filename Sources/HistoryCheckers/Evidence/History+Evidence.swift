@@ -75,7 +75,7 @@ extension History {
     /// Whether operations that carry values have none at all, as when a client misspells the field.
     private var lacksValues: Bool {
         records.allSatisfy { $0.input == .null && $0.output == .null }
-            && verbs.contains { [.read, .write, .append, .add, .enqueue, .echo, .transaction].contains($0) }
+            && verbs.contains { [.write, .append, .add, .enqueue, .echo, .transaction].contains($0) }
     }
 
     /// The last of the final reads of each key at each node, if it did not succeed.

@@ -31,8 +31,6 @@ struct MisbehavingProgram: Program {
         var traps = false
         /// A function recurses infinitely.
         var recurses = false
-        /// An output depends on the hash seed of the process.
-        var hashes = false
 
         static var blank: Settings { Settings() }
         mutating func code(_ fields: inout FieldCoder) throws(WireError) {
@@ -45,7 +43,6 @@ struct MisbehavingProgram: Program {
             try fields.field("throws", &throwsError)
             try fields.field("traps", &traps)
             try fields.field("recurses", &recurses)
-            try fields.field("hashes", &hashes)
         }
     }
 
@@ -69,7 +66,7 @@ struct MisbehavingProgram: Program {
                 DispatchQueue.global().asyncAfter(wallDeadline: .now() + 3e9) { waiting.resume() }
             }
         }
-        if node.settings.hashes { node.output(UInt64(truncatingIfNeeded: "key".hashValue)) }
+        if ProcessInfo.processInfo.environment["OUTPUTS_PROCESS_ID"] != nil { node.output(UInt64(getpid())) }
         if node.settings.lingers { DispatchQueue.global().async { sleep(600) } }
         if node.settings.listens { close(socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)) }
         try await node.clock.sleep(for: .seconds(1))

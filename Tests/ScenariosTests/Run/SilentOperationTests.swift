@@ -100,7 +100,7 @@ struct SilentOperationTests {
         #expect(try sweep(Notes<NoChecker>.self, mix: "ping 100%").verdict(isComplete: true) == .held)
         let mixed = try sweep(Notes<NoChecker>.self, mix: "ping 50% note 50%")
         #expect(mixed.verdict(isComplete: true) == .unknown)
-        #expect(mixed.untested(isComplete: true).first?.reason.hasPrefix("note was not tested") == true)
+        #expect(mixed.untested(isComplete: true).first?.reason.hasPrefix("no reply shows that \"note\"") == true)
         try withKnownIssue {
             try fuzz(Notes<NoChecker>.self, seeds: 1...2, settings: ["flaw=0"])
         } matching: {

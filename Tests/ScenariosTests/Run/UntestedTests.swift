@@ -104,8 +104,10 @@ struct UntestedTests {
     @Test("One seed that tests a line is enough, and a line may wait for what the file forbids")
     func oneSeed() throws {
         let chance = "timeline\n  at 3s crash random 1 for 1s\n  when n2 crashed pause n1 for 100ms\nexpect\n"
-        let some = try sweep(chance + "  within 2s after n2 crashed: one leader", seeds: 1...12)
-        #expect(some.verdict(isComplete: true) == .held)
+        let rare = chance + "  within 2s after n2 crashed: one leader"
+        #expect(try sweep(rare + "\n  always raft-safety", seeds: 1...12).verdict(isComplete: true) == .held)
+        // By itself, it leaves most runs without any check.
+        #expect(try sweep(rare, seeds: 1...12).verdict(isComplete: true) == .unknown)
         let forbidden = "timeline\n  when snapshot installed crash n2\nexpect\n  never snapshot installed"
         let sweep = try sweep("  raft snapshot-after 5\nworkload kv\n" + forbidden, seeds: 1...1)
         #expect(sweep.verdict(isComplete: true) == .held)

@@ -26,12 +26,13 @@ struct AsyncMisuseTests {
         #expect(result.error.contains("--seed 7"))
     }
 
-    @Test("A run that depends on hashValue differs in a fresh process")
-    func hashes() throws {
-        let text = "scenario \"t\"\nformat 2\nduration 1s\ncluster\n  nodes 1\n  run slip\n  slip hashes on\n"
+    @Test("A run that depends on its process differs in a fresh process")
+    func freshProcess() throws {
+        let text = "scenario \"t\"\nformat 2\nduration 1s\ncluster\n  nodes 1\n  run slip\n"
         try MeshCommand.withFile(text) { path in
             let result = try MeshCommand.run(
-                ["fuzz", path, "--seeds", "1..1"], folder: URL(fileURLWithPath: path).deletingLastPathComponent(),
+                ["fuzz", path, "--seeds", "1..1"], environment: ["OUTPUTS_PROCESS_ID": "1"],
+                folder: URL(fileURLWithPath: path).deletingLastPathComponent(),
                 program: "async-misuse")
             #expect(result.status == 4 && result.output.contains("in a fresh process"), "\(result)")
         }

@@ -93,12 +93,14 @@ struct LinTests {
         try check(hard, edn) { _, result in #expect(result.status == 1) }
     }
 
-    @Test("A store that stops answering, or only refuses, exits with status 3", arguments: ["fail", "info"])
+    @Test("A store that only refuses exits with status 3, and one that stops gets a note", arguments: ["fail", "info"])
     func progress(outcome: String) throws {
         let refused = good.replacing(":ok", with: ":\(outcome)")
         for text in [refused, good + String(repeating: refused, count: 10)] {
             try check(text, edn) { _, result in
-                #expect(result.status == 3 && result.output.contains("no operation succeeded"), "\(result.output)")
+                #expect(
+                    result.status == (text == refused ? 3 : 0) && result.output.contains("no operation succeeded"),
+                    "\(result.output)")
             }
         }
     }

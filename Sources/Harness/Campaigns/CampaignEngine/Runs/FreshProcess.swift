@@ -13,7 +13,10 @@ enum FreshProcess {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("mesh-\(UUID().uuidString)").path
         try Files.makeFolder(folder)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        try Files.write(Array(job.scenario.sampled(seed: job.seed).description.utf8), to: "\(folder)/run.mesh")
+        var scenario: Scenario = job.scenario.sampled(seed: job.seed)
+        // The job is one cell of the table already.
+        scenario.variations = []
+        try Files.write(Array(scenario.description.utf8), to: "\(folder)/run.mesh")
         let output = try Files.writer("\(folder)/output")
         defer { try? output.close() }
         let process = Process()
