@@ -133,7 +133,7 @@ struct MaelstromProgramTests {
             ("-w g-set", "if kind == 'read': r.update(type='error', code=11)", 3, "the final read failed at n0"),
             ("-w kafka", "if kind == 'poll': r.update(type='error', code=11)", 3, "the final read failed at n0"),
             ("-w g-set", "r['extra'] = 1", 3, "does not define, such as \"extra\""),
-            ("-w unique-ids", "if count > 20: r.update(type='error', code=11)", 3, "no operation succeeded after"),
+            ("-w unique-ids", "if count > 20: r.update(type='error', code=11)", 3, "no generate succeeded within"),
             (
                 "-w txn-list-append",
                 "if count == 30: serve = lambda kind, old=serve: "

@@ -46,6 +46,14 @@ struct ProgressGoal {
         return account
     }
 
+    /// Whether only clients are open, each after so few lost requests that one client in a thousand has as many.
+    func mayBeChance(lostShare: Double) -> Bool {
+        openParts.allSatisfy { part in
+            guard part.scope == .client, let count = ledger[part]?.failureCount, count > 0 else { return false }
+            return (0..<count).reduce(1.0) { chance, _ in chance * lostShare } > 0.001
+        }
+    }
+
     /// Returns whether a request of this client can close a row that no other can.
     func awaits(client: Int, at node: Int) -> Bool {
         [.init(.client, client), .init(.node, node), .init(.node, node, isWrite: true)].contains {

@@ -54,6 +54,7 @@ package struct TestOutcome {
             findings.append(TestFinding("availability", text, missed.map { [$0] } ?? []))
         }
         checkReplies(hadFault: hadFault, hasLoss: hasLoss)
+        checkOpenRows(hasLoss: hasLoss)
         unknownReason = lackOfProgress(hadFault: hadFault) ?? unknownReason
     }
 
@@ -82,10 +83,6 @@ package struct TestOutcome {
             let isSilent = !hasLoss || streak >= Self.silentStreakWithLoss
             addMissingReplies(text + ", although no fault was active at the end", preventsPass: isSilent)
         }
-        if unknownReason == nil, let gap = clients.goal.account.gap {
-            // With loss, the few attempts that fit into the limit may all fail by chance.
-            addMissingReplies("at the end, without a fault, " + gap.reason, preventsPass: !hasLoss)
-        }
         guard !hadFault, !hasLoss, let start = requests.firstIndex(where: { $0.outcome == .succeeded }) else { return }
         // A cluster may drop requests until it has started.
         let (total, ignored) = (requests.count - start, requests[start...].count { $0.reply == nil })
@@ -93,6 +90,14 @@ package struct TestOutcome {
         addMissingReplies(
             "\(ignored) of \(total) requests got no reply in time, although the test had no fault",
             preventsPass: ignored * Self.toleratedOneIn > total)
+    }
+
+    private mutating func checkOpenRows(hasLoss: Bool) {
+        guard unknownReason == nil, let gap = clients.goal.account.gap else { return }
+        // Only a few attempts fit into the limit, and they may all be lost by chance.
+        let lostShare = Double(history.operations.count { $0.reply == nil }) / Double(history.operations.count)
+        let isChance: Bool = hasLoss || clients.goal.mayBeChance(lostShare: lostShare)
+        addMissingReplies("at the end, without a fault, " + gap.reason, preventsPass: !isChance)
     }
 
     /// With `--availability`, the user has said how many requests may fail.
