@@ -72,8 +72,11 @@ package enum BFTSubject: Subject {
         if case .reply(let reply, _) = output { reply } else { nil }
     }
 
-    /// The outputs of twins are dropped.
-    package static func serves(_ machine: borrowing Machine) -> Bool { !machine.isTwinned }
+    /// Only voters accept commands, and the outputs of twins are dropped.
+    package static func serves(_ machine: borrowing Machine) -> Bool {
+        guard !machine.isTwinned else { return false }
+        return machine.copies[0].node.ownIndex != nil
+    }
 
     /// The term is the view, plus a million for each epoch.
     package static func leads(_ machine: borrowing Machine) -> UInt64? {

@@ -70,6 +70,8 @@ extension SimulatedVaultNode: Subject {
         return KeyValueStore.Reply(to: number, outages.contains(failure.reason) ? nil : .done)
     }
 
+    package static func serves(_ machine: borrowing SimulatedVaultNode) -> Bool { !machine.isOutside }
+
     package static func facts(of machine: borrowing SimulatedVaultNode) -> [Fact] {
         [
             Fact("objects", machine.node.objectCount), Fact("synced", machine.node.syncedPeerCount),

@@ -61,7 +61,7 @@ struct ClientTracker: Sendable {
     var outage: ClientOutage = ClientOutage()
     /// `nil` unless an expectation needs evidence from the clients.
     var ledger: ServiceLedger?
-    /// How long the latest successful request took.
+    /// How long the latest successful or late response took.
     private(set) var lastLatency: Interval = .zero
 
     private var clients: [Client] = []
@@ -118,7 +118,10 @@ struct ClientTracker: Sendable {
     /// - Parameter isOversized: Whether the latest refusal in the run was due to the size of a command.
     mutating func record(_ answer: Answer, _ context: EventContext, faultCount: UInt64, isOversized: Bool) {
         guard let (client, operation) = pendingRequest(for: answer.request, at: context.node) else {
-            if let late = timedOut[answer.request], late.end == nil { timedOut[answer.request]?.end = context.time }
+            if let late = timedOut[answer.request], late.end == nil {
+                timedOut[answer.request]?.end = context.time
+                lastLatency = context.time - late.start
+            }
             ledger?.didAnswerLate(node: context.node.number)
             // A client that retries may have asked that node before.
             guard let client = client(of: answer.request), let pending = clients[client].pending else { return }
@@ -152,6 +155,8 @@ struct ClientTracker: Sendable {
     }
 
     func operation(of client: Int) -> PendingRequest? { clients[client].pending }
+
+    func waitingSince(of client: Int) -> Instant? { clients[client].waitingSince }
 
     func request(of client: Int) -> KeyValueStore.Request? { clients[client].request }
 

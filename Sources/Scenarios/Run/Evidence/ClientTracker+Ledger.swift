@@ -31,14 +31,21 @@ extension ClientTracker {
             key: request.key?.keyNumber, isWrite: pending.isWrite, time: pending.startTime)
     }
 
+    /// After how long a request of the audit seems lost: at least two of its longest intervals.
+    private var lossTime: Interval { min(max(lastLatency * 4, RecoveryPhase.longestInterval * 2), Self.requestTimeout) }
+
+    /// Returns how many requests that were made since a time are pending, and do not seem lost.
+    func waitingCount(since start: Instant, at now: Instant) -> Int {
+        let earliest: Instant = max(start, now - lossTime)
+        return (0..<count).count { waitingSince(of: $0).map { $0 >= earliest } ?? false }
+    }
+
     /// Makes a client give up a request that seems lost, and returns whether it is idle.
     ///
     /// The usual timeout would leave one client only six attempts in a recovery phase.
     mutating func interrupt(_ client: Int, at now: Instant) -> Bool {
-        guard let start = operation(of: client)?.startTime else { return true }
-        guard now - start >= min(max(lastLatency * 4, RecoveryPhase.longestInterval), Self.requestTimeout) else {
-            return false
-        }
+        guard let start = waitingSince(of: client) else { return true }
+        guard now - start >= lossTime else { return false }
         abandonRequest(of: client, at: now)
         return true
     }

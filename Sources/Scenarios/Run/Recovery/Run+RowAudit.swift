@@ -8,6 +8,8 @@ struct RowAudit: Sendable {
         /// The index of a `workload own`; `nil` for the store, whose workloads share a ledger.
         let workload: Int?
         let part: ServiceLedger.Part
+        /// The nodes that could be asked at the start of the round.
+        var nodes: [NodeID] = []
     }
 
     let start: Instant
@@ -17,7 +19,12 @@ struct RowAudit: Sendable {
     var round: Int = 0
     /// The fewest rows that were open at the start of a round.
     var openCount: Int = .max
+    /// The latest rows that were asked for and are still open.
+    var asked: [Row] = []
     var interval: Interval = RecoveryPhase.shortestInterval
+
+    /// How many requests may wait at once; without a bound, the audit itself could overload a slow cluster.
+    static var window: Int { 4 }
 }
 
 extension BasicRun {
@@ -43,24 +50,28 @@ extension BasicRun {
     /// Asks for the next open rows, or ends the audit if there are none.
     mutating func performRowAudit() {
         guard var audit = recovery?.audit.take(), let limit = recovery?.limit else { return }
+        let askedCount: Int = audit.asked.count
+        audit.asked = audit.asked.filter { isOpen($0) }
+        var hasProgressed: Bool = audit.asked.count < askedCount
         if audit.queue.isEmpty {
             audit.queue = openRows.reversed()
             audit.round += 1
-            if audit.queue.count < audit.openCount {
-                (audit.openCount, audit.interval) = (audit.queue.count, RecoveryPhase.shortestInterval)
-                // The limit is for a system that is stuck, not for one with many keys.
-                recovery?.deadline = simulation.now + limit + RecoveryPhase.longestInterval * Int64(audit.openCount / 8)
-            } else {
-                audit.interval = min(audit.interval + audit.interval / 8, RecoveryPhase.longestInterval)
-            }
+            audit.interval = min(audit.interval + audit.interval / 8, RecoveryPhase.longestInterval)
+            if audit.queue.count < audit.openCount { (audit.openCount, hasProgressed) = (audit.queue.count, true) }
+        }
+        if hasProgressed {
+            audit.interval = RecoveryPhase.shortestInterval
+            // The limit is for a system that is stuck, not for one with many keys.
+            recovery?.deadline = simulation.now + limit
         }
         if audit.queue.isEmpty { audit.end = simulation.now }
-        // A round takes about eight intervals, unless that would occupy most clients at once.
-        for _ in 0..<min(1 + audit.openCount / 8, RecoveryPhase.clientCount / 4) {
-            guard let row = audit.queue.popLast() else { break }
-            guard isOpen(row), !ask(for: row, round: audit.round) else { continue }
-            audit.queue.append(row)
-            break
+        // A round takes about eight intervals, if the window allows.
+        let free: Int = RowAudit.window - clients.waitingCount(since: audit.start, at: simulation.now)
+        for _ in 0..<max(min(1 + audit.openCount / 8, free), 0) {
+            while let row = audit.queue.last, !isOpen(row) { audit.queue.removeLast() }
+            guard let row = audit.queue.last, ask(for: row, round: audit.round) else { break }
+            audit.asked.append(audit.queue.removeLast())
+            if audit.asked.count > 2 * RowAudit.window { audit.asked.removeFirst() }
         }
         recovery?.audit = audit
         if audit.end == nil { agenda.add(.audit, at: simulation.now + audit.interval) } else { awaitConvergence() }
@@ -118,11 +129,13 @@ extension BasicRun {
     /// The open rows, reads first.
     private var openRows: [RowAudit.Row] {
         var rows: [RowAudit.Row] = []
+        // Without sessions, the built-in store cannot tell one client from another.
+        let knowsClients: Bool = scenario.cluster.custom != nil || scenario.workloads.contains { $0.sessions == true }
         for workload in [nil] + scenario.workloads.indices.map({ Optional($0) }) {
             guard let ledger = ledger(of: workload) else { continue }
             let nodes: [NodeID] = auditedNodes(of: workload)
-            for track in ledger.individualTracks {
-                let row = RowAudit.Row(workload: workload, part: track.part)
+            for track in ledger.individualTracks where knowsClients || track.part.scope != .client {
+                let row = RowAudit.Row(workload: workload, part: track.part, nodes: nodes)
                 guard isOpen(row), workload != nil || storeProbe(for: track.part) != nil else { continue }
                 if track.part.scope != .node || nodes.contains(where: { $0.number == track.part.number }) {
                     rows.append(row)
@@ -159,7 +172,7 @@ extension BasicRun {
     /// Every other round repeats what has worked before, and the rest try all nodes and keys in turn.
     private mutating func ask(for row: RowAudit.Row, round: Int) -> Bool {
         guard let index = row.workload ?? storeProbe(for: row.part) else { return true }
-        let (part, nodes) = (row.part, auditedNodes(of: row.workload))
+        let (part, nodes) = (row.part, row.nodes)
         // A write would hide a lost value.
         if part.scope == .key, part.isWrite,
             isOpen(RowAudit.Row(workload: row.workload, part: .init(.key, part.number)))
