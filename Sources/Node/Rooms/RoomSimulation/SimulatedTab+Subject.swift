@@ -120,6 +120,11 @@ extension SimulatedTab: Subject {
         }
     }
 
+    /// The hub has no tab, and the others may lack the right to write.
+    package static func serves(_ machine: borrowing SimulatedTab) -> Bool {
+        machine.settings.standing(of: machine.id, among: machine.nodes) == .writer
+    }
+
     package static func leads(_ machine: borrowing SimulatedTab) -> UInt64? {
         machine.tab?.services.raft.flatMap { $0.leader == $0.id ? $0.term.rawValue : nil }
     }
