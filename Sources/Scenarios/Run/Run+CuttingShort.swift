@@ -1,5 +1,10 @@
 import MeshCore
-import Simulator
+package import Simulator
+
+extension Property {
+    /// What the checker of an external program is asked about a run that was cut short, and so has no final reads.
+    package static var repliesSoFar: Property { Property("replies-so-far", "no reply so far violates its model") }
+}
 
 /// Ends a run early without losing what it has shown.
 extension BasicRun {
@@ -20,5 +25,11 @@ extension BasicRun {
         if !searchHistory(shouldStop) { historyResult = .unknown(reason) }
         unknownReason = reason
         finish()
+    }
+
+    /// Checks the replies that an external program gave before its run was cut short, if these properties cover them.
+    func violationOfRepliesSoFar(among properties: [Property]) -> Violation? {
+        guard let property = Tested.openKinds?.replyProperty, properties.contains(property) else { return nil }
+        return observers.propertyChecker.violation(of: .repliesSoFar, atEndOf: simulation)
     }
 }

@@ -27,3 +27,25 @@ class TimeLimitTests(MeshTest):
                          "--out", "out", status=1)
         self.assertIn("TIMED OUT", text)
         self.assertIn("lost: ", self.mesh("replay", next(self.folder.glob("out/*/scenario.mesh")), status=1))
+
+    def test_the_replies_of_a_stepped_program_are_checked_when_its_budget_runs_out(self):
+        program = """
+            import json, sys
+            for line in map(json.loads, sys.stdin):
+                if line["input"] == "call":
+                    print(json.dumps({"answer": line["id"], "body": {"type": "generate_ok", "id": NUMBER}}))
+                print(json.dumps({"done": True}), flush=True)
+        """
+        scenario = """
+            scenario "Ids"
+            format 2
+            duration 100s
+            budget events 50
+            cluster nodes 1 run program "python3 -S ids.py"
+            workload program mix unique-ids 100%
+            expect always program-workload
+        """
+        self.write("test.mesh", scenario)
+        for number, status, text in (('line["id"]', 3, "ran out"), ("7", 1, "duplicate")):
+            self.write("ids.py", program.replace("NUMBER", number))
+            self.assertIn(text, self.mesh("replay", "test.mesh", status=status))

@@ -227,7 +227,9 @@ extension BasicRun {
             let result = checkHistory()
             if result != .holds { return result }
         }
-        if let unknownReason { return .unknown(unknownReason) }
+        if let unknownReason {
+            return violationOfRepliesSoFar(among: properties).map { .broken($0) } ?? .unknown(unknownReason)
+        }
         // If another violation ended the run early, this property has held so far.
         if recorder.isViolated { return .holds }
         for property in properties where Tested.Dialect.needsQuiet(property) {

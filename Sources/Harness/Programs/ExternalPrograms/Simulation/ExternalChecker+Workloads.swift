@@ -48,6 +48,19 @@ extension ExternalChecker {
         return observer.checkWorkloads(&branch)
     }
 
+    /// Checks the workloads that need no final reads; in the others, what is missing may yet arrive.
+    func violationOfRepliesSoFar(nodes: [NodeID]) -> Violation? {
+        for workload in workloads {
+            let hasFinalReads: Bool? =
+                workload.model.map { $0.finalOperation != nil }
+                ?? (try? TestWorkloads.make("\(workload.name)"))?.hasFinalRequests
+            guard hasFinalReads == false else { continue }
+            let result = ExternalHistory(calls, of: workload, running: nodes).check(keepingIn: checkedHistory)
+            if case .broken(let violation) = result { return violation }
+        }
+        return nil
+    }
+
     /// Why the responses to one of the workloads prove nothing; `nil` if all were tested.
     var untestedWorkloadReason: UntestedReason? {
         guard !calls.isEmpty else {

@@ -148,6 +148,7 @@ struct ExternalChecker: Checker {
     }
 
     func violation(of property: Property, atEndOf simulation: borrowing Simulation<ExternalNode>) -> Violation? {
+        if property == .repliesSoFar { return violationOfRepliesSoFar(nodes: simulation.nodes) }
         if property == Self.convergence { return convergenceViolation(atEndOf: simulation) }
         if property == CodeProperties.converged, Self.runningStates(simulation).contains(where: { $1 != nil }) {
             return divergence(in: simulation)
