@@ -30,7 +30,9 @@ enum Reflection {
             // A value with a NaN does not equal itself.
             return left.isEqual(toValue: right) || !left.isEqual(toValue: left) ? nil : ""
         }
-        if let left = left as? any KeyedValues { return left.hasValues(of: right, depth: depth) ? nil : "" }
+        if Mirror(reflecting: left).displayStyle == .dictionary {
+            return haveEqualEntries(left, right, depth: depth + 1) ? nil : ""
+        }
         let (ours, theirs) = (parts(of: left), parts(of: right))
         guard ours.map({ $0.label }) == theirs.map({ $0.label }) else { return "" }
         for (index, (our, their)) in zip(ours, theirs).enumerated() {
@@ -38,6 +40,22 @@ enum Reflection {
             return (our.label.map { $0.hasPrefix(".") ? $0 : ".\($0)" } ?? "[\(index)]") + path
         }
         return nil
+    }
+
+    /// Compares two dictionaries, whatever the order of their entries.
+    private static func haveEqualEntries(_ left: Any, _ right: Any, depth: Int) -> Bool {
+        // Sorted by the text of their keys, equal entries nearly always meet without a search.
+        func entries(_ value: Any) -> [(key: String, pair: Any)] {
+            Mirror(reflecting: value).children.map { entry in
+                (key: parts(of: entry.value).first.map { "\($0.value)" } ?? "", pair: entry.value)
+            }.sorted { $0.key < $1.key }
+        }
+        let (ours, theirs) = (entries(left), entries(right))
+        guard ours.count == theirs.count else { return false }
+        return zip(ours, theirs).allSatisfy { our, their in
+            difference(our.pair, their.pair, depth: depth) == nil
+                || theirs.contains { difference(our.pair, $0.pair, depth: depth) == nil }
+        }
     }
 
     /// The fields of a value, or its contents if its fields depend on its past.
@@ -62,19 +80,6 @@ extension Equatable {
 
 extension StableState {
     fileprivate var erasedRecords: Any { records }
-}
-
-private protocol KeyedValues {
-    func hasValues(of other: Any, depth: Int) -> Bool
-}
-
-extension Dictionary: KeyedValues {
-    fileprivate func hasValues(of other: Any, depth: Int) -> Bool {
-        guard let other = other as? Self, other.count == count else { return false }
-        return allSatisfy { key, value in
-            other[key].map { Reflection.difference(value, $0, depth: depth + 1) == nil } ?? false
-        }
-    }
 }
 
 private protocol IndexedValues {
