@@ -64,9 +64,6 @@ enum LintRules {
             Exception(
                 rule: "no existentials", path: "Sources/Scenarios/Subject/Reflection.swift",
                 reason: "it compares the user's types, and does not exist in Embedded Swift"),
-            Exception(
-                rule: "no Dictionary or Set", path: "Sources/Scenarios/Subject/Reflection.swift",
-                reason: "it only tells whether two of the user's dictionaries are equal"),
         ] + injectedNondeterminism + timingInRuntime
 
     /// The files of the runtime that keep time themselves.
