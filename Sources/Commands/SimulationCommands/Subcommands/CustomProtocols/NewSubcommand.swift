@@ -114,6 +114,8 @@ enum NewSubcommand {
     private static func copy(_ names: [String], from sources: String, to destination: String) throws {
         let parts = names.map { "\(sources)/\($0)" }
         for path in try Files.find(parts, suffix: "") where Files.isFolder(path) == false {
+            // pip compiles the Python files that it installs.
+            if path.hasSuffix(".pyc") { continue }
             let copy = destination + path.dropFirst(sources.count)
             try Files.makeFolder(PathName(copy).openFolder)
             // Files.write would synchronize each of about a thousand files.
