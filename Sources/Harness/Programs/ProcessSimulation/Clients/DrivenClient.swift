@@ -28,7 +28,7 @@ struct DrivenClient: Sendable {
     var adapterNode: NodeID?
     var hasReplied: Bool = false
     var hasInvoked: Bool = false
-    /// Its process in the history; an operation with an unknown outcome occupies one for good.
+    /// Its process in the history; an operation with an unknown outcome occupies one permanently.
     var process: Int = 0
     /// What it has yet to do in this stage of the audit.
     var goals: [Audit.Goal] = []
