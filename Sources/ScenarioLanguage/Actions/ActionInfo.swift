@@ -66,6 +66,7 @@ extension Scenario.Action {
     /// Whether the action accepts a duration (`for 2s`), after which it is undone.
     public var canBeUndone: Bool {
         if case .clock(_, .jump) = self { return false }
+        if case .operate = self { return false }
         if case .diskFault(let fault, _) = self { return fault.canLast }
         return info.role == .fault
     }

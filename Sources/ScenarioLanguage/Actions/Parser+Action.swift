@@ -26,6 +26,9 @@ struct ActionKeywords: Sendable {
         firstWords.indices.filter { parser.matches(token, firstWords[$0]) }.map { all[$0] }
     }
 
+    /// Whether its first words alone mean something else: `kill n1` is a crash, and a group may be called `clients`.
+    var needsAllWords: Bool { action.kind == .killProcess || action.kind == .pauseClients }
+
     /// Returns how many of the keywords match the parser's next tokens.
     func match(_ parser: Parser) -> Int {
         var count = 0
@@ -60,7 +63,9 @@ extension Parser {
         offerCompletions { _ in ActionKeywords.all.map { $0.words } }
         guard let first = current, first.kind == .word else { throw expected("an action such as \"crash leader\"") }
         var best: (head: ActionKeywords, count: Int)?
-        let candidates: [ActionKeywords] = ActionKeywords.starting(with: first, in: self)
+        let candidates: [ActionKeywords] = ActionKeywords.starting(with: first, in: self).filter {
+            !$0.needsAllWords || $0.match(self) == $0.words.count
+        }
         for prefix in candidates {
             let count = prefix.match(self)
             let isBetter = best.map { count > $0.count || (count == $0.count && prefix.words.count == count) } ?? true

@@ -41,6 +41,7 @@ extension Parser {
 
     /// Parses the name of an action, with a key for `set` and `delete`.
     private mutating func acceptVerb() throws(Scenario.ParseError) -> Scenario.Event? {
+        if isAhead("audit"), scenario.cluster.groups.contains(where: { $0.name == "audit" }) { return nil }
         guard let verb = accept(Keywords.verbs) else { return nil }
         guard verb == .set || verb == .delete, let token = current, token.kind == .string else {
             return .ran(verb, key: nil)

@@ -244,6 +244,7 @@ enum Synonyms {
         ("rtt", "latency is one-way: give half of the round-trip time"),
         ("±", "give the minimum and the maximum: latency 40ms..60ms"),
         ("−", "this is a Unicode minus sign: use an ASCII hyphen, as in -2s"),
+        ("clock $ jitter", "give a positive bound: clock n1 jitter 200ms for 3s"),
         ("jitter", "give the shortest and the longest latency: latency 5ms..15ms"),
         ("^ wait", "each line has its own time: at 5s crash leader"),
         ("^ sleep", "each line has its own time: at 5s crash leader"),

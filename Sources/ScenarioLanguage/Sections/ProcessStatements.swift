@@ -107,6 +107,12 @@ extension Parser {
         for case .event(let event) in scenario.timeline {
             switch event.action {
             case .operate where !knowsProcesses: report(at: event.location, "this action needs \"run process\"")
+            case .pauseClients where !knowsProcesses || scenario.workloads.isEmpty:
+                report(
+                    at: event.location, "only client processes can be paused: this needs \"run process\" and a workload"
+                )
+            case .audit where !scenario.takesAudits:
+                report(at: event.location, "an audit needs \"workload kv\" or a workload with an adapter")
             case .lie where knowsProcesses: report(at: event.location, "processes have no Byzantine faults")
             case .upgrade where knowsProcesses, .downgrade where knowsProcesses:
                 report(at: event.location, "a process changes its version with: restart n1 with \"COMMAND\"")

@@ -85,10 +85,8 @@ extension Scenario.Workload: SettingList {
             try requireResponses("retry", by: &c)
             retry = time
         }
-        if generated != nil {
-            try c.field("timeout", &timeout, .duration)
-            try c.field("settle", &settle, .duration)
-        }
+        if generated != nil || expectsAnswers { try c.field("timeout", &timeout, .duration) }
+        if generated != nil { try c.field("settle", &settle, .duration) }
         if try c.hasSetting("on", target != nil) { target = try c.target(target ?? .all, as: .nodes) }
         c.nextLine(hasGaps: true)
         if try c.hasSetting("mix", !mix.isEmpty || !customMix.isEmpty) { (mix, customMix) = try c.mix(of: self) }

@@ -109,6 +109,7 @@ extension SettingSampler {
         sampled.until = sample(workload.until)
         if let target = workload.target { sampled.target = sample(target) }
         sampled.retry = sample(workload.retry)
+        sampled.timeout = sample(workload.timeout)
         return sampled
     }
 

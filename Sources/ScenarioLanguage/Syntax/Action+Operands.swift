@@ -55,6 +55,9 @@ extension Scenario {
 
         /// Jumps once by this much: `jump -2s`.
         case jump(Setting<Interval>)
+
+        /// Jumps back and forth, never further than this from the right time: `jitter 200ms`.
+        case jitter(Setting<Interval>)
     }
 }
 
@@ -75,9 +78,9 @@ extension Scenario.ClockChange {
     func coded<Coder: StatementCoder>(by c: inout Coder) throws(Coder.Failure) -> Scenario.ClockChange {
         let forms: [(word: Bytes, value: Scenario.ClockChange)] = [
             ("skew", .skew(.fixed(.zero))), ("drift", .drift(.fixed(.init(partsPerBillion: 0)))),
-            ("jump", .jump(.fixed(.zero))),
+            ("jump", .jump(.fixed(.zero))), ("jitter", .jitter(.fixed(.zero))),
         ]
-        switch try c.form(self, among: forms, "a change of the clock: skew, drift or jump") {
+        switch try c.form(self, among: forms, "a change of the clock: skew, drift, jump or jitter") {
         case .skew(let difference):
             try c.words("skew")
             return try .skew(c.difference(difference))
@@ -85,6 +88,7 @@ extension Scenario.ClockChange {
         case .jump(let difference):
             try c.words("jump")
             return try .jump(c.difference(difference))
+        case .jitter(let bound): return try .jitter(c.setting(bound, .duration, after: "jitter"))
         }
     }
 }

@@ -81,13 +81,17 @@ extension Scenario {
         case downgrade(Target)
         /// Acts on the hosts of processes: `run "redis-cli ping" on n1 output "PONG"`, `roll back disk on n2`.
         case operate(HostOperation, on: Target)
+        /// Freezes the client processes that talk to these nodes, in mid-operation: `pause clients of n1 for 2s`.
+        case pauseClients(Target)
+        /// Reads every key at every node that serves, after which the workloads continue.
+        case audit
     }
 
     /// The name of an action, as events refer to it (`within 2s after heal`).
     public enum Verb: UInt8, Equatable, Sendable, CaseIterable {
         case partition, isolate, cut, uncut, heal, degrade, clog, unclog, crash, restart, start, pause, resume, slow
         case clock, disk, set, delete, propose, leave, subscribe, transfer, change, reseed, describe
-        case fault, upgrade, downgrade, run
+        case fault, upgrade, downgrade, run, audit
     }
 
     /// An action without its operands, which identifies its ``ActionInfo``.
@@ -96,6 +100,7 @@ extension Scenario {
         case start, pause, resume, slow, clock, reseed, stallDisk, slowDisk, diskFault, set, delete, subscribe,
             propose
         case transfer, leave, describe, members, trip, byzantineFault, upgrade, downgrade, hostCommand, hostRestart
+        case faultyRestart, killProcess, corruptFile, pauseClients, audit
     }
 }
 
@@ -206,7 +211,8 @@ extension Scenario.ActionKind {
                 "clock", .clock, .fault, of: .nodes, onProcesses: "all processes share the clock of the machine",
                 (.clock(n3, .skew(.fixed(.milliseconds(200)))), "the clock is ahead by this much"),
                 (.clock(n3, .drift(.fixed(.init(partsPerBillion: 500_000)))), "the clock runs faster by this much"),
-                (.clock(n3, .jump(.fixed(.seconds(-2)))), "the clock jumps once"))
+                (.clock(n3, .jump(.fixed(.seconds(-2)))), "the clock jumps once"),
+                (.clock(n3, .jitter(.fixed(.milliseconds(200)))), "the clock jumps back and forth within this bound"))
         case .reseed:
             ActionInfo(
                 "reseed", .reseed, .preparation, of: .nodes, onProcesses: "real runs have no seed",
@@ -313,8 +319,28 @@ extension Scenario.ActionKind {
         case .hostRestart:
             ActionInfo(
                 "restart", .restart, .change, of: .nodes, needs: [.own], onProcesses: "it is for simulated processes",
-                (.operate(.restart(with: "server-2"), on: n3), "restarts hosts with another command"),
-                (.operate(.rollBackDisk, on: n3), "restarts hosts from that copy, or from the disk after its setup"))
+                (.operate(.restart(with: "server-2"), on: n3), "restarts hosts with another command"))
+        case .faultyRestart:
+            ActionInfo(
+                "restart", .restart, .fault, of: .nodes, needs: [.own], onProcesses: "it is for simulated processes",
+                (.operate(.restartGracefully, on: n3), "sends `SIGTERM`, waits at most 10 s, and starts hosts again"),
+                (.operate(.rollBackDisk, on: n3), "restarts hosts from the saved disk, or the disk after its setup"))
+        case .killProcess:
+            ActionInfo(
+                "crash", .crash, .fault, of: .nodes, needs: [.own], onProcesses: "it is for simulated processes",
+                (.operate(.killProcess("worker"), on: n3), "kills one process whose command line contains the text"))
+        case .corruptFile:
+            ActionInfo(
+                "disk", .disk, .fault, of: .disks, needs: [.own], onProcesses: "it is for simulated processes",
+                (.operate(.corruptFile("*.blk"), on: n3), "flips a bit in one matching file of a host, up or down"))
+        case .pauseClients:
+            ActionInfo(
+                "fault", .fault, .fault, of: .nodes, onProcesses: "it is for simulated processes",
+                (.pauseClients(n3), "freezes the client processes that talk to these hosts, in mid-operation"))
+        case .audit:
+            ActionInfo(
+                "audit", .audit, .preparation, of: .nodes, onProcesses: "it is for simulated clients",
+                (.audit, "reads every key at every node that serves, before later writes can hide a loss"))
         }
     }
 }
@@ -338,7 +364,7 @@ extension Scenario.Action {
         case .unclog(let links): return try .unclog(c.links(links, after: "unclog"))
         case .crash(let target, let mode): return try c.crash(target, at: nil, mode)
         case .crashAtSync(let target, let moment, let mode): return try c.crash(target, at: moment, mode)
-        case .restart(let target): return try c.restart(target, with: nil)
+        case .restart(let target): return try c.restart(target, as: nil)
         case .start(let target): return try .start(c.target(target, after: "start", as: .setup))
         case .pause(let target): return try .pause(c.target(target, after: "pause"))
         case .resume(let target): return try .resume(c.target(target, after: "resume"))
@@ -380,6 +406,8 @@ extension Scenario.Action {
         case .upgrade(let target): return try .upgrade(c.target(target, after: "upgrade"))
         case .downgrade(let target): return try .downgrade(c.target(target, after: "downgrade"))
         case .operate(let operation, let target): return try c.operation(operation, on: target)
+        case .pauseClients(let target): return try .pauseClients(c.target(target, after: "pause clients of"))
+        case .audit: return try c.words("audit", self)
         }
     }
 
@@ -419,7 +447,9 @@ extension Scenario.Action {
         case .lie: .byzantineFault
         case .upgrade: .upgrade
         case .downgrade: .downgrade
-        case .operate(let operation, _): operation.restartsNode ? .hostRestart : .hostCommand
+        case .operate(let operation, _): operation.kind
+        case .pauseClients: .pauseClients
+        case .audit: .audit
         }
     }
 }

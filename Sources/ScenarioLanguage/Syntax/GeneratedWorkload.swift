@@ -46,6 +46,9 @@ extension Scenario {
 
     /// Whether Mesh generates the operations of processes, and so ends the run with an audit.
     package var drivesClients: Bool { workloads.contains { $0.generated != nil } }
+
+    /// Whether Mesh knows how to read every key, so that the timeline may say `audit`.
+    package var takesAudits: Bool { steps == nil && (drivesClients || workloads.contains { $0.kind == .kv }) }
 }
 
 extension Scenario.Workload {
@@ -58,7 +61,7 @@ extension Scenario.Workload {
 
     /// Returns what is wrong with the settings of a workload that has an adapter.
     func adapterError(_ generated: Scenario.GeneratedWorkload) -> String? {
-        guard valueSize == nil, only.isEmpty else { return "a workload with an adapter has no \"values\" or \"only\"" }
+        guard valueSize == nil else { return "a workload with an adapter has no \"values\"" }
         if let target, !target.isKnownBeforeTheRun, target != .leader, target != .followers {
             return "clients with an adapter are \"on\" named nodes, the leader or the followers"
         }

@@ -11,6 +11,12 @@ extension Scenario {
         case saveDisk
         /// Restarts the node from the last copy of its disk, or from the disk as its setup left it.
         case rollBackDisk
+        /// Sends `SIGTERM`, and starts the node again once its processes have ended.
+        case restartGracefully
+        /// Kills one process whose command line contains this text.
+        case killProcess(Bytes)
+        /// Flips a bit in one file whose path matches this pattern.
+        case corruptFile(Bytes)
     }
 
     /// What the hosts of `run process` do.
@@ -55,10 +61,21 @@ extension Scenario {
 }
 
 extension Scenario.HostOperation {
+    /// Whether the node is killed and started at once.
     package var restartsNode: Bool {
         switch self {
         case .restart, .rollBackDisk: true
-        case .run, .saveDisk: false
+        case .run, .saveDisk, .restartGracefully, .killProcess, .corruptFile: false
+        }
+    }
+
+    var kind: Scenario.ActionKind {
+        switch self {
+        case .run, .saveDisk: .hostCommand
+        case .restart: .hostRestart
+        case .restartGracefully, .rollBackDisk: .faultyRestart
+        case .killProcess: .killProcess
+        case .corruptFile: .corruptFile
         }
     }
 }
@@ -68,7 +85,14 @@ extension StatementCoder {
         _ operation: Scenario.HostOperation, on target: Scenario.Target
     ) throws(Failure) -> Scenario.Action {
         switch operation {
-        case .restart(let command): return try restart(target, with: command)
+        case .restart, .restartGracefully: return try restart(target, as: operation)
+        case .killProcess(let part):
+            let part: Bytes = try text(part, "a part of a command line", after: "kill process")
+            return try .operate(.killProcess(part), on: self.target(target, after: "on"))
+        case .corruptFile(let pattern):
+            let pattern: Bytes = try text(pattern, "a pattern of files", after: "bit-rot in")
+            if pattern.isEmpty { try reject("the pattern cannot be empty; \"*\" matches every file") }
+            return try .operate(.corruptFile(pattern), on: self.target(target, after: "on"))
         case .saveDisk: return try .operate(operation, on: self.target(target, after: "save disk on"))
         case .rollBackDisk: return try .operate(operation, on: self.target(target, after: "roll back disk on"))
         case .run(let command, let status, let output):
@@ -83,8 +107,12 @@ extension StatementCoder {
         }
     }
 
-    mutating func restart(_ target: Scenario.Target, with command: Bytes?) throws(Failure) -> Scenario.Action {
+    mutating func restart(_ target: Scenario.Target, as operation: Scenario.HostOperation?) throws(Failure)
+        -> Scenario.Action
+    {
         let target = try self.target(target, after: "restart")
+        if try option("gracefully", operation == .restartGracefully) { return .operate(.restartGracefully, on: target) }
+        let command: Bytes? = if case .restart(let command)? = operation { command } else { nil }
         guard try option("with", command != nil) else { return .restart(target) }
         return try .operate(.restart(with: text(command ?? Bytes(), "a command")), on: target)
     }

@@ -48,7 +48,7 @@ extension Scenario {
         /// What Mesh generates, if the command is an adapter; `nil` if the command chooses its operations.
         package var generated: GeneratedWorkload?
 
-        /// How long an adapter may take for an operation.
+        /// How long a client waits for a reply; the clients of `workload own` never wait.
         package var timeout: Setting<Interval>?
 
         /// For how long at most the audit waits for the nodes to agree.

@@ -35,8 +35,8 @@ package struct FaultLog: Sendable {
 
     package private(set) var entries: [Entry] = []
     private var faults: FaultChangeTracker = FaultChangeTracker()
-    /// Whether the node that is stopping has ended by itself.
-    var isExiting: Bool = false
+    /// How the node that is stopping has ended, unless it was killed.
+    var ending: (kind: Kind, text: String)?
 
     /// Begins with the faults that a scenario has throughout.
     init(_ scenario: Scenario) {
@@ -52,7 +52,7 @@ package struct FaultLog: Sendable {
         guard change != .started, change != .resumed else { return }
         let kind: Kind =
             change == .crashed(.losingUnsynced) ? .powerFailure : change == .crashed(.wiped) ? .wipe : .stop
-        begin(Entry(isExiting ? .exit : kind, text, of: node, at: time))
+        begin(Entry(ending?.kind ?? kind, text, of: node, at: time))
     }
 
     /// Records the faults that began or ended since the last call.
@@ -89,11 +89,19 @@ extension Scenario {
 }
 
 extension RunObservers {
-    /// Stops a node whose program has failed after a fault of its disk, and starts it again later.
+    /// Stops a node whose program has failed after a fault, and starts it again later.
     package mutating func supervise(_ node: NodeID, in simulation: inout Simulation<Tested.Machine>) {
-        recorder.faultLog?.isExiting = true
+        recorder.faultLog?.ending = (.exit, "exits with an error")
         simulation.supervise(node, observing: &self)
-        recorder.faultLog?.isExiting = false
+        recorder.faultLog?.ending = nil
+    }
+
+    /// Starts a node again whose processes have all ended after `SIGTERM`.
+    package mutating func restartAfterShutdown(_ node: NodeID, in simulation: inout Simulation<Tested.Machine>) {
+        recorder.faultLog?.ending = (.stop, "has shut down")
+        simulation.crash(node, .clean, observing: &self)
+        recorder.faultLog?.ending = nil
+        simulation.start(node, observing: &self)
     }
 }
 

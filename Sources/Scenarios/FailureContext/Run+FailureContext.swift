@@ -72,8 +72,9 @@ extension BasicRun {
             guard unanswered(.workload(number), since: since)?.isEmpty == false,
                 range.allSatisfy({ clients.operation(of: $0)?.retries == false })
             else { continue }
+            let timeout: Interval = state.workload.timeout?.value ?? ClientTracker.requestTimeout
             let text =
-                "the clients of workload \(number) do not retry, so each waits \(ClientTracker.requestTimeout) even if "
+                "the clients of workload \(number) do not retry, so each waits \(timeout) even if "
                 + "its request \(cause): add \"retry 200ms\" to the workload"
             facts.append(FailureContext(.lag, text))
         }

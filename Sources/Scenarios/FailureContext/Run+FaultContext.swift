@@ -51,7 +51,8 @@ extension BasicRun {
         case .slowDisk(let node, _): return disk(of: node, "is slow")
         case .stalledDisk(let node, _): return disk(of: node, "hangs")
         case .disk(let node, let fault, lasts: true): return disk(of: node, fault == .full ? "is full" : "fails")
-        case .disk(_, _, lasts: false), .drift, .skew, .crash, .pause: return []
+        case .pausedClients(let node, _): return [FailureContext(.slow, [node], "the clients of \(node) are paused")]
+        case .disk(_, _, lasts: false), .drift, .skew, .jitter, .crash, .pause: return []
         }
     }
 

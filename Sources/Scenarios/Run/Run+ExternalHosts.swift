@@ -4,6 +4,12 @@ package import Simulator
 
 /// What a dialect that runs hosts and clients of its own tells the run, as that of processes does.
 package struct HostReport: Sendable {
+    /// A line `pause clients` that is in force for a node.
+    package struct ClientPause: Equatable, Sendable {
+        package let node: NodeID
+        package let statement: Int
+    }
+
     /// Why the run cannot continue.
     package var abortReason: String?
     /// Why the verdict would be unknown if the run ended now.
@@ -12,6 +18,21 @@ package struct HostReport: Sendable {
     /// `nil` until the run asks the hosts for an audit.
     package var audit: AuditRequest?
     private var diskHits: [(fault: DiskFault, node: NodeID, count: Int)] = []
+    package private(set) var clientPauses: [ClientPause] = []
+    /// Whether the hosts have yet to act on a `heal everything`.
+    package var isHealDue: Bool = false
+    /// The lines of the timeline that have hit a process, a file or a client.
+    package var effectiveLines: [Int] = []
+    /// The names of the faults that have hit a transfer.
+    package var effectiveFaults: [Bytes] = []
+
+    mutating func setPause(_ pause: ClientPause, isOn: Bool) {
+        if isOn {
+            clientPauses.append(pause)
+        } else if let index = clientPauses.firstIndex(of: pause) {
+            clientPauses.remove(at: index)
+        }
+    }
 
     /// Counts an operation of a disk that a fault has hit.
     package mutating func noteHit(of fault: DiskFault, at node: NodeID) {
@@ -79,6 +100,13 @@ extension BasicRun {
         return resolve(target, &scope)
     }
 
+    /// Records a fault of a host, whose line has an effect once it is in ``HostReport/effectiveLines``.
+    package mutating func didInject(_ operation: Scenario.HostOperation, at node: NodeID, statement: Int) {
+        let action: Scenario.Action = .operate(operation, on: .node(node))
+        lines.note(statement, injects: .host(statement: statement))
+        recordFault(action.verb == .disk || operation == .rollBackDisk ? .disk : .code, at: node, action.description)
+    }
+
     /// Records that a line of the timeline had an effect on a node, which it may restart.
     package mutating func didChange(_ node: NodeID, restarts: Bool) {
         changeCount += 1
@@ -89,4 +117,19 @@ extension BasicRun {
 extension Scenario {
     /// Resolves a target of the section `cluster` or of a workload.
     package func nodes(of target: Target?) -> [NodeID] { NodeLayout(self).fixed(target ?? .all) }
+
+    package func clientCount(of workload: Workload) -> Int {
+        let usual: Int = workload.generated == nil ? 1 : max(nodes(of: workload.target).count, 1)
+        return workload.clients.map { Int(clamping: $0.value) } ?? usual
+    }
+
+    /// Returns the highest number by which `only` can name an operation that is due up to a time.
+    package func operationCount(of workload: Workload, until end: Interval) -> Int64 {
+        let last: Interval = workload.until.map { min($0.value - .nanoseconds(1), end) } ?? end
+        let length: Int64 = (last - (workload.from?.value ?? .zero)).nanoseconds
+        guard length >= 0, workload.command == nil || workload.generated != nil else { return 0 }
+        // Clients with adapters act in rounds, in any order within each.
+        let round: Int64 = workload.generated == nil ? 1 : Int64(clientCount(of: workload))
+        return (length / max(workload.effectiveRate.interval.nanoseconds, 1) / round + 1) * round
+    }
 }

@@ -147,8 +147,7 @@ extension RunRecorder {
         case .salvaged: break
         }
         guard trace != nil || diagram != nil || faultLog != nil else { return }
-        let text =
-            faultLog?.isExiting == true ? "exits with an error" : Self.describe(change, isProgram: faultLog != nil)
+        let text = faultLog?.ending?.text ?? Self.describe(change, isProgram: faultLog != nil)
         faultLog?.add(change, text, of: node, at: time)
         trace?.note(text, event: simulation.eventCount, at: time, node: node)
         diagram?.add(change, text, at: node, time)

@@ -82,14 +82,16 @@ struct ReferenceTests {
             let isByzantine = row.forms.contains { $0.action.kind == .byzantineFault }
             var own = isByzantine ? SimulatedChannelNode.vocabulary : RelaySubject.vocabulary
             own.custom?.faults.append("floods")
-            let runsProcesses = row.forms.contains { if case .operate = $0.action { true } else { false } }
+            let kind = row.forms[0].action.kind
+            let runsProcesses =
+                kind == .pauseClients || row.forms.contains { if case .operate = $0.action { true } else { false } }
             if runsProcesses {
                 own.custom = Scenario.CustomProtocol("process", settings: NoSettings())
                 own.custom?.runsProcesses = true
             }
-            let vocabulary = row.needs == [.own] || isByzantine ? own : .standard
+            let vocabulary = row.needs == [.own] || isByzantine || runsProcesses ? own : .standard
             let protocols = vocabulary.custom?.name.description ?? "raft, swim, heartbeat, gossip, broadcast, plumtree"
-            let command = runsProcesses ? " \"x\"" : ""
+            let command = runsProcesses ? " \"x\"\nworkload process \"x\"" : kind == .audit ? "\nworkload kv" : ""
             let head = "scenario \"t\"\ncluster nodes 4\n  run \(protocols)\(command)\ntimeline\n  at 1s "
             for form in row.forms {
                 let scenario = try read(head + form.action.description, knowing: vocabulary)

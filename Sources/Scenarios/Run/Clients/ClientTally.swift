@@ -33,8 +33,9 @@ struct ClientTally: Sendable {
 
     /// Records that a client stops waiting for a request.
     mutating func abandon(_ request: ClientTracker.PendingRequest, at now: Instant) {
-        let wait = min(now - request.startTime, ClientTracker.requestTimeout)
+        let timeout: Interval = request.timeout ?? ClientTracker.requestTimeout
+        let wait = min(now - request.startTime, timeout)
         unansweredWait = unansweredWait + wait
-        if wait == ClientTracker.requestTimeout { silentNode = request.lastNode }
+        if wait == timeout { silentNode = request.lastNode }
     }
 }

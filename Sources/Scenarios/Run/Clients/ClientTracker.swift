@@ -8,7 +8,7 @@ import Simulator
 /// crashes or refuses, or the response is late, the client retries if its workload allows it. Otherwise it gives up
 /// without knowing whether the operation took effect.
 struct ClientTracker: Sendable {
-    /// The longest time that a client waits for a response, including retries.
+    /// The longest time that a client waits for a response, including retries, unless its workload says otherwise.
     static var requestTimeout: Interval { .seconds(5) }
 
     /// What is known about a request besides its content, which stays with the client so that this copies cheaply.
@@ -20,6 +20,8 @@ struct ClientTracker: Sendable {
         let startTime: Instant
         /// Whether the client retries the request.
         let retries: Bool
+        /// The timeout that its workload states.
+        let timeout: Interval?
         /// The index of the operation in the history, if one is recorded.
         let entry: Int?
         /// The node whose response is expected; `nil` if the client must choose another.
@@ -42,12 +44,14 @@ struct ClientTracker: Sendable {
         var pending: PendingRequest? {
             didSet {
                 waitingSince = pending?.startTime
+                timeout = pending?.timeout ?? ClientTracker.requestTimeout
                 if waitingSince == nil { request = nil }
             }
         }
         var request: KeyValueStore.Request?
         /// Each arrival reads this of all busy clients, and reading ``pending`` copies the whole client.
         private(set) var waitingSince: Instant?
+        private(set) var timeout: Interval = ClientTracker.requestTimeout
         /// The last value that the client read for each key.
         var lastRead = SortedMap<Bytes, Bytes?>()
         /// The client's session, followed by the sequence number of its next command.
@@ -61,6 +65,10 @@ struct ClientTracker: Sendable {
     var outage: ClientOutage = ClientOutage()
     /// `nil` unless an expectation needs evidence from the clients.
     var ledger: ServiceLedger?
+    /// The clients of an ``InterimAudit``, which the ledger leaves out because nobody owes them an answer.
+    var interimReaders: Range<Int> = 0..<0
+    /// The longest timeout of any request so far, and at least the usual one.
+    private(set) var longestTimeout: Interval = Self.requestTimeout
     /// How long the latest successful or late response took.
     private(set) var lastLatency: Interval = .zero
 
@@ -171,9 +179,14 @@ struct ClientTracker: Sendable {
     @inline(__always)
     mutating func isIdle(_ client: Int, at now: Instant) -> Bool {
         guard let startTime = clients[client].waitingSince else { return true }
-        guard now - startTime >= Self.requestTimeout else { return false }
+        guard now - startTime >= clients[client].timeout else { return false }
         abandonRequest(of: client, at: now)
         return true
+    }
+
+    /// Abandons a request whose stated timeout has passed; the usual one applies only when the client is needed.
+    mutating func enforceTimeout(of request: UInt64, at now: Instant) {
+        if let client = client(of: request), clients[client].pending?.timeout != nil { _ = isIdle(client, at: now) }
     }
 
     mutating func abandonRequest(of client: Int, at now: Instant) {
@@ -203,17 +216,19 @@ struct ClientTracker: Sendable {
 
     /// Records the first attempt of a request.
     mutating func didRequest(
-        _ request: KeyValueStore.Request, _ path: Scenario.ReadPath, retries: Bool, faultCount: UInt64, isSteady: Bool,
-        _ context: EventContext
+        _ request: KeyValueStore.Request, _ path: Scenario.ReadPath, retries: Bool, timeout: Interval?,
+        faultCount: UInt64, isSteady: Bool, _ context: EventContext
     ) {
         guard let client = client(of: request.id) else { return }
         let entry = history?.called(request.operation, by: client, context) ?? nil
         clients[client].pending = PendingRequest(
             id: request.id, isWrite: request.operation.isWrite, path: path, startTime: context.time, retries: retries,
-            entry: entry,
+            timeout: timeout, entry: entry,
             node: context.node, lastNode: context.node, faultCount: faultCount, isSteady: isSteady)
         clients[client].request = request
         totals.unanswered += 1
+        if let timeout { longestTimeout = max(longestTimeout, timeout) }
+        guard !interimReaders.contains(client) else { return }
         outage.didRequest(isWrite: request.operation.isWrite, at: context.time)
         if request.operation.isWrite { clients[client].tally.attemptedWrites += 1 }
     }

@@ -75,7 +75,8 @@ extension BasicRun {
         if next < last { agenda.add(.arrival(index), at: next) }
         workloads[index].operationCount += 1
         let (only, number) = (workloads[index].workload.only, workloads[index].operationCount)
-        guard only.isEmpty || only.contains(where: { $0.first <= number && number <= $0.last }) else {
+        let isHeld: Bool = clients.interimReaders.isEmpty ? false : isHeldByAudit(index)
+        guard !isHeld, only.isEmpty || only.contains(where: { $0.first <= number && number <= $0.last }) else {
             // The other operations keep their clients.
             _ = idleClient(index)
             return
@@ -121,7 +122,7 @@ extension BasicRun {
 
     @inline(__always)
     private var hasSettled: Bool {
-        simulation.now - lastDisturbance >= (faultCount == 0 ? .seconds(1) : ClientTracker.requestTimeout)
+        simulation.now - lastDisturbance >= (faultCount == 0 ? .seconds(1) : clients.longestTimeout)
     }
 
     /// Whether no active fault can keep an answer from a client; a wrong clock alone cannot.
@@ -206,7 +207,9 @@ extension BasicRun {
         let number = ClientTracker.request(client: client, operation: workloads[index].operationCount)
         let request = KeyValueStore.Request(id: number, operation, in: stamp)
         let context = EventContext(event: simulation.eventCount + 1, time: simulation.now, node: node)
-        clients.didRequest(request, path, retries: retry != nil, faultCount: faultCount, isSteady: isSteady, context)
+        let timeout: Interval? = workloads[index].workload.timeout?.value
+        clients.didRequest(
+            request, path, retries: retry != nil, timeout: timeout, faultCount: faultCount, isSteady: isSteady, context)
         // Unlike one that is already waiting, a new request cannot have been lost to a fault that is over.
         let isCalm: Bool = isUnobstructed ? context.time - lastDisturbance >= ServiceLedger.faultDelay : false
         if let entry = clients.ledgerEntry(of: client) {
@@ -258,11 +261,16 @@ extension BasicRun {
     }
 
     private mutating func deliver(_ answer: ClientTracker.Answer, _ context: EventContext) {
+        clients.enforceTimeout(of: answer.request, at: context.time)
         clients.record(answer, context, faultCount: faultCount, isOversized: recorder.refusal == .tooLarge)
         guard let ending = clients.accept(answer, context) else { return noteOwnReply(answer) }
         if recorder.hasDiagram { observers.recorder.diagram?.add(answer, to: ending.client, at: context.time) }
         guard let asked = ending.asked, let result = answer.result else { return }
         observers.checkers.acknowledged(answer.request, result, context)
+        if clients.interimReaders.contains(ending.client) {
+            interimAudit?.unreadKeys.removeAll { $0 == ending.key.keyNumber }
+            return
+        }
         recorder.metrics.committed += 1
         recorder.metrics.commitLatency.add(context.time - asked)
         guard recovery != nil, let index = workloadIndex(of: answer.request) else { return }

@@ -17,7 +17,9 @@ extension ClientTracker {
 
     /// The pending request of a client; `nil` if there is no ledger.
     func ledgerEntry(of client: Int) -> ServiceLedger.Request? {
-        guard ledger != nil, let pending = operation(of: client), let request = request(of: client) else { return nil }
+        guard ledger != nil, !interimReaders.contains(client), let pending = operation(of: client),
+            let request = request(of: client)
+        else { return nil }
         let kind: Scenario.Operation? =
             switch request.operation {
             case .put: .put

@@ -93,7 +93,12 @@ extension BasicRun {
             case .never, .sometimes, .within, .atEnd, .compares, .digest: break
             }
         }
-        if scenario.steps == nil, clients.history != nil || asksForRecovery { clients.ledger = ServiceLedger() }
+        let hasAudit: Bool = scenario.timeline.contains {
+            if case .event(let event) = $0 { event.action.kind == .audit } else { false }
+        }
+        if scenario.steps == nil, clients.history != nil || asksForRecovery || hasAudit {
+            clients.ledger = ServiceLedger()
+        }
         for case .timeUntil(let condition) in scenario.referencedMetrics {
             stopwatches.append(Stopwatch(condition: condition))
         }

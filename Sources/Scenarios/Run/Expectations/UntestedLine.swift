@@ -36,10 +36,10 @@ struct LineEffectTracker: Sendable {
         cancelled.contains(statement) || pending.contains { $0.statement == statement }
     }
 
-    /// Cancels all pending faults.
+    /// Cancels all pending faults but those that a virtual host may have yet to report.
     mutating func cancelPending() {
         cancelled += pending.map { $0.statement }
-        pending = []
+        pending.removeAll { if case .host = $0.fault { false } else { true } }
     }
 
     /// Cancels the pending slowdowns and stalls of a node's disk.
@@ -71,6 +71,10 @@ enum PendingFault: Sendable {
     case disk(DiskFault, NodeID)
     /// A lasting fault of a virtual host's disk, with how often it had hit when it started.
     case hostDisk(DiskFault, NodeID, hits: Int)
+    /// A fault whose effect the virtual hosts report by its line.
+    case host(statement: Int)
+    /// A fault of the transfers of virtual hosts, by name.
+    case transfer(Bytes)
     /// A cut, a clog or a change of link conditions.
     case links(FaultID)
     /// A slow or stalled disk, with its operation count when the fault started.
@@ -118,9 +122,10 @@ extension BasicRun {
                 if case .lie = action {
                     .code(node, name, count: recorder.assertions.count(ofFault: name, at: node))
                 } else {
-                    nil
+                    scenario.runsProcesses ? .transfer(name) : nil
                 }
-            case .slow(let node, _), .drift(let node, _), .skew(let node, _): .timing(node)
+            case .slow(let node, _), .drift(let node, _), .skew(let node, _), .jitter(let node, _): .timing(node)
+            case .pausedClients(_, let statement): .host(statement: statement)
             case .disk(let node, let fault, lasts: true) where scenario.runsProcesses:
                 .hostDisk(fault, node, hits: recorder.hostReport.hitCount(of: fault, at: node))
             case .disk, .crash, .pause: nil
@@ -133,6 +138,8 @@ extension BasicRun {
         case .crash(let number): simulation.waitsForSync(crash: number)
         case .disk(let fault, let node): simulation.waitsForOperation(fault, of: node)
         case .hostDisk(let fault, let node, let hits): recorder.hostReport.hitCount(of: fault, at: node) == hits
+        case .host(let statement): !recorder.hostReport.effectiveLines.contains(statement)
+        case .transfer(let name): !recorder.hostReport.effectiveFaults.contains(name)
         case .links(let fault): !simulation.network.wasTriggered(fault)
         case .slowness(let node, let runs): simulation.diskRunCount(of: node) == runs
         case .timing(let node): simulation.status(of: node) == .crashed || simulation.status(of: node) == .absent
@@ -191,6 +198,9 @@ extension BasicRun {
         }
         if action.corruptsAtRest {
             return UntestedReason("the disk held nothing to damage at \(time)", "let its node write something first")
+        }
+        if case .operate = action, action.info.role == .fault {
+            return UntestedReason("its nodes were down or in their setup at \(time)", "choose another time")
         }
         if case .start = action {
             return UntestedReason("its nodes were running already at \(time)", "write \"restart\"")
@@ -252,6 +262,19 @@ extension Scenario.Action {
         }
     }
 
+    /// Why a fault of virtual hosts hit nothing.
+    fileprivate var missedHostReason: UntestedReason? {
+        switch self {
+        case .operate(.killProcess, _):
+            UntestedReason("no process had that text in its command line", "choose another text or time")
+        case .operate(.corruptFile, _):
+            UntestedReason("no file with data matched the pattern", "choose another pattern or a later time")
+        case .pauseClients: UntestedReason("no client talked to its nodes", "choose others, or let it last longer")
+        case .trip: UntestedReason("it affected no transfer", "choose nodes that talk by then, or let it last longer")
+        case _: nil
+        }
+    }
+
     /// Whether the action requires a Raft leader.
     fileprivate var needsLeader: Bool {
         switch self {
@@ -280,6 +303,7 @@ extension Scenario.TimelineStatement {
         if case .event(let event) = self, event.action.verb == .slow || event.action.verb == .clock {
             return UntestedReason("its nodes were down while it lasted", "restart them, or choose others")
         }
+        if case .event(let event) = self, let reason = event.action.missedHostReason { return reason }
         let affectsLinks: Bool
         let delaysDisks: Bool
         switch self {

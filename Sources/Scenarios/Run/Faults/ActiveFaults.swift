@@ -8,6 +8,8 @@ struct ActiveFaults: Sendable {
     private(set) var entries: [(number: UInt64, fault: Fault)] = []
     /// The number of faults started so far, which is also the number that the next fault gets.
     private(set) var count: UInt64 = 0
+    /// How far jitter has moved each clock.
+    var jitterOffsets: SortedMap<NodeID, Interval> = SortedMap()
 
     mutating func add(_ fault: Fault) {
         // The node was running, so an earlier crash is over, and its scheduled end must not end this one.
@@ -75,7 +77,7 @@ extension Fault.Kind {
         case .clog: .unclog
         case .crash: .restart
         case .pause: .resume
-        case .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .disk, .code, .byzantine: nil
+        case .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .disk, .code, .byzantine, .pausedClients: nil
         }
     }
 }

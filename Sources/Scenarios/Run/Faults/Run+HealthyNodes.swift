@@ -63,8 +63,9 @@ extension BasicRun {
             return side.count * 2 < simulation.nodeCount ? side : nil
         case .slow(let node, _), .slowDisk(let node, _), .stalledDisk(let node, _), .drift(let node, _),
             .skew(let node, _), .disk(let node, _, _), .crash(let node, _), .pause(let node), .code(let node, _),
-            .byzantine(let node, _):
+            .byzantine(let node, _), .jitter(let node, _):
             return BitSet([nodeIndex(node)])
+        case .pausedClients: return BitSet()
         }
     }
 

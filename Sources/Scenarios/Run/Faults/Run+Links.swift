@@ -108,6 +108,7 @@ extension Fault {
         switch self {
         case .cut(let id, let links), .clog(let id, let links): (id, links)
         case .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .disk, .crash, .pause, .code, .byzantine: nil
+        case .jitter, .pausedClients: nil
         }
     }
 }

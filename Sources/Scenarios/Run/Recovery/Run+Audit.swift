@@ -12,6 +12,13 @@ package struct AuditRequest: Sendable {
     package var isOver: Bool = false
     /// Why it could not finish.
     package var failure: String?
+    /// Whether so many nodes had damaged disks that a correct system need not serve.
+    package var isFailureExcused: Bool = false
+
+    /// That of a line `audit`, which holds up the workloads for at most about one election without progress.
+    package static var interim: AuditRequest {
+        AuditRequest(limit: .seconds(2), triesWrites: false, isExpectedToFinish: false)
+    }
 }
 
 extension BasicRun {
@@ -32,7 +39,9 @@ extension BasicRun {
             recovery?.deadline = simulation.now + phase.limit
             return agenda.add(.convergenceCheck, at: simulation.now + RecoveryPhase.shortestInterval)
         }
-        let result: CheckResult = audit.failure.map { .broken(recoveryViolation($0, label: "audit")) } ?? .holds
+        let result: CheckResult =
+            audit.failure.map { audit.isFailureExcused ? .unknown($0) : .broken(recoveryViolation($0, label: "audit")) }
+            ?? .holds
         recovery?.convergence = result
         recovery?.deadline = simulation.now
         if result == .holds { recovery?.recoveredAt = simulation.now }

@@ -39,6 +39,8 @@ extension BasicRun {
         (workload.retry, workload.from, workload.until, workload.only) = (nil, nil, nil, [])
         // Large values at the pace of a probe could overload a link that the workload itself does not.
         workload.valueSize = nil
+        // An impatient client would take a slow cluster for a stuck one.
+        workload.timeout = nil
         let isKnown = phase.probes.contains { probe in
             let other = workloads[probe.workload].workload
             return other.kind == workload.kind && other.mix == workload.mix && other.reads == workload.reads
@@ -78,7 +80,11 @@ extension BasicRun {
         agenda.add(.probe(number), at: simulation.now + probe.interval)
         let index = probe.workload
         guard !waitsForReads(index) else { return }
-        let nodes: [NodeID] = nodesToProbe(for: index)
+        var nodes: [NodeID] = nodesToProbe(for: index)
+        // The probe stands for all workloads, and its own may be pinned to a standby. The audit judges each node.
+        if let phase = recovery, workloads[index].awaitsAnswers, now > phase.start + phase.limit / 4 {
+            for node in auditedNodes(of: nil) where !nodes.contains(node) { nodes.append(node) }
+        }
         probe.interval = min(probe.interval + probe.interval / 8, RecoveryPhase.longestInterval)
         probe.nodeCursor += 1
         // The random choices may have missed a rare kind.

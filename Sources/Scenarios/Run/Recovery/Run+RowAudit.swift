@@ -5,7 +5,7 @@ import Simulator
 /// The part of the recovery phase that asks for each node, key and client whose row is still open.
 struct RowAudit: Sendable {
     struct Row: Sendable {
-        /// The index of a `workload own`; `nil` for the store, whose workloads share a ledger.
+        /// The index of a `workload own` or of an ``InterimAudit``; `nil` for the store, whose workloads share a ledger.
         let workload: Int?
         let part: ServiceLedger.Part
         /// The nodes that could be asked at the start of the round.
@@ -65,16 +65,19 @@ extension BasicRun {
             recovery?.deadline = simulation.now + limit
         }
         if audit.queue.isEmpty { audit.end = simulation.now }
-        // A round takes about eight intervals, if the window allows.
-        let free: Int = RowAudit.window - clients.waitingCount(since: audit.start, at: simulation.now)
+        askNextRows(of: &audit, atMost: RowAudit.window - clients.waitingCount(since: audit.start, at: simulation.now))
+        recovery?.audit = audit
+        if audit.end == nil { agenda.add(.audit, at: simulation.now + audit.interval) } else { awaitConvergence() }
+    }
+
+    /// Asks for so many rows that a round takes about eight intervals.
+    mutating func askNextRows(of audit: inout RowAudit, atMost free: Int) {
         for _ in 0..<max(min(1 + audit.openCount / 8, free), 0) {
             while let row = audit.queue.last, !isOpen(row) { audit.queue.removeLast() }
             guard let row = audit.queue.last, ask(for: row, round: audit.round) else { break }
             audit.asked.append(audit.queue.removeLast())
             if audit.asked.count > 2 * RowAudit.window { audit.asked.removeFirst() }
         }
-        recovery?.audit = audit
-        if audit.end == nil { agenda.add(.audit, at: simulation.now + audit.interval) } else { awaitConvergence() }
     }
 
     /// Returns the verdict on the rows that the audit has left open; `nil` if there are none.
@@ -123,7 +126,8 @@ extension BasicRun {
 
     /// These clients can choose their node, so a refusal by a standby says nothing about them.
     private func isOpen(_ row: RowAudit.Row) -> Bool {
-        row.part.scope == .client ? standing(of: row) != .served : standing(of: row).isOpen
+        guard recovery != nil else { return true }
+        return row.part.scope == .client ? standing(of: row) != .served : standing(of: row).isOpen
     }
 
     /// The open rows, reads first.
@@ -146,7 +150,7 @@ extension BasicRun {
     }
 
     /// The honest nodes that the clients of a ledger ask.
-    private func auditedNodes(of workload: Int?) -> [NodeID] {
+    func auditedNodes(of workload: Int?) -> [NodeID] {
         var nodes: [NodeID] = []
         for index in scenario.workloads.indices where workload.map({ $0 == index }) ?? workloads[index].awaitsAnswers {
             for node in nodesToProbe(for: index) where !recorder.assertions.exemptNodes.contains(node) {

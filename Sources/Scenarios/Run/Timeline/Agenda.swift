@@ -14,6 +14,8 @@ struct Agenda: Sendable {
         case release(Int, from: NodeID, to: NodeID)
         /// The end of temporary faults, by their numbers in `ActiveFaults`.
         case undo(Range<UInt64>)
+        /// The next jump of a clock, by the number of its fault.
+        case jitter(UInt64)
         /// The next operation of a workload, by the workload's index.
         case arrival(Int)
         /// The retry timeout of a client's request, by the workload's index.
@@ -26,7 +28,7 @@ struct Agenda: Sendable {
         case check(repeats: Bool)
         /// The next operation of a probe of the recovery phase, by the probe's index.
         case probe(Int)
-        /// The next requests of the audit in the recovery phase.
+        /// The next requests of an audit.
         case audit
         /// A check whether the nodes have converged in the recovery phase.
         case convergenceCheck
@@ -35,7 +37,7 @@ struct Agenda: Sendable {
         var isDeadline: Bool {
             switch self {
             case .deadline, .check, .convergenceCheck: true
-            case .statement, .nemesis, .aimed, .release, .undo, .arrival, .retry, .step, .probe, .audit: false
+            case .statement, .nemesis, .aimed, .release, .undo, .jitter, .arrival, .retry, .step, .probe, .audit: false
             }
         }
     }

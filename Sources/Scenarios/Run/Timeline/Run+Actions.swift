@@ -58,6 +58,11 @@ extension BasicRun {
                 jumpClock(of: node, by: offset.value)
                 recordFault(.clock, at: node, "the clock of \(node) jumps by \(offset.value)")
             }
+        case .clock(let target, .jitter(let bound)): beginJitter(of: resolve(target, &scope), within: bound.value)
+        case .pauseClients(let target): begin(resolve(target, &scope)) { .pausedClients($0, statement: statement) }
+        case .audit where !scenario.drivesClients: beginInterimAudit()
+        case .operate where action.info.role == .fault, .audit:
+            Tested.Dialect.perform(action, statement: statement, in: &self)
         case .reseed(let seed):
             reseed(seed)
             changeCount += 1
@@ -101,7 +106,7 @@ extension BasicRun {
         }
     }
 
-    private mutating func jumpClock(of node: NodeID, by offset: Interval) {
+    mutating func jumpClock(of node: NodeID, by offset: Interval) {
         if simulation.status(of: node) == .running || simulation.status(of: node) == .paused { changeCount += 1 }
         simulation.jumpClock(of: node, by: offset)
         observers.checkers.clockWasSet(of: node, at: simulation.now)
@@ -121,6 +126,8 @@ enum Fault: Sendable {
     case stalledDisk(NodeID, until: Instant)
     case drift(NodeID, partsPerMillion: Int64)
     case skew(NodeID, Interval)
+    case jitter(NodeID, bound: Interval)
+    case pausedClients(NodeID, statement: Int)
     /// A disk fault that either lasts or affects only the next operation.
     case disk(NodeID, DiskFault, lasts: Bool)
     case crash(NodeID, Scenario.CrashMode)
@@ -132,6 +139,7 @@ enum Fault: Sendable {
     /// The kinds of faults, in the order in which `heal everything` ends them.
     enum Kind: CaseIterable {
         case cut, clog, conditions, slow, slowDisk, stalledDisk, drift, skew, disk, code, byzantine, crash, pause
+        case pausedClients
     }
 
     var kind: Kind {
@@ -143,7 +151,8 @@ enum Fault: Sendable {
         case .slowDisk: .slowDisk
         case .stalledDisk: .stalledDisk
         case .drift: .drift
-        case .skew: .skew
+        case .skew, .jitter: .skew
+        case .pausedClients: .pausedClients
         case .disk: .disk
         case .crash: .crash
         case .pause: .pause
@@ -158,6 +167,7 @@ enum Fault: Sendable {
         case .disk(_, _, let lasts): lasts
         case .crash, .pause: false
         case .cut, .clog, .conditions, .slow, .slowDisk, .stalledDisk, .drift, .skew, .code, .byzantine: true
+        case .jitter, .pausedClients: true
         }
     }
 
@@ -188,6 +198,9 @@ extension BasicRun {
             simulation.stallDisk(of: node, until: isOn ? max(time, faults.stallEnd(of: node)) : simulation.now)
         case .drift(let node, let rate): simulation.driftClock(of: node, partsPerMillion: isOn ? rate : 0)
         case .skew(let node, let offset): jumpClock(of: node, by: isOn ? offset : .zero - offset)
+        case .jitter(let node, let bound): jitterClock(of: node, within: isOn ? bound : .zero)
+        case .pausedClients(let node, let statement):
+            recorder.hostReport.setPause(HostReport.ClientPause(node: node, statement: statement), isOn: isOn)
         case .disk(let node, let fault, lasts: false):
             if isOn { simulation.injectDiskFault(fault, of: node) }
         case .disk(let node, let fault, lasts: true):
@@ -239,7 +252,8 @@ extension BasicRun {
             }
             switch fault {
             case .slowDisk(let node, _): lines.cancelPending(slownessOf: node)
-            case .slow(let node, _), .drift(let node, _), .skew(let node, _): lines.cancelPending(timingOf: node)
+            case .slow(let node, _), .drift(let node, _), .skew(let node, _), .jitter(let node, _):
+                lines.cancelPending(timingOf: node)
             case _: break
             }
             if let earlier = faults.last(like: fault) { set(earlier, isOn: true) } else { set(fault, isOn: false) }
@@ -253,6 +267,7 @@ extension BasicRun {
         for fault in ended where ![.disk, .crash, .pause].contains(fault.kind) { set(fault, isOn: false) }
         lines.cancelPending()
         simulation.disarmCrashes()
+        recorder.hostReport.isHealDue = true
         if ended.contains(where: { $0.kind == .disk }) {
             for node in simulation.nodes { simulation.endDiskFaults(of: node) }
         }
@@ -285,6 +300,8 @@ extension BasicRun {
         case .stalledDisk(let node, _): return one(.disk, node, "has a disk that hangs")
         case .drift(let node, _): return one(.clock, node, "has a clock that drifts")
         case .skew(let node, let offset): return one(.clock, node, "has a clock that is off by \(offset)")
+        case .jitter(let node, let bound): return one(.clock, node, "has a clock that jitters by up to \(bound)")
+        case .pausedClients(let node, _): return one(.slow, node, "has its clients paused")
         case .disk(let node, .full, lasts: true): return one(.disk, node, "has a full disk")
         case .disk(let node, let fault, lasts: true):
             // A state machine says itself which operation has failed.

@@ -83,7 +83,8 @@ extension BasicRun {
             case .deadline(let index): expire(index)
             case .check(let repeats): performCheck(repeats: repeats)
             case .probe(let number): performProbe(number)
-            case .audit: performRowAudit()
+            case .audit: if recovery == nil { continueInterimAudit() } else { performRowAudit() }
+            case .jitter(let number): performJitter(number)
             case .convergenceCheck: performConvergenceCheck()
             }
             if workCount == before, !item.isDeadline { actionCounter.idleCount += 1 }

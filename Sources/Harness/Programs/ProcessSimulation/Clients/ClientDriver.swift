@@ -88,8 +88,4 @@ extension Scenario {
         let targets = nodes(of: workload.target)
         return targets.isEmpty ? [NodeID(1)] : targets
     }
-
-    func clientCount(of workload: Workload) -> Int {
-        workload.clients.map { Int($0.value) } ?? (workload.generated == nil ? 1 : clientNodes(of: workload).count)
-    }
 }

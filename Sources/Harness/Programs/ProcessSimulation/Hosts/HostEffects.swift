@@ -52,7 +52,7 @@ struct HostEffects {
             if [.flippedWrite, .misdirectedWrite, .lyingSync].contains(fault) {
                 observers.cluster.hosts[host].isDamaged = true
             }
-        case .transferFault(let fault): observers.cluster.effectiveFaults.insert(fault)
+        case .transferFault(let fault): observers.hostReport.effectiveFaults.append(Bytes(stringLiteral: fault.name))
         case .crashed(let text) where context.node == NodeID(0) && observers.cluster.driver != nil:
             abort("in the adapter, \(text)", &observers)
         case .crashed(let text):

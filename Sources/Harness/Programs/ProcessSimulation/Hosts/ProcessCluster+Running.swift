@@ -28,7 +28,6 @@ extension ProcessCluster {
             for index in 0..<observers.cluster.nodeCount {
                 let node = NodeID(UInt64(index + 1))
                 observers.cluster.hosts[index].dueBitRot += simulation.takeBitRot(of: node)
-                observers.cluster.askedFaults.formUnion(transferFaults(of: node, simulation))
             }
             observers.hostReport.openReason = observers.cluster.openReason
             observers.hostReport.operations = observers.cluster.history.totals

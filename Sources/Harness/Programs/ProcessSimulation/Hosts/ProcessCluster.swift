@@ -45,9 +45,6 @@ struct ProcessCluster: Sendable {
     var violations: [Violation] = []
     var hasEvaluatedAssertion: Bool = false
     var hasCheckedCommand: Bool = false
-    /// The faults that the timeline has enabled, and those that have had an effect on any node.
-    var askedFaults: Set<TransferFault> = []
-    var effectiveFaults: Set<TransferFault> = []
     var lastClientExit: Instant?
     /// When each host last sent data to another one.
     var lastHeard: SortedMap<Int, Instant> = SortedMap()
@@ -197,6 +194,7 @@ struct ProcessCluster: Sendable {
             hosts[host].command = command.text
             hosts[host].startCount = 0
         case .rollBackDisk: hosts[host].rollsBack = true
+        case .restartGracefully, .killProcess, .corruptFile: noteUnchecked("the hosts cannot perform this action")
         }
         return operation.restartsNode
     }
@@ -215,9 +213,6 @@ struct ProcessCluster: Sendable {
             }
         }
         if let reason = driver?.openReason { return reason }
-        if let fault = TransferFault.allCases.first(where: askedFaults.subtracting(effectiveFaults).contains) {
-            return "the fault \"\(fault.name)\" had no effect"
-        }
         guard !hasExpectations, !history.isEmpty else { return nil }
         return "nothing checks the operations that the programs print; expect \"always process-history\""
     }
