@@ -66,12 +66,17 @@ extension Simulation {
     }
 
     /// Runs the next event if it is due before `end`, and returns whether it was.
+    ///
+    /// - Parameter mayPause: Whether a breakpoint takes the place of the event.
     @inlinable
-    package mutating func runNext<Watcher: Observer>(before end: Instant, observing observer: inout Watcher) -> Bool
+    package mutating func runNext<Watcher: Observer>(
+        before end: Instant, mayPause: Bool = false, observing observer: inout Watcher
+    ) -> Bool
     where Watcher.Machine == Machine {
         var outbox = Outbox<Effect<Machine>>(capacity: Outbox<Effect<Machine>>.smallCapacity)
         let before = eventCount
         while eventCount == before {
+            if mayPause, breakpoints.isEnabled, pausesBeforeInput(before: end) { return true }
             guard let entry = queue.popFirst(before: end.nanoseconds) else { return false }
             currentTime = Instant(nanoseconds: entry.time)
             handle(entry, &outbox, &observer)

@@ -69,6 +69,8 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     /// The nodes that are or were Byzantine; see ``switchBehavior(_:of:isOn:signing:)``.
     @usableFromInline var byzantineNodes: [ByzantineNode<Machine>] = []
 
+    @usableFromInline package var breakpoints: InputBreakpoints = InputBreakpoints()
+
     /// `nil` unless the nodes are processes.
     @usableFromInline var external: ExternalHosts<Machine.Message>?
 

@@ -12,7 +12,7 @@ package struct Arguments: Sendable {
     }
 
     package var operands: [String] = []
-    private var values: [String: String] = [:]
+    private var values: [String: [String]] = [:]
 
     /// - Parameter command: The command whose help lists the options, such as `mesh replay`.
     /// - Throws: `UsageError` for an unknown option, a missing value, or a value given to a flag.
@@ -47,18 +47,20 @@ package struct Arguments: Sendable {
     ) throws(UsageError) {
         guard let placeholder = option.value else {
             guard attachedValue == nil else { throw UsageError("\(option.name) takes no value") }
-            values[option.name] = ""
+            values[option.name] = [""]
             return
         }
         guard let value = attachedValue ?? rest.popFirst() else {
             throw UsageError("\(option.name) needs a value: \(option.name) \(placeholder)")
         }
-        let earlier = option.isRepeatable ? values[option.name].map { $0 + "," } : nil
-        values[option.name] = (earlier ?? "") + value
+        values[option.name] = (option.isRepeatable ? all(option.name) : []) + [value]
     }
 
     /// Whether a flag or option was given.
     package func has(_ name: String) -> Bool { values[name] != nil }
 
-    package func value(_ name: String) -> String? { values[name] }
+    package func value(_ name: String) -> String? { values[name]?.joined(separator: ",") }
+
+    /// Each value of a repeatable option whose values may contain commas.
+    package func all(_ name: String) -> [String] { values[name] ?? [] }
 }

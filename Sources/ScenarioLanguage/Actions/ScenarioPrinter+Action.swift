@@ -5,6 +5,15 @@ extension ScenarioPrinter: StatementCoder {
 
     package mutating func action(_ action: Scenario.Action) { _ = action.coded(by: &self) }
 
+    mutating func aim() {
+        guard let aim = lineAim.take() else { return }
+        word(aim.isBefore ? "before" : "after")
+        word(aim.point.kind.noun)
+        if aim.count != 1 { text("\(aim.count)") }
+        if aim.point.kind.verb != nil { _ = text(aim.point.pattern, "", after: "of") }
+        _ = setting(aim.until, .time, ifAfter: "until")
+    }
+
     mutating func option(_ word: Bytes?, _ isPresent: Bool) -> Bool {
         if isPresent, let word { self.word(word) }
         return isPresent

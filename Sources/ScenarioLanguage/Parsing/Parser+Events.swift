@@ -52,6 +52,7 @@ extension Parser {
     /// Parses an event of a node, such as `n3 crashed`, or a condition on it.
     private mutating func nodeEvent() throws(Scenario.ParseError) -> Scenario.Event {
         let subject = try subject("an event such as \"leader elected\" or \"n3 crashed\"")
+        if let point = try acceptPoint() { return .reached(subject, point) }
         if let condition = try acceptPredicate(of: subject) { return .becameTrue(try restricted(condition)) }
         if let (member, status) = try acceptView() { return Parser.event(member, status, seenBy: subject) }
         let word = current
@@ -87,6 +88,7 @@ extension Parser {
 
     /// Whether the next word can start a predicate.
     private var isPredicateAhead: Bool {
+        if pointAhead != nil { return true }
         for candidate in Keywords.nodeEvents where isAhead(candidate.word) { return true }
         for candidate in Keywords.memberships where isAhead(candidate.word) { return true }
         for fact in vocabulary.custom?.facts ?? [] where isAhead(fact) { return true }

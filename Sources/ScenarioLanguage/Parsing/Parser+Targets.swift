@@ -124,7 +124,7 @@ extension Parser {
     private func check(
         _ target: Scenario.Target, is use: TargetUse, from token: Token
     ) throws(Scenario.ParseError) {
-        if target == .any, use == .nodes {
+        if target == .any, use == .nodes, !hasAim {
             throw error("\"any\" is not allowed here: write \"all\" or \"random 1\"", at: token)
         }
         if target == .rest, use != .links {

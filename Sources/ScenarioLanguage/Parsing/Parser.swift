@@ -91,6 +91,9 @@ struct Parser {
     var settingStart = 0
     var settingScope: Bytes?
 
+    /// The aim of the current line, once it is parsed.
+    var lineAim: Scenario.Aim?
+
     /// The current level of nesting.
     var depth = 0
 
@@ -151,6 +154,7 @@ struct Parser {
         expectedWords.removeAll(keepingCapacity: true)
         namedTargets.removeAll(keepingCapacity: true)
         missing = nil
+        lineAim = nil
         position = 0
         depth = 0
         let referencesBefore = references.count

@@ -16,6 +16,7 @@ extension Scenario {
         words +=
             Keywords.operations.map { $0.word } + Keywords.workloads.map { $0.word }
             + Keywords.keyChoices.map { $0.word }
+        words += Point.Kind.allCases.compactMap { $0.verb }
         return words + ["healthy", "among", "considers", "answers"]
     }
 }

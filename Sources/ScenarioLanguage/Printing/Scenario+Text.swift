@@ -19,6 +19,7 @@ extension Scenario: CustomStringConvertible {
         NetworkSection.write(network, to: &printer)
         printer.section("disk", disk, unlessEqualTo: Disk())
         for workload in workloads { WorkloadSection.write(workload, to: &printer) }
+        FaultModelSection.write(faults, to: &printer)
         printer.section("timeline", timeline) { TimelineSection.write($0, to: &$1) }
         StepsSection.write(steps, to: &printer)
         printer.section("measure", measures) { _ = $0.metric.coded(by: &$1) }

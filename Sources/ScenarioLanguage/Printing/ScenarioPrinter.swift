@@ -2,6 +2,9 @@ package import MeshCore
 
 /// Prints the canonical text of a scenario: one statement per line, indented by two spaces.
 struct ScenarioPrinter {
+    /// The aim of the current line, until it is printed.
+    var lineAim: Scenario.Aim?
+
     private(set) var bytes: [UInt8] = []
 
     /// Whether the next word needs a leading space.

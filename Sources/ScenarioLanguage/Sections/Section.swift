@@ -41,6 +41,9 @@ struct Section: Sendable {
             readLine: WorkloadSection.readLine),
         Section(
             word: "timeline", lineWords: Scenario.Trigger.forms.map { $0.word }, readLine: TimelineSection.readLine),
+        Section(
+            word: "fault-model", lineWords: FaultModelSection.words,
+            open: { $0.scenario.faults = Scenario.FaultModel() }, readLine: FaultModelSection.readLine),
         Section(word: "steps", open: { $0.scenario.steps = [] }, readLine: StepsSection.readLine),
         Section(word: "vary", mayRepeat: true, open: VarySection.read),
         Section(word: "measure", readLine: MeasureSection.readLine),

@@ -10,6 +10,8 @@ enum TimelineSection {
         let trigger = try form.coded(by: &parser)
         let action = try parser.action()
         var event = Scenario.TimelineEvent(trigger, action, location: parser.location(of: first))
+        try parser.aim()
+        event.aim = parser.lineAim
         let token = parser.current
         event.lasting = try parser.jitteredInterval(nil, ifAfter: "for")
         if event.lasting != nil, !action.canBeUndone {
@@ -34,6 +36,7 @@ enum TimelineSection {
     /// Parses `disk full on leader from 5s until 9s`, which is short for `at 5s disk full on leader for 4s`.
     private static func readWindowed(_ parser: inout Parser, at first: Token) throws(Scenario.ParseError) {
         let action = try parser.action()
+        guard parser.lineAim == nil else { throw parser.error("begin an aimed line with its time: at 5s", at: first) }
         guard action.canBeUndone else {
             throw parser.error("this action cannot be undone, so it takes no \"from\" and \"until\"", at: first)
         }
@@ -64,7 +67,9 @@ enum TimelineSection {
         case .event(let event):
             _ = event.trigger.coded(by: &printer)
             printer.gap()
+            printer.lineAim = event.aim
             printer.action(event.action)
+            printer.aim()
             _ = printer.jitteredInterval(event.lasting, ifAfter: "for")
         }
     }

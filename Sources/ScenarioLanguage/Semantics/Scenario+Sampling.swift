@@ -119,6 +119,7 @@ extension SettingSampler {
             event.trigger = event.trigger.coded(by: &self)
             event.action = sample(event.action)
             event.lasting = jitteredInterval(event.lasting, ifAfter: "for")
+            if let until = event.aim?.until { event.aim?.until = sample(until) as Scenario.Setting<Interval> }
             return .event(event)
         case .chaos(let chaos): return .chaos(chaos.coded(by: &self))
         }

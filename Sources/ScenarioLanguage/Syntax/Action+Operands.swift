@@ -103,6 +103,7 @@ extension StatementCoder {
         _ target: Scenario.Target, at moment: Scenario.SyncPoint?, _ mode: Scenario.CrashMode
     ) throws(Failure) -> Scenario.Action {
         let target = try self.target(target, after: "crash")
+        try aim()
         let isBefore = try option("before", moment?.isBefore == true)
         let isAtSync = isBefore ? true : try option("after", moment?.isBefore == false)
         guard isAtSync else { return try .crash(target, self.mode(mode)) }

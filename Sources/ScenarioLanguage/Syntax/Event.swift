@@ -38,6 +38,9 @@ extension Scenario {
         ///
         /// Only `never` and `sometimes` take a window. A condition that is already true when the window opens counts.
         indirect case during(Event, Window)
+
+        /// One of these nodes has reached a point: `n1 prints "elected"`; only triggers take it.
+        case reached(Target, Point)
     }
 
     /// The part of a run to which `never` or `sometimes` applies; both bounds are included.
@@ -214,6 +217,10 @@ extension Scenario.Event {
         case .node(let target, let event):
             let target = try c.target(target, as: .event)
             return try .node(target, c.choice(event, among: Keywords.nodeEvents, nil))
+        case .reached(let target, let point):
+            let target = try c.target(target, as: .event)
+            _ = try c.text(point.pattern, "a pattern", after: point.kind.verb ?? point.kind.noun)
+            return .reached(target, point)
         case .becameTrue(let condition): return try .becameTrue(c.condition(condition))
         case .reported(let event, by: let nodes):
             let coded = try c.event(event)

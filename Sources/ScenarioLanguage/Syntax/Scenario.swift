@@ -35,6 +35,9 @@ public struct Scenario: Equatable, Sendable {
     /// The changes to the cluster and its environment, in source order.
     public var timeline: [TimelineStatement] = []
 
+    /// The section `fault-model`, which only campaigns read.
+    package var faults: FaultModel?
+
     /// The only events of the run, in order; `nil` lets the simulator schedule events.
     package var steps: [Step]?
 
@@ -61,6 +64,7 @@ public struct Scenario: Equatable, Sendable {
             && left.network == right.network && left.disk == right.disk && left.workloads == right.workloads
             && left.timeline == right.timeline && left.steps == right.steps && left.expectations == right.expectations
             && left.variations == right.variations && left.measures == right.measures && left.budget == right.budget
+            && left.faults == right.faults
     }
 }
 

@@ -21,6 +21,8 @@ protocol StatementCoder {
     mutating func nextLine(hasGaps: Bool)
 
     mutating func target(_ target: Scenario.Target, as use: Parser.TargetUse) throws(Failure) -> Scenario.Target
+    /// A place for the aim of the current line, which takes the first.
+    mutating func aim() throws(Failure)
     /// The nodes that receive a request instead of the leader.
     mutating func recipient(_ target: Scenario.Target?) throws(Failure) -> Scenario.Target?
     /// The groups of a partition.
@@ -87,6 +89,7 @@ extension StatementCoder {
     mutating func words(_ words: Bytes) throws(Failure) {}
     mutating func nextLine(hasGaps: Bool) {}
     mutating func skipSetting() {}
+    mutating func aim() throws(Failure) {}
     mutating func reject(_ message: String) throws(Failure) {}
     mutating func passThrough<Value>(_ value: Value) -> Value { value }
 

@@ -16,6 +16,9 @@ extension Scenario {
 
         public var action: Action
 
+        /// The point that the action waits for once the line is triggered.
+        package var aim: Aim?
+
         /// The time until the action is undone (`for 2s`); `nil` means never.
         ///
         /// Undoing a crash restarts the node. See ``Scenario/Action/canBeUndone``.

@@ -108,7 +108,8 @@ extension Scenario.Event {
         case .ran, .allClear: true
         case .reported(let event, _), .during(let event, _): event.needsTheTimeline
         case .node(_, let event): event == .crashed || event == .restarted || event == .paused || event == .resumed
-        case .leaderElected, .leaderChanges, .leaderLost, .snapshotTaken, .snapshotInstalled, .becameTrue: false
+        case .leaderElected, .leaderChanges, .leaderLost, .snapshotTaken, .snapshotInstalled, .becameTrue, .reached:
+            false
         }
     }
 }

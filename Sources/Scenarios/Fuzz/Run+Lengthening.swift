@@ -1,4 +1,5 @@
-import MeshCore
+package import MeshCore
+package import ScenarioLanguage
 
 extension BasicRun {
     /// Returns the scenario of a finished run, made longer by as much as its last disturbance came after `planned`.
@@ -7,7 +8,7 @@ extension BasicRun {
     /// little fault-free time to be decided.
     ///
     /// - Returns: `nil` if a longer run would not help.
-    func scenario(lengthenedForDisturbanceAfter planned: Instant) -> Scenario? {
+    package func scenario(lengthenedForDisturbanceAfter planned: Instant) -> Scenario? {
         guard unknownReason == nil, lastDisturbance > planned else { return nil }
         var longer = scenario
         // The second covers a fault that was still active at the end.

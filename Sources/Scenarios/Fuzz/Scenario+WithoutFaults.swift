@@ -1,32 +1,17 @@
 import MeshCore
-
-/// A kind of fault that a campaign can leave out.
-package enum FaultKind: String, CaseIterable, Sendable {
-    case crashes
-    /// Paused and slow nodes.
-    case pauses
-    /// Cut links, which lose all their messages.
-    case partitions
-    /// Random loss and corruption of messages, and full queues.
-    case loss
-    case duplication
-    case reordering
-    /// Clogged, slow and narrow links.
-    case delays
-    case clocks
-    case disks
-}
+package import ScenarioLanguage
 
 extension Scenario {
     /// Returns the scenario without these kinds of faults.
     package func without(_ kinds: [FaultKind]) -> Scenario {
         var scenario = self
+        let kinds: [FaultKind] = kinds.flatMap { $0.members }
         scenario.network.conditions.remove(kinds, isPermanent: true)
         if kinds.contains(.delays) { scenario.network.schedule = nil }
         scenario.timeline = timeline.compactMap { statement in
             switch statement {
             case .chaos(var chaos):
-                if kinds.contains(.crashes) { chaos.restartsReceivers = false }
+                if kinds.contains(.kills) { chaos.restartsReceivers = false }
                 return chaos.kind.faultKinds.contains { kinds.contains($0) } ? nil : .chaos(chaos)
             case .event(var event):
                 guard case .degrade(var rule) = event.action else {
@@ -55,26 +40,40 @@ extension Scenario.ChaosKind {
         switch self {
         case .partitions, .cuts, .flaps: [.partitions]
         case .clogs: [.delays]
-        case .crashes: [.crashes]
+        case .crashes(let mode): mode.faultKinds
         case .pauses, .slowdowns: [.pauses]
         case .stalls: [.disks]
         // A node stops when its disk fails.
-        case .diskFaults, .bitRot, .tornWrites, .fullDisks: [.disks, .crashes]
+        case .diskFaults, .bitRot, .tornWrites, .fullDisks: [.disks, .kills, .powerFailures]
         }
     }
 }
 
 extension Scenario.Action {
-    fileprivate var faultKinds: [FaultKind] {
+    /// The kinds of fault that a system must all tolerate to survive the action.
+    package var faultKinds: [FaultKind] {
         switch self {
         case .partition, .isolate, .cut: [.partitions]
         case .clog: [.delays]
-        case .crash, .crashAtSync, .restart, .upgrade, .downgrade: [.crashes]
+        case .crash(_, let mode), .crashAtSync(_, _, let mode): mode.faultKinds
+        case .restart, .upgrade, .downgrade: [.kills]
+        case .operate(.rollBackDisk, _): [.rollbacks]
+        case .trip("connections break", _): [.brokenConnections]
         case .pause, .slow: [.pauses]
         case .clock: [.clocks]
         case .stallDisk, .slowDisk: [.disks]
-        case .diskFault: [.disks, .crashes]
+        case .diskFault: [.disks, .kills, .powerFailures] + (corruptsAtRest ? [.corruption] : [])
         case _: []
+        }
+    }
+}
+
+extension Scenario.CrashMode {
+    fileprivate var faultKinds: [FaultKind] {
+        switch self {
+        case .cleanly: [.kills]
+        case .losingUnsynced: [.powerFailures]
+        case .wiped: [.powerFailures, .wipes]
         }
     }
 }

@@ -45,6 +45,7 @@ extension RunObservers {
         propertyChecker.willStep(input, at: node, in: simulation)
         checkers.willStep(input, at: node, simulation.view)
         if recorder.isRecording { recorder.willStep(input, at: node, simulation.view) }
+        if recorder.observesPoints { notePoint(of: input, at: node, simulation.now) }
     }
 
     @inlinable
@@ -56,7 +57,10 @@ extension RunObservers {
         propertyChecker.didStep(effects, at: node, in: simulation)
         if !simulation.notes.isEmpty, simulation.isProbing { note(simulation.notes, at: node, simulation.view) }
         didStep(effects, at: node, simulation.view)
-        if simulation.isProbing, recorder.isRecording { recordLog(simulation.notes, at: node, simulation.view) }
+        if recorder.observesPoints { notePoints(in: effects, at: node, in: simulation) }
+        if simulation.isProbing, recorder.isRecording || (recorder.observesPoints && !simulation.notes.isEmpty) {
+            recordLog(simulation.notes, at: node, simulation.view)
+        }
     }
 
     @inlinable
@@ -79,6 +83,7 @@ extension RunObservers {
     ) {
         propertyChecker.willRelease(.send(message, to: peer), at: node, in: simulation)
         if recorder.isRecording { recordSend(message, from: node, to: peer, simulation.view) }
+        if recorder.observesPoints { notePoint(of: message.kind, isSent: true, at: node, simulation.now) }
         checkers.willSend(message, to: peer, simulation.eventContext(at: node), in: simulation, &recorder)
         checkForViolations()
     }
@@ -101,6 +106,7 @@ extension RunObservers {
     public mutating func didPersist(at node: NodeID, in simulation: borrowing Simulation<Tested.Machine>) {
         propertyChecker.didPersist(at: node, in: simulation)
         activity.formUnion(.persist)
+        if recorder.observesPoints { noteDurableRecords(at: node, simulation.now) }
         if recorder.awaitsStep { recorder.didPersist(at: node) }
         if !simulation.integrity.violations.isEmpty { fail(simulation.integrity.violations[0]) }
         if simulation.isProbing, simulation.eventCount >= nextSnapshotCheck { checkSnapshots(simulation.view) }
@@ -210,6 +216,7 @@ extension RunObservers {
     mutating func recordLog(_ notes: [Probe.Note], at node: NodeID, _ simulation: borrowing View) {
         for note in notes where note.isLogLine {
             let text = note.reason.description
+            recorder.reach(.print, note.reason, at: node, simulation.now)
             recorder.trace?.note("log: \(text)", event: simulation.eventCount, at: simulation.now, node: node)
             recorder.diagram?.add([Diagram.Fact(name: "log", value: .text(text))], of: node)
         }
@@ -220,6 +227,7 @@ extension RunObservers {
     mutating func enqueue(_ answer: (request: UInt64, result: KeyValueStore.Result?), _ context: EventContext) {
         notices.append(.answered(answer, context))
         activity.note(answer.result)
+        if recorder.observesPoints, answer.result != nil { recorder.reach(.reply, at: context.node, context.time) }
         // The run must add the response to the diagram before the next event.
         if recorder.hasDiagram { recorder.eventLimit = 0 }
     }

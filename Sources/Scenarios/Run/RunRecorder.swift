@@ -14,6 +14,9 @@ public struct RunRecorder: Sendable {
     var awaitedStep: MachineStep.Kind? { didSet { awaitsStep = awaitedStep != nil } }
     var foundStep: MachineStep?
     @usableFromInline var awaitsStep = false
+    var points: PointTracker = PointTracker()
+    /// Whether the steps of the machines are surveyed, or some line waits for one.
+    @usableFromInline var observesPoints: Bool = false
     /// The node of the latest step.
     @usableFromInline var steppingNode: NodeID = NodeID(0)
     /// Whether such a state or step has occurred.
@@ -131,6 +134,8 @@ extension RunRecorder {
             emit(isRestart ? .restarted : .started, to: node, time)
         case .crashed:
             metrics.crashes += 1
+            points.unsyncedRecords.removeAll { $0.node == node }
+            if points.survey?.crashedNodes.contains(node) == false { points.survey?.crashedNodes.append(node) }
             crashes.append((simulation.nodeTable.index(of: node), time))
             emit(.crashed, to: node, time)
             loseLeader(node, time)

@@ -62,7 +62,9 @@ extension SubjectDialect {
     }
 
     public static func filter(of kind: MessageKind) -> Bytes {
-        Bytes("\(Tested.name).\(kindNames[Int(kind.rawValue)])")
+        let names: [Bytes] = kindNames
+        guard Int(kind.rawValue) < names.count else { return Bytes(stringLiteral: Tested.name) }
+        return Bytes("\(Tested.name).\(names[Int(kind.rawValue)])")
     }
 
     /// The names of the message kinds, by number.

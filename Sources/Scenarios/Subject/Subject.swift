@@ -166,7 +166,7 @@ extension Subject {
     @inlinable
     public static func simulate(
         _ simulation: inout Simulation<Machine>, until end: Instant, observing observers: inout RunObservers<Self>
-    ) -> Bool { simulation.run(until: end, observing: &observers) }
+    ) -> Bool { simulation.runToBreakpoint(until: end, observing: &observers) }
 
     @inlinable
     public static func submit(

@@ -71,12 +71,14 @@ struct GeneratedCustomScenarioTests {
         #expect(Particular.generatorWarnings.contains { $0.contains("\"my bug\"") })
     }
 
-    @Test("A kind of fault that is left out occurs in none of them", arguments: FaultKind.allCases)
+    @Test(
+        "A kind of fault that is left out occurs in none of them",
+        arguments: FaultKind.allCases.filter { !$0.needsProcesses && !$0.isDamage && $0 != .restarts })
     func without(kind: FaultKind) throws {
         let words: [FaultKind: [String]] = [
             .crashes: ["crash", "restarting"], .pauses: ["pause", "slowdowns"], .loss: ["loss "],
             .partitions: ["partition", "isolate", "cut", "flaps"], .duplication: ["duplicate"],
-            .reordering: ["reorder"],
+            .reordering: ["reorder"], .kills: ["cleanly", "restarting"], .powerFailures: ["losing unsynced"],
             .delays: ["clog", "pct", "bandwidth", "latency plus"], .clocks: ["clock"], .disks: ["stall", "slow disk"],
         ]
         let scenarios = try (1...200 as ClosedRange<UInt64>).map { try Particular.fuzzed(seed: $0) }

@@ -10,6 +10,8 @@ package struct CampaignSettings: Sendable {
     package var boundaries: BoundaryPlan?
     /// The values of `--without`.
     package var omittedFaults: [FaultKind] = []
+    /// The values of `--known`.
+    package var known: [Scenario.KnownFailure] = []
     /// The value of `--explore`, which the subjects' policies may overrule.
     package var requestedExploration: (name: String, plan: ExplorationPlan)?
     /// The folder of a guided campaign.

@@ -96,7 +96,7 @@ struct OwnOperations: Sendable {
 }
 
 extension BasicRun {
-    var operationTotals: OperationTotals {
+    package var operationTotals: OperationTotals {
         var totals = clients.totals
         totals.add(recorder.hostReport.operations)
         for state in workloads where !state.awaitsAnswers {

@@ -157,7 +157,7 @@ extension Scenario.Event {
         case .node(_, let event): event == .suspected || event == .dead || event == .refuted || event == .left
         case .leaderElected, .leaderChanges, .leaderLost, .snapshotTaken, .snapshotInstalled, .reported: true
         case .becameTrue(let condition): condition != .progress
-        case .allClear, .ran, .during: false
+        case .allClear, .ran, .during, .reached: false
         }
     }
 }

@@ -176,7 +176,7 @@ extension BasicRun {
 
     private func untestedReason(for event: Scenario.Event) -> UntestedReason? {
         switch event {
-        case .leaderElected: return nil
+        case .leaderElected, .reached: return nil
         case .snapshotTaken: return noSnapshotsReason
         case .leaderChanges: return noRivalReason
         case .leaderLost: return noElectionReason

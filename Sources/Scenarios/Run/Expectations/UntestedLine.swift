@@ -329,6 +329,11 @@ extension Scenario.TimelineStatement {
         switch self {
         case .chaos: return UntestedReason("it never acted", "give it a shorter \"every\" or a longer window")
         case .event(let event):
+            if let aim = event.aim {
+                return UntestedReason(
+                    "no node reached \(aim.point) \(aim.count > 1 ? "\(aim.count) times " : "")while the line waited",
+                    "\"mesh fuzz FILE --points\" lists the points")
+            }
             if case .every(let repetition) = event.trigger, repetition.from == nil, let until = repetition.until,
                 repetition.period.longest > until.value
             {

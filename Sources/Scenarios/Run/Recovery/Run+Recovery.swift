@@ -50,6 +50,8 @@ extension BasicRun {
     /// Stops the timeline and the workloads, and ends all faults.
     private mutating func endTimeline() {
         (agenda, reactions, aims) = (Agenda(), [], AimedFaults())
+        recorder.points.armed = []
+        updateWatchedPoints()
         // A branch adds a line to the timeline, which would not run here.
         (recorder.stopsAtStates, recorder.awaitedStep) = (false, nil)
         let text = "the recovery phase begins"

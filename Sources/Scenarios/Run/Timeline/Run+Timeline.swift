@@ -19,6 +19,7 @@ extension BasicRun {
         addStaticRules()
         prepareExpectations()
         if scenario.steps != nil { simulation.setChecksEveryEncoding(scenario.cluster.custom != nil) }
+        preparePoints()
         let absent = scenario.absentNodes { layout.fixed($0) }
         for node in simulation.nodes where !absent.contains(node) { simulation.start(node, observing: &observers) }
         for index in 0..<scenario.timeline.count { schedule(index) }
@@ -38,7 +39,8 @@ extension BasicRun {
         switch scenario.timeline[index] {
         case .event(let event):
             switch event.trigger {
-            case .at(let time): agenda.add(.statement(index, occurrence: 0), at: .zero + time.value)
+            case .at(let time):
+                if !event.isArmedAtStart { agenda.add(.statement(index, occurrence: 0), at: .zero + time.value) }
             case .every(let repetition):
                 let first = repetition.from?.value ?? interval(repetition.period, index, 0)
                 if let until = repetition.until?.value, first > until { return }
@@ -104,7 +106,7 @@ extension BasicRun {
 
     private mutating func performStatement(_ index: Int, _ occurrence: UInt64) {
         guard case .event(let event) = scenario.timeline[index] else { return }
-        perform(event, index)
+        performOrArm(event, index)
         guard case .every(let repetition) = event.trigger else { return }
         let next = simulation.now + interval(repetition.period, index, occurrence + 1)
         if let until = repetition.until?.value, next > .zero + until { return }
@@ -190,12 +192,20 @@ extension BasicRun {
     /// Processes new events for metrics, reactions and expectations.
     mutating func processEvents() {
         if simulation.eventCount >= aims.nextEvent { scheduleAimedFaults() }
+        if simulation.breakpoints.isEnabled { announceUpcomingInput() }
         noteAnswers()
         serveClients()
         while !recorder.pendingEvents.isEmpty {
             var pendingEvents: [ScenarioEvent] = []
             swap(&pendingEvents, &recorder.pendingEvents)
             for scenarioEvent in pendingEvents {
+                if case .point(let occurrence, let isBefore) = scenarioEvent.kind {
+                    performLines(aimedAt: occurrence, isBefore: isBefore, scenarioEvent)
+                    react(to: scenarioEvent)
+                    if isStuck && finishIfExhausted() { return }
+                    continue
+                }
+                notePoint(of: scenarioEvent)
                 if simulation.hasNode(scenarioEvent.node) {
                     faults.note(scenarioEvent, status: simulation.status(of: scenarioEvent.node))
                 }
@@ -253,7 +263,7 @@ extension BasicRun {
         if let after = reaction.after?.value, after > .zero {
             agenda.add(.statement(statement, occurrence: reactions[index].occurrences), at: simulation.now + after)
         } else if case .event(let event) = scenario.timeline[statement] {
-            perform(event, statement)
+            performOrArm(event, statement)
         }
     }
 
@@ -272,11 +282,14 @@ extension BasicRun {
             return isMember(scenarioEvent.node, of: target, when: scenarioEvent)
         case (.node(let target, let wanted), .node(let node, let event)):
             return wanted == event && isMember(node, of: target, when: scenarioEvent)
+        case (.reached(let target, let point), .point(let occurrence, let isBefore)):
+            return Scenario.Aim(point, isBefore: false).matches(occurrence, isBefore: isBefore)
+                && isMember(scenarioEvent.node, of: target, when: scenarioEvent)
         case (.reported(let event, by: let reporters), _):
             return matches(event, scenarioEvent) && isMember(scenarioEvent.node, of: reporters, when: scenarioEvent)
         case (.during(let event, _), _): return matches(event, scenarioEvent)
         case (.leaderElected, _), (.leaderChanges, _), (.leaderLost, _), (.snapshotTaken, _),
-            (.snapshotInstalled, _), (.allClear, _), (.ran, _), (.node, _), (.becameTrue, _):
+            (.snapshotInstalled, _), (.allClear, _), (.ran, _), (.node, _), (.becameTrue, _), (.reached, _):
             return false
         }
     }

@@ -19,6 +19,8 @@ struct ScenarioEvent: Sendable {
         /// A timeline line ran.
         case ran(Scenario.Verb, key: Bytes?)
         case allClear
+        /// The node is at a point that a line waits for; the pattern is the whole path, line or name.
+        case point(Scenario.Point, isBefore: Bool)
 
         /// Whether the event makes a node unavailable.
         var isNodeLoss: Bool {
@@ -52,7 +54,7 @@ struct ScenarioEvent: Sendable {
         case .node(_, .elected): "becomes leader"
         case .node(_, .stopped): "stops because of its disk"
         case .node(_, .refused): "cannot start from its disk"
-        case .ran, .allClear: "it happens here"
+        case .ran, .allClear, .point: "it happens here"
         }
     }
 }
@@ -92,7 +94,7 @@ struct RolesBeforeEvent: Sendable {
         case .node(let node, .resumed), .node(let node, .restarted):
             paused.removeAll { $0 == node }
             _ = ledUntilLost.removeValue(forKey: node)
-        case .leaderDeposed, .snapshotTaken, .snapshotInstalled, .node, .ran, .allClear: break
+        case .leaderDeposed, .snapshotTaken, .snapshotInstalled, .node, .ran, .allClear, .point: break
         }
     }
 }

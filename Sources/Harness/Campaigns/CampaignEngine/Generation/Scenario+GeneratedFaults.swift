@@ -106,7 +106,7 @@ private struct FaultGenerator {
         case .delays:
             conditions.latency = .uniform(Scenario.IntervalRange(.milliseconds(1), milliseconds(10, 1_000)))
             choices = [.degrade(Scenario.LinkRule(links: .every, conditions: conditions))]
-        case .loss, .duplication, .reordering:
+        case _:
             conditions.loss = .fixed(.percent(chooser.number(1, 30, label + " loss")))
             choices = [.degrade(Scenario.LinkRule(links: .every, conditions: conditions))]
         }

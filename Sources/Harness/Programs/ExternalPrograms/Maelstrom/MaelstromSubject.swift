@@ -28,6 +28,7 @@ enum MaelstromSubject: Subject {
     ) -> Bool {
         if observers.faultStart != nil { observers.propertyChecker.hadFault = true }
         while !observers.wantsStop, !observers.propertyChecker.isOver {
+            if simulation.breakpoints.isPaused { return false }
             for (command, node) in observers.propertyChecker.takeCommands() {
                 simulation.command(command, at: node, observing: &observers)
             }
@@ -40,7 +41,9 @@ enum MaelstromSubject: Subject {
                 let (time, nodes) = observers.propertyChecker.wait(until: next, in: simulation)
                 simulation.run(until: time, observing: &observers)
                 for node in nodes { simulation.command(.poll, at: node, observing: &observers) }
-            } else if !simulation.runNext(before: min(next + .nanoseconds(1), end), observing: &observers) {
+            } else if !simulation.runNext(
+                before: min(next + .nanoseconds(1), end), mayPause: true, observing: &observers)
+            {
                 simulation.run(until: next, observing: &observers)
             }
         }

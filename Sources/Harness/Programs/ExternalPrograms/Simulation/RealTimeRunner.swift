@@ -43,7 +43,9 @@ extension ExternalSubject {
         observing observers: inout RunObservers<ExternalSubject>
     ) -> Bool {
         // This is called for every event, and looking for real-time programs would cost more than a step.
-        guard !observers.propertyChecker.isStepped else { return simulation.run(until: end, observing: &observers) }
+        guard !observers.propertyChecker.isStepped else {
+            return simulation.runToBreakpoint(until: end, observing: &observers)
+        }
         return RealTimeRunner.run(&simulation, until: end, observing: &observers)
     }
 }
@@ -66,9 +68,11 @@ enum RealTimeRunner {
         _ simulation: inout Simulation<ExternalNode>, until end: Instant, observing observer: inout Environment
     ) -> Bool {
         let origin = (real: ContinuousClock.now, virtual: simulation.now)
-        while !observer.wantsStop {
+        while !observer.wantsStop, !simulation.breakpoints.isPaused {
             let sources = running(simulation, observer.environment)
-            guard !observer.environment.isStepped else { return simulation.run(until: end, observing: &observer) }
+            guard !observer.environment.isStepped else {
+                return simulation.runToBreakpoint(until: end, observing: &observer)
+            }
             var next = min(simulation.nextEventTime ?? end, end)
             if let answer = observer.environment.serviceReplies.first {
                 next = min(next, max(answer.due, simulation.now))
@@ -90,7 +94,7 @@ enum RealTimeRunner {
             } else {
                 // One event at a time, so that the replies which it causes do not depend on where the caller pauses.
                 let after: Instant = next + .nanoseconds(1)
-                if simulation.runNext(before: after, observing: &observer) { continue }
+                if simulation.runNext(before: after, mayPause: true, observing: &observer) { continue }
                 _ = simulation.run(until: after, observing: &observer)
             }
         }

@@ -107,6 +107,7 @@ struct HostEffects {
             observers.trace("\(name): \(text)", context)
         } else {
             outputs.append(.line(text))
+            if !observers.cluster.hosts[host].isSettingUp { observers.didPrint(Bytes(line), context) }
             observers.cluster.scan(line, of: host, context.time)
         }
         let source = ClientHistory.Source(host: host, name: name, command: command)

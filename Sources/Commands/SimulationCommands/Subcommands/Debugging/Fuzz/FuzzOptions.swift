@@ -24,6 +24,8 @@ struct FuzzOptions: Sendable {
         annotates = ProcessInfo.processInfo.environment["GITHUB_ACTIONS"] == "true"
         campaign = CampaignSettings(profile: ScenarioProfile.all[0])
         campaign.needsReports = junit != nil
+        guard !arguments.all("--known").contains("") else { throw UsageError("--known needs a text") }
+        campaign.known = arguments.all("--known").map { Scenario.KnownFailure(text: Bytes($0)) }
         try readLimits(arguments)
         try readProfile(arguments)
         try readFolder(arguments)

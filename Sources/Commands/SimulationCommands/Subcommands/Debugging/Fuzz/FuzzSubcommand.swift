@@ -40,6 +40,9 @@ enum FuzzSubcommand {
                 summary: "leave out faults: \(FaultKind.allCases.map(\.rawValue).joined(separator: ", "))",
                 isRepeatable: true),
             Option(
+                name: "--known", value: "TEXT", summary: "set aside the failures whose report has this text",
+                isRepeatable: true),
+            Option(
                 name: "--set", value: "NAME=VALUE", summary: "give a setting this value in every generated scenario",
                 isRepeatable: true),
             Option(
