@@ -14,6 +14,10 @@ extension Scenario.Disk: SettingList {
         try c.field("write", &write, .time)
         try c.field("fsync", &fsync, .time)
         try c.field("torn-writes", &tornWrites)
+        if try c.hasSetting("file-system", fileSystem != nil) {
+            let names: [(word: Bytes, value: Scenario.FileSystem)] = [("ext4", .ext4), ("posix", .posix)]
+            fileSystem = try c.choice(fileSystem ?? .posix, among: names, "\"ext4\" or \"posix\"")
+        }
         c.nextLine(hasGaps: true)
         let former = sector
         try c.field("sector", fixed: &sector, .sector)

@@ -73,6 +73,15 @@ extension Scenario {
         }
     }
 
+    /// The rules for what the disk of a process keeps in a power failure.
+    package enum FileSystem: UInt8, Equatable, Sendable, CaseIterable {
+        /// Only what POSIX promises.
+        case posix
+
+        /// What ext4 keeps with its default options.
+        case ext4
+    }
+
     /// The limit on the total damage across all disks.
     public enum FaultBudget: UInt8, Equatable, Sendable, CaseIterable {
         /// A quorum keeps all data that it acknowledged: `faults survivable`.

@@ -187,6 +187,9 @@ extension Scenario {
         /// Whether a crash may leave a part of the unsynced writes on the disk (`torn-writes on`).
         public var tornWrites: Bool?
 
+        /// What the disks of processes keep in a power failure (`file-system ext4`); `nil` means `posix`.
+        package var fileSystem: FileSystem?
+
         /// The size of an atomic write (`sector 4KiB`).
         public var sector: Size?
 

@@ -18,4 +18,9 @@ void mesh_interrupt_every_second(void);
 /// Copies the vDSO that traced programs get into a page.
 void mesh_write_vdso(long page);
 
+/// `memcmp` for addresses; it works on every platform.
+static inline long mesh_compare_memory(long first, long second, long count) {
+    return __builtin_memcmp((const void *)first, (const void *)second, count);
+}
+
 #endif

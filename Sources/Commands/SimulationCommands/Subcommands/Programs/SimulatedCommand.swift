@@ -101,6 +101,7 @@ struct SimulatedCommand {
                 (result.status, result.reason) = (ExitStatus.unknown.rawValue, "unknown: \(reason)")
                 return true
             case .packet, .sync, .fault, .transferFault, .crashed, .lastProcessExited: break
+            case .diskCall, .stopped, .killed, .corrupted: break
             }
         }
         return false

@@ -62,7 +62,7 @@ struct HostEffects {
             HostWarnings.warnOnce("on \(name), \(text)")
         case .call(let text): observers.trace("\(name): \(text)", context)
         case .failed(let reason): observers.hostReport.abortReason = "on \(name) at \(context.time), \(reason)"
-        case .needsInput: break
+        case .needsInput, .diskCall, .stopped, .killed, .corrupted: break
         }
     }
 

@@ -20,6 +20,9 @@ struct ProcessDialect: OpaqueDialect {
     init(_ scenario: Scenario, _ simulation: Simulation<ProcessNode>) {
         cluster = ProcessCluster(scenario)
         base = Base(scenario, simulation)
+        if scenario.disk.fileSystem == .ext4 {
+            for index in 0..<cluster.nodeCount { cluster.hosts[index].settings.fileSystem = .ext4 }
+        }
     }
 
     static var vocabulary: Scenario.Vocabulary {

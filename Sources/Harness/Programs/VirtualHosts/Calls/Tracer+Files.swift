@@ -128,14 +128,16 @@ extension Tracer {
     private func sync(_ call: SystemCall, _ thread: TracedThread) -> Outcome {
         guard let disk else { return .pass }
         guard call != .sync, call != .syncfs else { return wait(for: disk.beginSync(of: nil), result: 0) }
-        let synchronous = 4
-        let status =
-            call != .msync
-            ? thread.descriptor(thread[0])?.status
-            : thread[2].has(synchronous)
-                ? ProcFiles.inode(mappedAt: thread[0], in: thread).flatMap(disk.mappedFile) : nil
-        guard let status, disk.holds(status) else { return .pass }
+        let file = call == .msync ? syncedMapping(of: thread) : thread.descriptor(thread[0])
+        guard let status = file?.status, disk.holds(status) else { return .pass }
         return wait(for: disk.beginSync(of: status), result: 0)
+    }
+
+    /// The file for which a pending `msync` waits.
+    func syncedMapping(of thread: TracedThread) -> Descriptor? {
+        let synchronous = 4
+        guard let disk, thread[2].has(synchronous) else { return nil }
+        return ProcFiles.inode(mappedAt: thread[0], in: thread).flatMap(disk.mappedFile)
     }
 
     func wait(for sync: Int, result: Int) -> Outcome {
@@ -146,7 +148,9 @@ extension Tracer {
     func completeSync(_ number: Int) {
         let succeeds = disk?.completeSync(number) ?? true
         for thread in threads {
-            if case .sync(number, let result)? = thread.wait { thread.finishCall(succeeds ? result : Errno.io) }
+            guard case .sync(number, let result)? = thread.wait else { continue }
+            if !conditions.stopsAfter.isEmpty, let access = watchedAccess(of: thread) { stop(after: access) }
+            thread.finishCall(succeeds ? result : Errno.io)
         }
     }
 }

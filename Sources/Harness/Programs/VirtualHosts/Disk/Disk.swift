@@ -106,18 +106,31 @@ final class Disk {
 
     func randomOffset(in status: FileStatus) -> Int { random.number(below: status.size / sectorSize) * sectorSize }
 
-    /// Flips a bit, if there is any, and says which; each byte that is not part of a hole is equally likely.
-    func corrupt() -> String? {
-        var parts: [(file: Descriptor, range: Range<Int>)] = []
-        for file in FileTree.files(in: Self.root).compactMap({ Descriptor(opening: $0, OpenFlag.readWrite) }) {
-            parts += file.dataRanges(in: 0..<(file.status?.size ?? 0)).map { (file, $0) }
+    /// Flips a bit, if there is any, and says where.
+    ///
+    /// Without a pattern, each byte that is not part of a hole is equally likely. With one, each matching file is, and
+    /// the zeros that pad it are spared.
+    func corrupt(matching pattern: String?) -> (path: String, offset: Int)? {
+        var paths = FileTree.files(in: Self.root)
+        guard let pattern else { return flipBit(in: paths) { $0.dataRanges(in: 0..<Int.max) } }
+        let wildcards: [UInt8?] = pattern.utf8.map { $0 == UInt8(ascii: "*") ? nil : $0 }
+        paths.removeAll { !Array($0.shortText.utf8).matches(pattern: wildcards) }
+        while !paths.isEmpty {
+            let path = paths.remove(at: random.number(below: paths.count))
+            if let byte = flipBit(in: [path], ranges: \.unpaddedRanges) { return byte }
         }
+        return nil
+    }
+
+    private func flipBit(in paths: [Path], ranges: (Descriptor) -> [Range<Int>]) -> (path: String, offset: Int)? {
+        let files = paths.compactMap { Descriptor(opening: $0, OpenFlag.readWrite) }
+        let parts = files.flatMap { file in ranges(file).map { (file: file, range: $0) } }
         var position = random.number(below: parts.reduce(0) { $0 + $1.range.count })
         for (file, range) in parts {
             let offset = range.lowerBound + position
             if range.contains(offset) {
                 file.write(flippingBit(file.read(at: offset, count: 1)), at: offset)
-                return "\(file.path.target.shortText) has a flipped bit in byte \(offset)"
+                return (file.name.shortText, offset)
             }
             position -= range.count
         }
@@ -139,7 +152,7 @@ final class Disk {
 
     func willMap(_ descriptor: Descriptor, _ status: FileStatus) { unsynced(descriptor, status)?.willMap() }
 
-    func mappedFile(_ inode: Int) -> FileStatus? { files[inode]?.file.status }
+    func mappedFile(_ inode: Int) -> Descriptor? { files[inode]?.file }
 
     func record(_ change: NameChange) {
         names.append(change)

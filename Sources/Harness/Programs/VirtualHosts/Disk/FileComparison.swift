@@ -42,6 +42,7 @@ struct FileComparison {
 extension Path {
     /// The path for a report: relative if it is on the simulated disk.
     var shortText: String {
+        guard !bytes.elementsEqual(HostSettings.diskFolder.utf8) else { return "." }
         let prefix = (HostSettings.diskFolder + "/").utf8
         return String(decoding: bytes.dropFirst(bytes.starts(with: prefix) ? prefix.count : 0), as: UTF8.self)
     }

@@ -62,6 +62,18 @@ enum FileTree {
 }
 
 extension Descriptor {
+    /// The part of each page from its first to its last byte that is not zero.
+    var unpaddedRanges: [Range<Int>] {
+        dataRanges(in: 0..<Int.max).flatMap(Page.numbers).compactMap { page in
+            let start = page * Page.size
+            let bytes = read(at: start, count: Page.size)
+            guard !Page.areEqual(bytes, Page.zeros), let first = bytes.firstIndex(where: { $0 != 0 }),
+                let last = bytes.lastIndex(where: { $0 != 0 })
+            else { return nil }
+            return start + first..<start + last + 1
+        }
+    }
+
     /// The parts of a range that are not holes; it moves the file's offset.
     func dataRanges(in range: Range<Int>) -> [Range<Int>] {
         let (seekData, seekHole) = (3, 4)

@@ -41,6 +41,11 @@ extension WireWriter {
     mutating func integer(_ value: Int) { signed(Int64(value)) }
     mutating func text(_ text: String) { bytes(Bytes(text)) }
 
+    mutating func optionalText(_ value: String?) {
+        flag(value != nil)
+        if let value { text(value) }
+    }
+
     mutating func tag(_ tag: UInt8, _ value: Int) {
         byte(tag)
         integer(value)
@@ -61,6 +66,7 @@ extension WireReader {
     mutating func integer() throws(WireError) -> Int { Int(try signed()) }
     mutating func data() throws(WireError) -> [UInt8] { Array(try bytes(limit: .max).slice) }
     mutating func text() throws(WireError) -> String { try data().text }
+    mutating func optionalText() throws(WireError) -> String? { try flag() ? text() : nil }
 
     mutating func choice<Choice: CaseIterable>() throws(WireError) -> Choice where Choice.AllCases == [Choice] {
         Choice.allCases[Int(try byte())]

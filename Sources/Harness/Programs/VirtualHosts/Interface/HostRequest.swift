@@ -21,6 +21,12 @@ package struct HostConditions: Equatable, Sendable {
     /// How many times as long as usual each call takes.
     package var slowdown: Int = 1
     package var reportsCalls: Bool = false
+    /// Whether the host reports ``HostEvent/diskCall(_:path:)``, which changes nothing else.
+    package var reportsDiskCalls: Bool = false
+    /// The calls right before which a step ends, with ``HostEvent/stopped(_:path:isBefore:)``.
+    package var stopsBefore: [DiskCall] = []
+    /// The calls right after which a step ends; for a sync, that is the step that completes it.
+    package var stopsAfter: [DiskCall] = []
     package var transferFaults: [TransferFault] = []
     /// The faults that hit the next operation of their kind.
     package var nextFaults: [StorageFault] = []
@@ -28,6 +34,18 @@ package struct HostConditions: Equatable, Sendable {
     package var faultShares: [Int] = []
 
     package init() {}
+}
+
+/// A kind of call that changes a host's disk.
+package enum DiskCall: UInt8, Sendable, CaseIterable {
+    /// Also `mkdir`, `link` and `symlink`.
+    case create
+    case write
+    /// Also `fallocate`, and `O_TRUNC` of an existing file.
+    case truncate
+    case sync, rename
+    /// Also `rmdir`.
+    case unlink
 }
 
 /// A fault of a host's disk.
@@ -73,12 +91,21 @@ package enum HostAction: Equatable, Sendable {
     case corruptDisk
     /// Stops tracing, and leaves all processes stopped for a debugger.
     case detach
+    /// Sends `SIGTERM` to every process, as systemd does to stop a service.
+    case terminateAll
+    /// Kills a random process whose command line contains this text, and reports ``HostEvent/killed(_:)``.
+    case killProcess(String)
+    /// Flips a bit of a file whose path matches this pattern, and reports ``HostEvent/corrupted(path:offset:)``.
+    case corruptFile(String)
 }
 
 extension HostRequest: WireCodable {
     package func encode(into writer: inout WireWriter) {
         for number in [time, conditions.epoch, conditions.slowdown] { writer.integer(number) }
         writer.flag(conditions.reportsCalls)
+        writer.flag(conditions.reportsDiskCalls)
+        writer.items(conditions.stopsBefore) { $0.byte($1.rawValue) }
+        writer.items(conditions.stopsAfter) { $0.byte($1.rawValue) }
         writer.items(conditions.transferFaults) { $0.byte($1.rawValue) }
         writer.items(conditions.nextFaults) { $0.byte($1.rawValue) }
         writer.items(conditions.faultShares) { $0.integer($1) }
@@ -90,6 +117,9 @@ extension HostRequest: WireCodable {
         conditions.epoch = try reader.integer()
         conditions.slowdown = try reader.integer()
         conditions.reportsCalls = try reader.flag()
+        conditions.reportsDiskCalls = try reader.flag()
+        for _ in 0..<(try reader.integer()) { conditions.stopsBefore.append(try reader.choice()) }
+        for _ in 0..<(try reader.integer()) { conditions.stopsAfter.append(try reader.choice()) }
         for _ in 0..<(try reader.integer()) { conditions.transferFaults.append(try reader.choice()) }
         for _ in 0..<(try reader.integer()) { conditions.nextFaults.append(try reader.choice()) }
         conditions.faultShares = try reader.integers()
@@ -101,7 +131,7 @@ extension HostAction: WireCodable {
     /// The actions without operands, whose tags follow those of the others.
     private static let plain: [HostAction] = [
         .kill, .powerFailure(tears: false), .powerFailure(tears: true), .syncDisk, .wipeDisk, .saveDisk, .restoreDisk,
-        .corruptDisk, .detach,
+        .corruptDisk, .detach, .terminateAll,
     ]
 
     package func encode(into writer: inout WireWriter) {
@@ -117,8 +147,10 @@ extension HostAction: WireCodable {
         case .input(let bytes):
             writer.byte(4)
             writer.bytes(Bytes(bytes))
-        case .kill, .powerFailure, .syncDisk, .wipeDisk, .saveDisk, .restoreDisk, .corruptDisk, .detach:
-            writer.byte(UInt8(5 + Self.plain.prefix { $0 != self }.count))
+        case .killProcess(let text): writer.tag(5, text: text)
+        case .corruptFile(let pattern): writer.tag(6, text: pattern)
+        case .kill, .powerFailure, .syncDisk, .wipeDisk, .saveDisk, .restoreDisk, .corruptDisk, .detach, .terminateAll:
+            writer.byte(UInt8(7 + Self.plain.prefix { $0 != self }.count))
         }
     }
 
@@ -129,7 +161,9 @@ extension HostAction: WireCodable {
         case 2: self = .completeSync(try reader.integer())
         case 3: self = .packet(try Packet(from: &reader))
         case 4: self = .input(try reader.data())
-        case let tag: self = Self.plain[Int(tag) - 5]
+        case 5: self = .killProcess(try reader.text())
+        case 6: self = .corruptFile(try reader.text())
+        case let tag: self = Self.plain[Int(tag) - 7]
         }
     }
 }

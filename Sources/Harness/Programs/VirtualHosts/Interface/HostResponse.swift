@@ -43,6 +43,14 @@ package enum HostEvent: Sendable {
     case call(String)
     /// The host cannot continue, for this reason.
     case failed(String)
+    /// A call on the disk; the path is relative to the disk's folder, and is the old one for a rename.
+    case diskCall(DiskCall, path: String)
+    /// The last event of a step that has ended at a call. The next step continues there, after its actions.
+    case stopped(DiskCall, path: String, isBefore: Bool)
+    /// The name of the process that ``HostAction/killProcess(_:)`` kills; `nil` if none matches.
+    case killed(String?)
+    /// The byte that ``HostAction/corruptFile(_:)`` has changed; the path is `nil` if no matching file has data.
+    case corrupted(path: String?, offset: Int)
 }
 
 extension HostResponse: WireCodable {
@@ -90,6 +98,20 @@ extension HostEvent: WireCodable {
             writer.tag(10, text: name)
             writer.integer(status)
         case .failed(let text): writer.tag(9, text: text)
+        case .diskCall(let call, let path):
+            writer.byte(12)
+            writer.tag(call.rawValue, text: path)
+        case .stopped(let call, let path, let isBefore):
+            writer.byte(13)
+            writer.tag(call.rawValue, text: path)
+            writer.flag(isBefore)
+        case .killed(let name):
+            writer.byte(14)
+            writer.optionalText(name)
+        case .corrupted(let path, let offset):
+            writer.byte(15)
+            writer.optionalText(path)
+            writer.integer(offset)
         }
     }
 
@@ -106,6 +128,10 @@ extension HostEvent: WireCodable {
         case 8: self = .call(try reader.text())
         case 10: self = try .lastProcessExited(reader.text(), status: reader.integer())
         case 11: self = .transferFault(try reader.choice())
+        case 12: self = try .diskCall(reader.choice(), path: reader.text())
+        case 13: self = try .stopped(reader.choice(), path: reader.text(), isBefore: reader.flag())
+        case 14: self = .killed(try reader.optionalText())
+        case 15: self = try .corrupted(path: reader.optionalText(), offset: reader.integer())
         case _: self = .failed(try reader.text())
         }
     }

@@ -2,6 +2,11 @@ package import MeshCore
 
 /// What a virtual host is made from.
 package struct HostSettings: Equatable, Sendable {
+    /// The rules for what a disk keeps in a power failure.
+    package enum FileSystem: UInt8, Sendable, CaseIterable {
+        case posix, ext4
+    }
+
     /// The working directory of a host with a disk.
     package static let diskFolder: String = "/run/mesh/disk"
     /// Where such a host sees the folder that ``folder`` names.
@@ -23,6 +28,7 @@ package struct HostSettings: Equatable, Sendable {
     package var capacity: Int = 0
     /// The unit in which a power failure tears writes.
     package var sectorSize: Int = 512
+    package var fileSystem: FileSystem = .posix
     /// For how many seconds of real time a thread may run without a call; the default is ample for a compiler's pass.
     package var spinLimit: Int = 10
     /// Whether a step ends at each output, and at a read of standard input, which waits for ``HostAction/input(_:)``.
@@ -52,6 +58,7 @@ extension HostSettings: WireCodable {
         writer.items(environment) { $0.text($1) }
         for number in [capacity, sectorSize, spinLimit, lastProcessID, addedCallTime] { writer.integer(number) }
         writer.flag(isInteractive)
+        writer.byte(fileSystem.rawValue)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -64,5 +71,6 @@ extension HostSettings: WireCodable {
         lastProcessID = try reader.integer()
         addedCallTime = try reader.integer()
         isInteractive = try reader.flag()
+        fileSystem = try reader.choice()
     }
 }

@@ -124,6 +124,9 @@ final class Descriptor: Argument {
     /// A path that opens the same file, even if it has been deleted.
     var path: Path { "/proc/self/fd/\(number)" }
 
+    /// The absolute path of the file.
+    var name: Path { withExtendedLifetime(self) { path.target } }
+
     /// Returns those of the events that are ready, and any error or hang-up.
     func poll(_ events: Int) -> Int {
         var entries = [PollEntry(number, events)]

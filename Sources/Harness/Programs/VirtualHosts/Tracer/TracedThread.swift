@@ -66,6 +66,8 @@ struct PendingCall {
     var restarts: Bool = true
     /// Whether it is a very short sleep.
     var isPolling: Bool = false
+    /// Whether a step has ended right before it.
+    var hasStopped: Bool = false
 
     /// Whether its result is compared between runs; a report that is saved beside a script changes only a listing.
     var hasTellingResult: Bool { number != .getdents64 }

@@ -215,7 +215,31 @@ extension Tracer {
         reapKilledProcesses()
     }
 
+    func killProcess(containing text: String) {
+        let matches = processes.filter { process in
+            let line = Path("/proc/\(process.id)/cmdline").content.map { $0 == 0 ? UInt8(ascii: " ") : $0 }
+            return line.matches(pattern: [nil] + text.utf8.map { $0 } + [nil])
+        }
+        // A shell has the command that it runs in its own command line, and its death would not affect that command.
+        let programs = matches.filter { $0.name != "sh" }
+        let candidates = programs.isEmpty ? matches : programs
+        guard !candidates.isEmpty else { return events.append(.killed(nil)) }
+        let victim = candidates[scheduling.number(below: candidates.count)]
+        events.append(.killed(victim.name))
+        kill([victim])
+    }
+
+    func terminateAll() {
+        for process in processes {
+            system(.kill, process.id, Signal.terminate)
+            if process.isStopped { system(.kill, process.id, Signal.resume) }
+        }
+        noteSignals()
+    }
+
     func killAll() {
+        stops = []
+        interruptedSlice = nil
         for process in processes { process.command = nil }
         kill(processes)
         // Orphans that ended earlier are still there as zombies.

@@ -9,6 +9,14 @@ enum Outcome {
     case wait(Wait)
 }
 
+/// The turn of a thread.
+struct Slice {
+    let thread: TracedThread
+    /// How many steps are left. A step is either a call or the code between two calls.
+    var steps: Int
+    let end: Int
+}
+
 extension Tracer {
     /// How far a host may run ahead of the simulation: a quarter of the default latency between hosts.
     private static let lookahead: Int = 250 * Time.microsecond
@@ -22,16 +30,22 @@ extension Tracer {
 
     /// Runs threads for a moment, and returns the time at which the host must run again.
     func run(from start: Int) -> Int? {
-        let end = start + Self.lookahead
+        var end = start + Self.lookahead
+        // After a stop, the step continues as if there had been none, unless the host was paused.
+        if stops.isEmpty, let slice = interruptedSlice.take() {
+            if now < slice.end { end = slice.end }
+            run(Slice(thread: slice.thread, steps: slice.steps, end: end))
+        }
         var ready: [TracedThread] = []
-        while true {
+        while stops.isEmpty {
             wakeThreads()
             ready.removeAll(keepingCapacity: true)
             for thread in threads where thread.wait == nil && !thread.process.isStopped { ready.append(thread) }
             if !ready.isEmpty {
                 guard now < end, !isHalted else { return now }
                 let preferred = preferredThread.take().flatMap { thread in ready.first { $0 === thread } }
-                runSlice(of: preferred ?? ready[scheduling.number(below: ready.count)], until: end)
+                let thread = preferred ?? ready[scheduling.number(below: ready.count)]
+                run(Slice(thread: thread, steps: 1 + scheduling.number(below: 2 * longestSlice), end: end))
             } else {
                 busyCalls = 0
                 guard let next = nextDeadline else { return nil }
@@ -39,6 +53,7 @@ extension Tracer {
                 clock.now = max(now, next)
             }
         }
+        return start
     }
 
     private var nextDeadline: Int? {
@@ -84,12 +99,13 @@ extension Tracer {
         }
     }
 
-    /// Runs a thread until it blocks, or for a random number of steps.
-    ///
-    /// A step is either a call or the code between two calls, so another thread can run before and after each call.
-    private func runSlice(of thread: TracedThread, until end: Int) {
+    /// Runs a thread until it blocks or its turn ends; another thread can run before and after each call.
+    private func run(_ slice: Slice) {
+        let (thread, end) = (slice.thread, slice.end)
+        var rest = slice
+        defer { if !stops.isEmpty { interruptedSlice = rest } }
         mayHaveChangedFiles = true
-        for _ in 0...scheduling.number(below: 2 * longestSlice) {
+        while rest.steps > 0, stops.isEmpty {
             guard thread.isAlive, thread.wait == nil, !thread.process.isStopped, !isHalted, now < end else { return }
             guard preferredThread == nil || preferredThread === thread else { return }
             if !thread.hasPendingCall {
@@ -98,9 +114,9 @@ extension Tracer {
                 repeatCall(of: thread)
             } else {
                 let yields = thread.call.number == .sched_yield
-                handleCall(of: thread)
-                if yields { return }
+                guard handleCall(of: thread), !yields else { return }
             }
+            rest.steps -= 1
         }
     }
 
@@ -138,26 +154,35 @@ extension Tracer {
         digest.mix(thread.id << 16 | thread[.callNumber] & 0xffff)
     }
 
-    private func handleCall(of thread: TracedThread) {
+    /// Returns `false` if a stop has left a part of this step of the thread for later.
+    private func handleCall(of thread: TracedThread) -> Bool {
+        let access = watchedAccess(of: thread)
+        if let access, !begin(access, of: thread) { return false }
         let idleCalls = thread.idleCalls
         // The call may close a descriptor or change an argument.
         let call = conditions.reportsCalls ? thread.callText : nil
         let outcome = emulate(thread)
         if thread.idleCalls == idleCalls { thread.idleCalls = 0 }
-        guard thread.isAlive else { return }
+        guard thread.isAlive else { return true }
         if let call { report(call, outcome, of: thread) }
         switch outcome {
         case .pass:
             // The call is sure not to block only until another thread runs.
             thread.hasPendingCall = false
+            if let access, stop(after: access) {
+                if !thread.call.wasExecuted { _ = execute(thread) }
+                return false
+            }
             resume(thread)
         case .result(let result):
             if thread.call.hasTellingResult { digest.mix(result) }
             thread.finishCall(result)
+            if let access { stop(after: access) }
         case .wait(let wait):
             thread.call.isRetry = true
             if wait.isInterruptible, interruptIfSignalled(thread) { resume(thread) } else { thread.wait = wait }
         }
+        return true
     }
 
     /// Makes a thread enter a call again that the kernel has answered with "not yet".

@@ -25,6 +25,10 @@ final class Tracer {
     var digest: Digest = Digest()
     /// Whether no thread may run in the rest of this step.
     var isHalted: Bool = false
+    /// The stops at disk calls that are still to be reported, one per step; no thread runs until then.
+    var stops: [HostEvent] = []
+    /// The rest of the turn that a stop has interrupted.
+    var interruptedSlice: Slice?
     /// The most calls that a thread makes before another one may run; it varies with the seed.
     let longestSlice: Int
     /// The thread that must run next, because a signal is meant for it.
@@ -86,6 +90,7 @@ final class Tracer {
         events.insert(contentsOf: (disk?.takeFaults() ?? []).map { .fault($0) }, at: 0)
         for fault in network.faults.effective.dropFirst(knownFaults) { events.append(.transferFault(fault)) }
         events += network.takePackets().map { .packet($0) }
+        if !stops.isEmpty { events.append(stops.removeFirst()) }
         var response = HostResponse(events: events, wakeTime: hasFailed ? nil : wakeTime, digest: digest.value)
         swap(&response.damage, &damage)
         return response
@@ -111,10 +116,21 @@ final class Tracer {
             // The power failure before it only served to stop the host.
             if damage.last?.cause == .powerFailure { damage.removeLast() }
         case .corruptDisk:
-            guard let file = disk?.corrupt() else { return fail("the disk held nothing to damage") }
-            damage.append(DiskDamage(cause: .bitRot, time: now, files: [file]))
+            if corrupt(matching: nil) == nil { fail("the disk held nothing to damage") }
+        case .corruptFile(let pattern):
+            let byte = corrupt(matching: pattern)
+            events.append(.corrupted(path: byte?.path, offset: byte?.offset ?? 0))
         case .detach: detach()
+        case .terminateAll: terminateAll()
+        case .killProcess(let text): killProcess(containing: text)
         }
+    }
+
+    private func corrupt(matching pattern: String?) -> (path: String, offset: Int)? {
+        guard let byte = disk?.corrupt(matching: pattern) else { return nil }
+        let text = "\(byte.path) has a flipped bit in byte \(byte.offset)"
+        damage.append(DiskDamage(cause: .bitRot, time: now, files: [text]))
+        return byte
     }
 
     private func losePower(tears: Bool) {
