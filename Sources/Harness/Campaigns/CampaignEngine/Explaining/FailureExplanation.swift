@@ -13,6 +13,7 @@ package struct FailureExplanation: Sendable {
     private static let faultLimit: Int = 8
     /// How many damaged files are shown, over all faults.
     private static let fileLimit: Int = 6
+    private static let fileIndent: String = "  "
     private static let logLimits: ClosedRange<Int> = 8...16
 
     package let record: ExternalRunRecord
@@ -42,11 +43,21 @@ package struct FailureExplanation: Sendable {
         self.init(of: run, original: report)
     }
 
-    /// The evidence, followed by ``context``.
-    package var lines: [String] { Self.lines(of: violation) + context }
+    /// The first screen: the evidence, the faults, the leaders and the logs.
+    package var lines: [String] { Self.lines(of: violation) + summary }
 
-    /// The faults, the leaders and the logs.
-    package var context: [String] {
+    /// What follows the evidence in a whole report.
+    package var context: [String] { summary + damage }
+
+    /// What each fault did to each file; empty if the first screen says it all.
+    var damage: [String] {
+        let faults = record.faults.filter { !$0.files.isEmpty }
+        let shown = faultRows.count { $0.text.hasPrefix(Self.fileIndent) }
+        guard shown < faults.reduce(0, { $0 + $1.files.count }) else { return [] }
+        return ["All files that faults changed:"] + faults.flatMap { Self.rows(of: $0, fileLimit: .max) }.map(Self.line)
+    }
+
+    private var summary: [String] {
         (isOfSameRun ? [] : ["The run cannot be repeated exactly. What follows is from another run of its seed."])
             + sections.flatMap { ["\($0.title):"] + $0.rows.map(Self.line) }
     }
@@ -139,7 +150,7 @@ package struct FailureExplanation: Sendable {
         if files.count > fileLimit {
             text += "; \(Units.counted(files.count, "file", "files")) changed" + (fileLimit > 0 ? ", such as:" : "")
         }
-        return [(entry.time, text)] + files.prefix(fileLimit).map { (nil, "  " + $0) }
+        return [(entry.time, text)] + files.prefix(fileLimit).map { (nil, fileIndent + $0) }
     }
 
     // MARK: Logs

@@ -189,6 +189,7 @@ package struct FailureBundle {
             let words = ["mesh history check", history.name] + history.options
             text += "In this folder: \(words.joined(separator: " "))\n"
         }
+        if let damage = explanation?.damage, !damage.isEmpty { text += "\n" + damage.map { "\($0)\n" }.joined() }
         guard explanation?.record.showsLastEvents ?? true else { return text }
         let run = (shrunk?.scenario ?? scenario).run(seed: replaySeed, trace: .jsonLines)
         return text + "\n" + FailureText.lastEvents(of: run, first)

@@ -7,6 +7,8 @@ import VirtualHosts
 extension ProcessCluster {
     /// A program that dies prints its message and its dump without a pause of this length; a guess.
     private static let dumpPause: Interval = .milliseconds(100)
+    /// How much later than its line a host performs an action: four times as far as it runs ahead of the simulation.
+    private static let actionDelay: Interval = .milliseconds(1)
 
     /// Adds the logs, the history and the damaged files to the record of a run that has broken a property.
     func complete(_ record: inout ExternalRunRecord, for property: Property?) {
@@ -29,10 +31,17 @@ extension ProcessCluster {
             }
             for rot in damage where rot.cause == .bitRot {
                 let text = "\(Scenario.DiskFault.bitRot.words) on \(node)"
-                if let index = record.faults.firstIndex(where: { $0.entry.text == text && $0.files.isEmpty }) {
+                let time = Instant(nanoseconds: Int64(rot.time))
+                let chosen = record.faults.lastIndex { entry, _ in
+                    entry.text.hasPrefix("\(Scenario.DiskFault.bitRot.words) in ")
+                        && (entry.time...entry.time + Self.actionDelay).contains(time)
+                }
+                if let chosen {
+                    let namesNode = record.faults[chosen].entry.text.hasSuffix(" on \(node)")
+                    record.faults[chosen].files += rot.files.map { namesNode ? $0 : "on \(node), \($0)" }
+                } else if let index = record.faults.firstIndex(where: { $0.entry.text == text && $0.files.isEmpty }) {
                     record.faults[index].files = rot.files
                 } else {
-                    let time = Instant(nanoseconds: Int64(rot.time))
                     record.faults.append((FaultLog.Entry(.action, text, at: time), rot.files))
                 }
             }

@@ -100,15 +100,4 @@ enum ProcFiles {
         let rest = content[(end + 1)...].split { $0 <= 32 }
         return ([content[..<(start - 1)], content[start...end]] + rest).map { Array($0).text }
     }
-
-    /// The inode of the file that is mapped at an address.
-    static func inode(mappedAt address: Int, in thread: TracedThread) -> Int? {
-        for line in Path("/proc/\(thread.id)/maps").content.text.split(separator: "\n") {
-            let fields = line.split(separator: " ")
-            let bounds = fields[0].split(separator: "-").compactMap { Int($0, radix: 16) }
-            guard bounds.count == 2, fields.count > 5, bounds[0] <= address, address < bounds[1] else { continue }
-            return fields[5].hasPrefix(HostSettings.diskFolder) ? Int(fields[4]) : nil
-        }
-        return nil
-    }
 }

@@ -34,7 +34,7 @@ extension Tracer {
         case .ftruncate, .fallocate: return access(.truncate, file: thread.descriptor(thread[0]))
         case .fsync, .fdatasync: return access(.sync, file: thread.descriptor(thread[0]))
         case .sync, .syncfs: return disk != nil && watches(.sync) ? DiskAccess(call: .sync, path: ".") : nil
-        case .msync: return access(.sync, file: syncedMapping(of: thread))
+        case .msync: return access(.sync, file: syncedMappings(of: thread).first?.file)
         case _: return nil
         }
     }

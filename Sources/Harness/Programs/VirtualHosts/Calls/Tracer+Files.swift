@@ -21,23 +21,21 @@ extension Tracer {
         case .fallocate: return allocate(thread)
         case .fadvise64:
             let dontNeed = 4
-            if thread[3].int32 == dontNeed, let status = thread.descriptor(thread[0])?.status {
-                disk?.evict(from: thread[1], count: thread[2], of: status)
+            if thread[3].int32 == dontNeed, let status = thread.descriptor(thread[0])?.status,
+                let range = Range(offset: thread[1], count: thread[2])
+            {
+                disk?.evict(range, of: status)
             }
             return .pass
-        case .mmap:
-            let writable = 2
-            if thread[2].has(writable), let file = thread.descriptor(thread[4]), let status = file.status {
-                disk?.willMap(file, status)
-            }
-            return .pass
+        case .mmap: return map(thread)
         case .fsync, .fdatasync, .sync, .syncfs, .msync: return sync(call, thread)
-        case _: return emulateMetadataCall(call, thread)
+        case _: return observe(call, thread) ? .pass : emulateMetadataCall(call, thread)
         }
     }
 
     private func openFile(_ thread: TracedThread, flagsIndex: Int?, _ path: () -> Path) -> Outcome {
         let flags = flagsIndex.map { thread[$0] } ?? OpenFlag.writeOnly | OpenFlag.create | OpenFlag.truncate
+        disk?.log.noticeCloses()
         guard hasNamedPipes || flags.has(OpenFlag.create | OpenFlag.truncate) else { return .pass }
         let path = path()
         guard let status = FileStatus(path: path) else {
@@ -70,7 +68,7 @@ extension Tracer {
         if status.kind == .pipe { hasNamedPipes = true }
         if !isLink { identities.renew(status.id, at: clock.date) }
         didChangeDirectory(of: path)
-        if let entry = disk?.entry(path) { disk?.record(.created(entry)) }
+        if let entry = disk?.entry(path) { disk?.log.record(.created(entry)) }
     }
 
     private func didChangeDirectory(of path: Path) {
@@ -82,7 +80,7 @@ extension Tracer {
         let result = execute(thread)
         guard result == 0 else { return .result(result) }
         didChangeDirectory(of: path)
-        if let entry, let file { disk?.record(.removed(entry, file)) }
+        if let entry, let file { disk?.log.record(.removed(entry, file)) }
         return .result(0)
     }
 
@@ -94,14 +92,17 @@ extension Tracer {
         let result = execute(thread)
         guard result == 0, !isSameFile else { return .result(result) }
         for path in [source, target] { didChangeDirectory(of: path) }
-        if let from, let to { disk?.record(exchanges ? .exchanged(from, to) : .renamed(from, to, replacing: replaced)) }
+        if let from, let to {
+            disk?.log.record(exchanges ? .exchanged(from, to) : .renamed(from, to, replacing: replaced))
+        }
         return .result(0)
     }
 
     private func resize(_ file: Descriptor?, to size: Int, _ thread: TracedThread) -> Outcome {
         guard let file, let status = file.status, status.kind == .regular, size >= 0 else { return .pass }
         identities.touch(status.id, at: clock.date)
-        disk?.willChange(file, status, min(size, status.size)..<status.size, onlyData: true)
+        guard let disk, disk.holds(status) else { return .pass }
+        _ = disk.log.free(file, status, min(size, status.size)..<Int.max) { execute(thread) }
         return .pass
     }
 
@@ -112,32 +113,58 @@ extension Tracer {
         let (mode, end, keepSize) = (thread[1].int32, thread[2] + thread[3], 1)
         let onlyReserves = mode == 0 || mode == keepSize
         if onlyReserves, disk.hits(.full) { return .result(Errno.noSpace) }
-        disk.willChange(file, status, onlyReserves ? 0..<0 : thread[2]..<end, onlyData: true)
-        guard onlyReserves else { return .pass }
-        guard settings.capacity == 0 else {
-            if system(.fallocate, file, mode, thread[2], thread[3]) == 0 { return .result(0) }
-            disk.reclaimSpace()
-            let result = system(.fallocate, file, mode, thread[2], thread[3])
-            if result == Errno.noSpace { disk.note(.full) }
-            return .result(result)
+        guard onlyReserves else {
+            _ = disk.log.free(file, status, thread[2]..<end) { execute(thread) }
+            return .pass
         }
-        // The disk is memory, which reserving space would really use.
-        return .result(mode == 0 && end > status.size ? system(.ftruncate, file, end) : 0)
+        let grows = mode == 0 && end > status.size
+        func reserve() -> Int {
+            // The disk is memory, which reserving space would really use.
+            guard settings.capacity > 0 else { return grows ? system(.ftruncate, file, end) : 0 }
+            return system(.fallocate, file, mode, thread[2], thread[3])
+        }
+        func attempt() -> Int { grows ? disk.log.free(file, status, status.size..<Int.max, reserve) : reserve() }
+        if attempt() == 0 { return .result(0) }
+        disk.log.reclaimSpace()
+        let result = attempt()
+        if result == Errno.noSpace { disk.note(.full) }
+        return .result(result)
+    }
+
+    /// Tells the disk of a call that is in ``CallFilter/observed``, and returns whether it is one.
+    func observe(_ call: SystemCall, _ thread: TracedThread) -> Bool {
+        switch call {
+        case .chmod: willSetPermissions(of: thread.resolve(thread[0]), to: thread[1])
+        case .fchmod: willSetPermissions(of: thread.resolve(0, in: thread[0]), to: thread[1])
+        case .fchmodat, .fchmodat2: willSetPermissions(of: thread.resolve(thread[1], in: thread[0]), to: thread[2])
+        case .mprotect, .pkey_mprotect: willUnprotect(thread)
+        case .sync_file_range:
+            let writes = 2
+            guard thread[3].has(writes), let disk, let status = thread.descriptor(thread[0])?.status,
+                disk.holds(status), let range = Range(offset: thread[1], count: thread[2])
+            else { break }
+            disk.log.startWriteBack(of: (status.id.inode, range))
+        case _: return false
+        }
+        return true
+    }
+
+    private func willSetPermissions(of path: Path, to mode: Int) {
+        guard let disk, let file = Descriptor(opening: path, OpenFlag.path), let status = file.status,
+            disk.holds(status), status.permissions != mode & 0o7777
+        else { return }
+        disk.log.record(.changedPermissions(file, from: status.permissions))
     }
 
     private func sync(_ call: SystemCall, _ thread: TracedThread) -> Outcome {
         guard let disk else { return .pass }
         guard call != .sync, call != .syncfs else { return wait(for: disk.beginSync(of: nil), result: 0) }
-        let file = call == .msync ? syncedMapping(of: thread) : thread.descriptor(thread[0])
-        guard let status = file?.status, disk.holds(status) else { return .pass }
-        return wait(for: disk.beginSync(of: status), result: 0)
-    }
-
-    /// The file for which a pending `msync` waits.
-    func syncedMapping(of thread: TracedThread) -> Descriptor? {
-        let synchronous = 4
-        guard let disk, thread[2].has(synchronous) else { return nil }
-        return ProcFiles.inode(mappedAt: thread[0], in: thread).flatMap(disk.mappedFile)
+        guard call != .msync else {
+            let extents = syncedMappings(of: thread).map(\.extent)
+            return extents.isEmpty ? .pass : wait(for: disk.beginSync(of: extents), result: 0)
+        }
+        guard let status = thread.descriptor(thread[0])?.status, disk.holds(status) else { return .pass }
+        return wait(for: disk.beginSync(of: [(status.id.inode, .wholeFile)]), result: 0)
     }
 
     func wait(for sync: Int, result: Int) -> Outcome {

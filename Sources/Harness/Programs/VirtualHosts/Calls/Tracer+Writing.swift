@@ -123,17 +123,23 @@ extension Tracer {
         digest.mix(Bytes(bytes))
         if disk.hits(.flippedWrite) { bytes = disk.flippingBit(bytes) }
         let target = disk.hits(.misdirectedWrite) ? disk.randomOffset(in: status) : offset
-        disk.willChange(descriptor, status, target..<target + bytes.count)
-        var count = descriptor.write(bytes, at: target)
+        // The kernel appends even a misdirected write.
+        guard let range = Range(offset: flags.has(OpenFlag.append) ? offset : target, count: bytes.count),
+            range.upperBound != .max
+        else { return .result(Errno.invalid) }
+        var count = disk.log.write(descriptor, status, range) { descriptor.write(bytes, at: target) }
         if count < bytes.count, !flags.has(OpenFlag.append) || count < 0 {
-            disk.reclaimSpace()
-            count = descriptor.write(bytes, at: target)
+            disk.log.reclaimSpace()
+            count = disk.log.write(descriptor, descriptor.status ?? status, range) {
+                descriptor.write(bytes, at: target)
+            }
         }
         if count == Errno.noSpace { disk.note(.full) }
         guard count > 0 else { return .result(count) }
         if transfer.offset == nil { descriptor.offset = offset + count }
         if disk.hits(.tornWrite) { isHalted = true }
+        if flags.has(OpenFlag.direct) { disk.log.startWriteBack(of: (status.id.inode, range)) }
         guard flags.has(OpenFlag.dataSync) || transfer.isSynchronous else { return .result(count) }
-        return wait(for: disk.beginSync(of: status), result: count)
+        return wait(for: disk.beginSync(of: [(status.id.inode, range)]), result: count)
     }
 }

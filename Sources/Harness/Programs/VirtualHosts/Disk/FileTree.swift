@@ -41,6 +41,8 @@ enum FileTree {
     /// Makes a file, a link or an empty directory like an open one, which may have been deleted.
     static func recreate(_ file: Descriptor, at path: Path) {
         guard let status = file.status else { return }
+        // The umask has applied to the new file.
+        defer { if status.kind != .link { system(.chmod, path, status.permissions) } }
         switch status.kind {
         case .directory: system(.mkdir, path, status.permissions)
         case .link:
@@ -62,9 +64,17 @@ enum FileTree {
 }
 
 extension Descriptor {
+    /// Whether any process has the file open for writing, in which case the kernel refuses a read lease.
+    var hasWriter: Bool {
+        let (setLease, readLease, noLease) = (1_024, 0, 2)
+        let result = system(.fcntl, self, setLease, readLease)
+        if result == 0 { system(.fcntl, self, setLease, noLease) }
+        return result == Errno.again
+    }
+
     /// The part of each page from its first to its last byte that is not zero.
     var unpaddedRanges: [Range<Int>] {
-        dataRanges(in: 0..<Int.max).flatMap(Page.numbers).compactMap { page in
+        dataRanges(in: .wholeFile).flatMap(Page.numbers).compactMap { page in
             let start = page * Page.size
             let bytes = read(at: start, count: Page.size)
             guard !Page.areEqual(bytes, Page.zeros), let first = bytes.firstIndex(where: { $0 != 0 }),

@@ -32,7 +32,7 @@ enum Signal {
 enum OpenFlag {
     static let writeOnly: Int = 1, readWrite: Int = 2, create: Int = 0x40, truncate: Int = 0x200, append: Int = 0x400
     static let nonblocking: Int = 0x800, dataSync: Int = 0x1000, noFollow: Int = 0x20000, closeOnExec: Int = 0x80000
-    static let path: Int = 0x200000
+    static let direct: Int = 0x4000, path: Int = 0x200000
     /// The directory argument that means the working directory.
     static let workingDirectory: Int = -100
 }

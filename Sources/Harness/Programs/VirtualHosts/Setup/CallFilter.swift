@@ -21,6 +21,11 @@ enum CallFilter {
         .inotify_init1, .inotify_add_watch, .inotify_rm_watch, .personality, .seccomp, .exit_group,
     ]
 
+    /// The harmless calls that a disk must know of; their stops take no virtual time, and let no other thread run.
+    static let observed: [SystemCall] = [
+        .mprotect, .pkey_mprotect, .chmod, .fchmod, .fchmodat, .fchmodat2, .sync_file_range,
+    ]
+
     /// The calls that older kernels lack, and that programs therefore replace by others.
     private static let missing: [SystemCall] = [
         .rseq, .clone3, .io_uring_setup, .io_setup, .splice, .tee, .vmsplice, .copy_file_range, .pidfd_open, .openat2,
@@ -35,7 +40,7 @@ enum CallFilter {
     private static let refuse: Int = 0x5_0000 - Errno.notImplemented
 
     /// The instructions, in classic BPF.
-    static let program: [Int] = {
+    static func program(hasDisk: Bool) -> [Int] {
         let (x86, sharedMapping, anonymousMapping) = (0xc000_003e, 1, 0x20)
         let (waitForLock, waitForFileLock) = (7, 38)
         var code = [load(4), skip(ifEqual: x86, 1, else: 0), finish(stop), load(0)]
@@ -48,10 +53,15 @@ enum CallFilter {
             .fcntl,
             [load(argument: 1), skip(ifEqual: waitForLock, 1, else: 0), skip(ifEqual: waitForFileLock, 0, else: 1)]
                 + [finish(stop), finish(allow)])
+        let writable = 2
+        let stopIfWritable = [load(argument: 2), skip(ifAny: writable, 0, else: 1), finish(stop), finish(allow)]
+        for call in observed where hasDisk {
+            code += rule(call, call == .mprotect || call == .pkey_mprotect ? stopIfWritable : [finish(stop)])
+        }
         for call in harmless { code += rule(call, [finish(allow)]) }
         for call in missing { code += rule(call, [finish(refuse)]) }
         return code + [finish(stop)]
-    }()
+    }
 
     private static func rule(_ call: SystemCall, _ body: [Int]) -> [Int] {
         [skip(ifEqual: call.rawValue, 0, else: body.count)] + body

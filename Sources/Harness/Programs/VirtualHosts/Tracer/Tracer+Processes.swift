@@ -7,8 +7,9 @@ extension Tracer {
         guard let descriptors = streams.open(for: number) else { return fail("too many open files") }
         let strings = [["/bin/sh"] + arguments, settings.environment].map { $0.map { Buffer(Array($0.utf8) + [0]) } }
         let lists = strings.map { $0.map(\.address) + [0] }
-        let program = Buffer([UInt8](words: CallFilter.program))
-        let filter = [CallFilter.program.count, program.address]
+        let instructions = CallFilter.program(hasDisk: settings.hasDisk)
+        let program = Buffer([UInt8](words: instructions))
+        let filter = [instructions.count, program.address]
         let id = system(.fork)
         if id == 0 {
             for (index, descriptor) in descriptors.enumerated() { system(.dup2, descriptor, index) }

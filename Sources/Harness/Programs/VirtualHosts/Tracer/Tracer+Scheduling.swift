@@ -2,7 +2,7 @@ import MeshCore
 
 /// What the tracer does about a call.
 enum Outcome {
-    /// The kernel performs the call, which does not block.
+    /// The kernel performs the call, which does not block, unless it has done so already.
     case pass
     case result(Int)
     /// The thread blocks, and the call is handled again when it wakes.
@@ -12,7 +12,7 @@ enum Outcome {
 /// The turn of a thread.
 struct Slice {
     let thread: TracedThread
-    /// How many steps are left. A step is either a call or the code between two calls.
+    /// How many steps are left, each of which is either a call or the code between two calls.
     var steps: Int
     let end: Int
 }
@@ -24,6 +24,8 @@ extension Tracer {
     private static let callTime: Int = 2 * Time.microsecond
     /// For how long a thread may read the clock without stopping.
     private static let clockAllowance: Int = 10 * Time.microsecond
+    /// After this many observed calls in a row, one takes time, so that a loop of them lets other threads run.
+    private static let observedLimit: Int = 10_000
 
     /// How late a timeout may end, as in Linux.
     static let timerSlack: Int = 50 * Time.microsecond
@@ -124,15 +126,28 @@ extension Tracer {
     private func resume(_ thread: TracedThread) {
         clock.limit = now + Self.clockAllowance
         if !thread.repeatsCall { progress += 1 }
-        thread.resume(Trace.resume)
-        guard let status = waitForStop(of: thread) else { return }
-        if status >> 16 == Trace.filterEvent { thread.loadCall() } else { thread.loadRegisters() }
+        guard let status = nextStop(of: thread) else { return }
         switch status >> 16 {
         case Trace.filterEvent: beginCall(of: thread)
         case Trace.execEvent: didExecute(thread)
         case Trace.forkEvent, Trace.cloneEvent: didClone(thread, isVfork: false)
         case Trace.vforkEvent: didClone(thread, isVfork: true)
         case _: didReceive(signal: status >> 8 & 0xff, in: thread)
+        }
+    }
+
+    /// Runs a thread through the calls that are only observed, and returns the status of its next other stop.
+    private func nextStop(of thread: TracedThread) -> Int? {
+        var count = 0
+        while true {
+            thread.resume(Trace.resume)
+            guard let status = waitForStop(of: thread) else { return nil }
+            let isCall = status >> 16 == Trace.filterEvent
+            if isCall { thread.loadCall() } else { thread.loadRegisters() }
+            guard isCall, count < Self.observedLimit, let call = SystemCall(rawValue: thread[.callNumber]),
+                observe(call, thread)
+            else { return status }
+            count += 1
         }
     }
 

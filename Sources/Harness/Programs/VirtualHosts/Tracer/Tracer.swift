@@ -42,6 +42,8 @@ final class Tracer {
     /// Whether anything has happened that can make a descriptor ready.
     var mayHaveChangedFiles: Bool = false
     var hasNamedPipes: Bool = false
+    /// Where any process has had a mapping of the disk that `mprotect` could make writable: the length by address.
+    var protectedMappings: [Int: Int] = [:]
     /// The descriptors that threads wait for; it is kept only for its memory.
     var interests: [PollEntry] = []
     /// The memory for the results of `epoll_wait`, which returns up to 1,024 events of 12 bytes here.
@@ -82,6 +84,7 @@ final class Tracer {
         let knownFaults = network.faults.effective.count
         clock.now = max(now, request.time)
         clock.epoch = conditions.epoch
+        disk?.log.advance(to: now)
         isHalted = hasFailed
         for action in request.actions { perform(action) }
         let wakeTime = run(from: request.time)
