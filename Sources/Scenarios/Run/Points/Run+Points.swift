@@ -46,10 +46,10 @@ extension BasicRun {
         }
         recorder.points.watched = watched
         recorder.observesPoints = !scenario.runsProcesses && (!watched.isEmpty || observers.surveysPoints)
-        if !recorder.points.watches(.store, isBefore: false) { recorder.points.unsyncedRecords = [] }
+        if !observers.recorder.points.watches(.store, isBefore: false) { recorder.points.unsyncedRecords = [] }
         var breakpoints: InputBreakpoints = simulation.breakpoints
-        breakpoints.stopsAtMessages = recorder.points.watches(.receive, isBefore: true)
-        breakpoints.stopsAtTimers = recorder.points.watches(.timer, isBefore: true)
+        breakpoints.stopsAtMessages = observers.recorder.points.watches(.receive, isBefore: true)
+        breakpoints.stopsAtTimers = observers.recorder.points.watches(.timer, isBefore: true)
         breakpoints.isEnabled = breakpoints.stopsAtMessages || breakpoints.stopsAtTimers
         breakpoints.passingKinds = BitSet()
         simulation.breakpoints = breakpoints
