@@ -8,11 +8,13 @@ package struct FailureCause: Sendable {
     package enum Ingredient: Equatable, Sendable, CustomStringConvertible {
         case setting(index: Int, name: Bytes)
         case faults(FaultClass)
+        case generated(FaultKind)
 
         package var description: String {
             switch self {
             case .setting(_, let name): "\"\(name)\""
             case .faults(let kind): kind.rawValue
+            case .generated(let kind): kind.rawValue
             }
         }
 
@@ -21,6 +23,7 @@ package struct FailureCause: Sendable {
             switch self {
             case .setting(let index, _): scenario.cluster.settings[index] = nil
             case .faults(let kind): scenario.timeline.removeAll { $0.faultClass == kind }
+            case .generated(let kind): scenario = scenario.without([kind])
             }
         }
     }
@@ -35,6 +38,13 @@ package struct FailureCause: Sendable {
     }
 
     package let ingredients: [Ingredient]
+
+    /// Creates the cause for a file with generated faults, whose runs differ only in their kinds of fault.
+    package init(faultsOf shrunk: Scenario) {
+        ingredients = FaultKind.allCases.filter { shrunk.without([$0]).timeline != shrunk.timeline }.map {
+            .generated($0)
+        }
+    }
 
     /// - Parameter pinned: The indices of the settings that every run has.
     package init(_ shrunk: Scenario, pinned: [Int]) {

@@ -42,3 +42,10 @@ extension Excuses {
         if served.own { insert(.operationAtByzantineNode) }
     }
 }
+
+extension Report {
+    /// Whether the same check has found the same property broken in both runs.
+    package func hasSameFailure(as other: Report) -> Bool {
+        verdict == .broken && FailureIdentity(self, lacksInput: false) == FailureIdentity(other, lacksInput: false)
+    }
+}

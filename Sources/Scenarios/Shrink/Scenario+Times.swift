@@ -1,9 +1,10 @@
 import MeshCore
 
 extension Scenario {
-    /// Removes lines after this time, and shortens windows that extend beyond it.
-    mutating func dropLinesLater(than end: Interval) {
-        timeline = timeline.compactMap { $0.before(end) }
+    /// Sets the duration, removes later lines, and closes the windows of faults a margin before the end.
+    mutating func shorten(to end: Interval, margin: Interval) {
+        duration = .fixed(end)
+        timeline = timeline.compactMap { $0.before($0.isFault && $0.moment == nil ? end - margin : end) }
         for index in 0..<workloads.count {
             if let until = workloads[index].until?.value, until > end { workloads[index].until = nil }
         }
@@ -33,9 +34,10 @@ extension Scenario {
         timeline = sorted
     }
 
-    /// Whether every line of the timeline names its time and its nodes.
+    /// Whether every line of the timeline names its time and its nodes, or else is aimed.
     var isExact: Bool {
         timeline.allSatisfy { statement in
+            if statement.isAimed { return true }
             guard case .event(let event) = statement, case .at = event.trigger else { return false }
             return event.lasting?.isApproximate != true && event.action.namesNodes
         }
@@ -43,6 +45,13 @@ extension Scenario {
 }
 
 extension Scenario.TimelineStatement {
+    /// Whether the line waits for a point of the program, which a time would miss once the program has changed.
+    var isAimed: Bool {
+        guard case .event(let event) = self else { return false }
+        if case .when(let reaction) = event.trigger, case .reached = reaction.event.withoutWindow { return true }
+        return event.aim != nil
+    }
+
     var moment: Interval? {
         guard case .event(let event) = self, case .at(let time) = event.trigger else { return nil }
         return time.value
@@ -53,18 +62,18 @@ extension Scenario.TimelineStatement {
         switch self {
         case .chaos(var chaos):
             if let from = chaos.from?.value, from >= end { return nil }
-            if let until = chaos.until?.value, until > end { chaos.until = nil }
+            if let until = chaos.until?.value, until > end { chaos.until = .fixed(end) }
             return .chaos(chaos)
         case .event(var event):
             switch event.trigger {
             case .at(let time): return time.value > end ? nil : self
             case .every(var repetition):
                 if let from = repetition.from?.value, from >= end { return nil }
-                if let until = repetition.until?.value, until > end { repetition.until = nil }
+                if let until = repetition.until?.value, until > end { repetition.until = .fixed(end) }
                 event.trigger = .every(repetition)
             case .when(var reaction):
                 if let from = reaction.from?.value, from >= end { return nil }
-                if let until = reaction.until?.value, until > end { reaction.until = nil }
+                if let until = reaction.until?.value, until > end { reaction.until = .fixed(end) }
                 event.trigger = .when(reaction)
             }
             return .event(event)

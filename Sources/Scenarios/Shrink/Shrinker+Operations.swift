@@ -3,12 +3,11 @@ import MeshCore
 extension Shrinker {
     /// Removes single operations of an external program's clients, in blocks of decreasing size.
     ///
-    /// Only for programs, whose runs are so short that the list of remaining operations stays readable.
+    /// Only for programs and adapters, whose runs are so short that the list of remaining operations stays readable.
     mutating func dropOperations() {
-        guard Tested.openKinds != nil else { return }
         pass = "operations"
-        for index in best.workloads.indices {
-            guard var kept = best.workloads[index].operationNumbers(until: report.end - Instant.zero) else { continue }
+        for index in best.workloads.indices where Tested.openKinds != nil || best.workloads[index].generated != nil {
+            guard var kept = best.workloads[index].operationNumbers(until: best.end) else { continue }
             var size = (kept.count + 1) / 2
             while size > 0, !isOver {
                 let count = kept.count
@@ -20,7 +19,8 @@ extension Shrinker {
                     end = start
                 }
                 // A failure that survives no removal of a small block depends on timing; other passes do better.
-                if kept.count == count, count / size >= 16 { break }
+                // Processes have too few runs to try small blocks.
+                if kept.count == count, count / size >= (best.runsProcesses ? 4 : 16) { break }
                 size = size == 1 ? 0 : (size + 1) / 2
             }
         }
@@ -37,6 +37,16 @@ extension Scenario.Workload {
         return (1...UInt64(count)).filter { number in
             only.isEmpty || only.contains { $0.first <= number && number <= $0.last }
         }
+    }
+
+    mutating func dropOperations(during periods: [ClosedRange<Interval>], until end: Interval) {
+        guard let numbers = operationNumbers(until: end) else { return }
+        let rest: [UInt64] = numbers.filter { number in
+            let offset: Interval = Interval(nanoseconds: effectiveRate.interval.nanoseconds * Int64(number - 1))
+            return !periods.contains { $0.contains((from?.value ?? .zero) + offset) }
+        }
+        // An empty list stands for all operations.
+        keep(rest.isEmpty ? [UInt64(Int32.max)] : rest)
     }
 
     /// Restricts the workload to the operations with these ascending numbers.

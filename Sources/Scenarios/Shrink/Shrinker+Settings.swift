@@ -25,7 +25,12 @@ extension Shrinker {
             for index in best.network.rules.indices { attempt { change(&$0.network.rules[index].conditions) } }
         }
         pass = "disk"
-        attempt { $0.disk = Scenario.Disk() }
+        attempt { scenario in
+            // The strict default would ask more of a fixed system.
+            var disk: Scenario.Disk = Scenario.Disk()
+            disk.fileSystem = scenario.disk.fileSystem
+            scenario.disk = disk
+        }
         attempt { $0.disk.write = nil }
         attempt { $0.disk.fsync = nil }
         attempt { $0.disk.tornWrites = nil }
@@ -65,17 +70,26 @@ extension Shrinker {
             if !attempt({ $0.workloads[index].rate = .fixed(half) }) { break }
         }
         let begin = best.workloads[index].from?.value ?? .zero
+        // Only a recovery phase replaces the operations after the faults, and it cannot start a client's own program.
+        let isSelfDriven: Bool = best.runsProcesses && best.workloads[index].generated == nil
+        let earliest: Interval = ending.hasRecovery && !isSelfDriven ? begin : max(begin, best.lastFaultEnd)
         while !isOver {
             let until = best.workloads[index].until?.value ?? best.end
             let middle = Interval(nanoseconds: begin.nanoseconds + (until - begin).nanoseconds / 2)
                 .roundedUp(to: .milliseconds(100))
-            guard middle > begin, middle < until else { break }
+            guard middle > earliest, middle < until else { break }
             if !attempt({ $0.workloads[index].until = .fixed(middle) }) { break }
         }
     }
 }
 
 extension Scenario {
+    fileprivate var lastFaultEnd: Interval {
+        var faults: Scenario = self
+        faults.workloads = []
+        return faults.lastChange
+    }
+
     /// Merges all groups if none has a name or a region.
     fileprivate mutating func joinGroups() {
         guard cluster.groups.count > 1 else { return }
@@ -108,10 +122,13 @@ extension Scenario.Workload {
     /// The simplifications of a workload, each of which resets or simplifies one setting.
     static var simplifications: [(inout Scenario.Workload) -> Void] {
         [
-            { $0.retry = nil }, { $0.sessions = nil }, { $0.reads = nil }, { $0.valueSize = nil },
+            // Retries without sessions apply a write twice in any system.
+            { $0.retry = nil }, { if $0.retry == nil { $0.sessions = nil } }, { $0.reads = nil },
+            { $0.valueSize = nil },
             // An audit would fail for another reason at a node that serves nothing.
-            { if $0.generated == nil { $0.target = nil } },
-            { $0.from = nil }, { $0.clients = nil }, { $0.rate = nil }, { $0.keys = nil },
+            { if $0.command == nil { $0.target = nil } },
+            // A changed server may take longer to start.
+            { if $0.command == nil { $0.from = nil } }, { $0.clients = nil }, { $0.rate = nil }, { $0.keys = nil },
             { $0.keys = Scenario.Keys(count: .fixed(1)) }, { $0.mix = [] },
             { $0.mix = $0.kind == .kv ? [Scenario.MixShare(.put, .percent(100))] : $0.mix },
         ]

@@ -1,40 +1,68 @@
 import MeshCore
 
 extension Shrinker {
-    /// Removes whole sections.
-    mutating func dropSections() {
-        pass = "sections"
-        attempt { $0.timeline = [] }
-        attempt { $0.workloads = [] }
-        attempt { $0.network = Scenario.Network() }
-        attempt { $0.disk = Scenario.Disk() }
-        attempt { $0.cluster.dropSettings() }
+    /// Removes faults, beginning with the lines that had no effect or came after the failure.
+    ///
+    /// One needed fault among six takes at most seven runs.
+    mutating func dropFaults() {
+        pass = "faults"
+        dropIdleLines()
+        attempt { $0.timeline.removeAll { $0.isFault || $0.isCleanup } }
+        dropLines { $0.isFault }
     }
 
-    /// Removes timeline lines, first in blocks from the end that halve in each round, then in pairs.
-    mutating func dropStatements() {
-        pass = "timeline"
-        attempt { $0.timeline = [] }
-        var size = max(best.timeline.count / 2, 1)
-        while !isOver {
-            var end = best.timeline.count
+    /// Removes the lines that ended or audited the faults which are gone.
+    mutating func dropCleanup() {
+        if !attempt({ $0.timeline.removeAll { $0.isCleanup } }) { dropIdleLines() }
+    }
+
+    private mutating func dropIdleLines() {
+        var idle: [Int] = trial.idleLines
+        var candidate: Scenario = best.withoutLines(idle)
+        if !ending.allows(candidate, derivedFrom: best) {
+            let ran: [Int] = trial.firstActions.map { $0.statement }
+            idle.removeAll { best.timeline[$0].isCleanup && !ran.contains($0) }
+            candidate = best.withoutLines(idle)
+        }
+        _ = keep(candidate)
+    }
+
+    /// Removes some of these lines, in blocks from the end that halve in each round.
+    private mutating func dropLines(where isRemovable: (Scenario.TimelineStatement) -> Bool) {
+        var size: Int = best.timeline.count
+        while size > 0, !isOver {
+            let lines: [Int] = best.timeline.indices.filter { isRemovable(best.timeline[$0]) }
+            size = max(min(size, lines.count) / 2, 1)
+            var end: Int = lines.count
             while end > 0, !isOver {
-                let start = max(end - size, 0)
-                attempt { $0.timeline.removeSubrange(start..<end) }
+                let start: Int = max(end - size, 0)
+                var candidate: Scenario = best.withoutLines(Array(lines[start..<end]))
+                // A restart is a disturbance of its own, but nothing else is left for a heal or an audit to do.
+                if best.timeline.contains(where: { $0.isFault }), candidate.timeline.allSatisfy({ $0.endsRound }) {
+                    candidate.timeline = []
+                }
+                if keep(candidate), best.timeline.isEmpty { return }
                 end = start
             }
             if size == 1 { break }
-            size /= 2
         }
+    }
+
+    /// Removes timeline lines of any kind.
+    mutating func dropStatements() {
+        pass = "timeline"
+        dropIdleLines()
+        attempt { $0.timeline = [] }
+        dropLines { _ in true }
         dropPairs()
     }
 
-    /// The longest timeline in which every pair of lines is tried.
+    /// The longest timeline in which every pair of lines is tried; for processes it is four lines, or six runs.
     private static var pairLimit: Int { 12 }
 
     /// Removes pairs of lines, because a fault and its end can often be removed only together.
     private mutating func dropPairs() {
-        guard best.timeline.count <= Self.pairLimit else { return }
+        guard best.timeline.count <= Self.pairLimit, !best.runsProcesses || best.timeline.count <= 4 else { return }
         var last = best.timeline.count - 1
         while last > 0, !isOver {
             for first in (0..<last).reversed() {
@@ -83,7 +111,7 @@ extension Shrinker {
     }
 
     private mutating func simplifyEvent(_ index: Int) {
-        attemptEvent(index) { $0.lasting = nil }
+        simplifyAim(index)
         attemptEvent(index) { $0.lasting?.isApproximate = false }
         attemptEvent(index) { event in
             if case .crash(let target, _) = event.action { event.action = .crash(target, .cleanly) }
@@ -106,6 +134,22 @@ extension Shrinker {
         }
         simplifyTargets(index)
         simplifyConditions(index)
+    }
+
+    /// Makes an aimed line depend less on the pace of the program: the first occurrence, from the start or a round time.
+    private mutating func simplifyAim(_ index: Int) {
+        guard case .event(let event) = best.timeline[index], event.aim != nil else { return }
+        if let armed = best.timeline[index].moment {
+            let fired: Interval =
+                trial.firstActions.first { $0.statement == index }.map { $0.time - Instant.zero } ?? armed
+            for time in [.zero, armed.roundedDown(to: .seconds(1)), fired.roundedDown(to: .seconds(1))] {
+                var simpler: Scenario.TimelineEvent = event
+                simpler.trigger = .at(.fixed(time))
+                simpler.aim?.count = 1
+                if simpler == event || attemptEvent(index, { $0 = simpler }) { return }
+            }
+        }
+        attemptEvent(index) { $0.aim?.count = 1 }
     }
 
     /// Reduces the number of named nodes.
@@ -177,5 +221,19 @@ extension Shrinker {
                 }
             }
         }
+    }
+}
+
+extension Scenario {
+    fileprivate func withoutLines(_ indices: [Int]) -> Scenario {
+        var rest: Scenario = self
+        rest.timeline = timeline.indices.filter { !indices.contains($0) }.map { timeline[$0] }
+        return rest
+    }
+}
+
+extension Scenario.TimelineStatement {
+    fileprivate var endsRound: Bool {
+        if case .event(let event) = self { event.action == .healEverything || event.action == .audit } else { false }
     }
 }

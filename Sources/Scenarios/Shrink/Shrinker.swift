@@ -2,25 +2,28 @@ import MeshCore
 import Simulator
 
 /// Searches for the smallest scenario that has a given failure (delta debugging).
+///
+/// Each scenario that it keeps is meant to hold on a fixed system, so the search can stop at any time: it keeps its
+/// ``ScenarioEnding``, its evidence, and the verdict of its control run.
 struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
-    private typealias Failure = (
-        report: Report, signature: FailureSignature, identity: FailureIdentity, excuses: Excuses
-    )
-
-    /// The smallest failing scenario so far, resolved for a single seed.
-    private(set) var best: Scenario
-    private(set) var report: Report
+    /// The run of the smallest failing scenario so far.
+    private(set) var trial: Trial
+    /// The same with its recovery phase, which is the result.
+    ///
+    /// The search of a state machine goes without that phase, whose operations would replace the scenario's own.
+    private var completed: Trial
+    let ending: ScenarioEnding
     var observer: Listener
     var pass = ""
     /// The indices of the settings that must not be removed.
     var pinned: [Int] = []
+    /// The failures into which this one must not turn.
+    var knownFailures: [Scenario.KnownFailure] = []
 
     /// The length of the text of the best scenario.
     private var length: Int
     /// The number of other seeds for a candidate that does not fail with its own.
     var otherSeeds: UInt64 = 0
-    /// The signature of the best scenario's failure.
-    private var signature: FailureSignature
     private let identity: FailureIdentity
     private let constraints: ShrinkConstraints?
     /// The voters at the original failure.
@@ -33,54 +36,63 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
     /// The number of events in all runs, a hardware-independent measure of the search's cost.
     private var eventCount: UInt64 = 0
     private var isCutShort = false
-    /// The result of every candidate, by the digest of its text.
-    private var known = SortedMap<UInt64, Bool>()
+    private var hasMinimalFaults: Bool = false
+    /// The verdict of each scenario that has run, by the digest of its text.
+    private var verdicts: SortedMap<UInt64, Verdict> = SortedMap()
+    private var tried: SortedMap<UInt64, Bool> = SortedMap()
 
     /// Returns `nil` if the scenario does not fail with this seed, or if the observer stops that run.
     init?(_ scenario: Scenario, seed: UInt64, budget: UInt64, _ observer: Listener) {
         var original = scenario
         original.variations = []
-        original.measures = []
+        // This measure adds the recovery phase.
+        original.measures.removeAll { $0.metric != RecoveryProperties.time }
         // A scenario that tests the harness expects a violation; shrink it as an ordinary failure.
         for index in 0..<original.expectations.count {
             if case .failure(let name) = original.expectations[index].claim {
                 original.expectations[index].claim = .always(name)
             }
         }
-        var resolved = original.sampled(seed: seed)
-        var (events, failure) = Self.outcome(of: resolved, events: UInt64.max, observer)
-        // This measure adds the recovery phase, whose reads may be what shows the failure.
-        if failure == nil, let measure = scenario.measures.first(where: { $0.metric == RecoveryProperties.time }) {
-            resolved.measures = [measure]
-            (events, failure) = Self.outcome(of: resolved, events: UInt64.max, observer)
-        }
-        guard let (report, signature, identity, excuses) = failure else { return nil }
-        self.best = resolved
+        // A single seed need not meet these.
+        original.expectations.removeAll { if case .sometimes = $0.claim { true } else { false } }
+        let resolved: Scenario = original.sampled(seed: seed)
+        let outcome: Outcome = Self.outcome(of: resolved, events: UInt64.max, observer)
+        guard let trial = outcome.trial, let property = trial.report.violation?.property else { return nil }
+        self.trial = trial
+        self.completed = trial
+        self.ending = ScenarioEnding(
+            of: resolved, settlingTime: Tested.PropertyChecker.settlingTime,
+            concernsEnd: property == ScenarioProperties.expectation || Tested.Dialect.needsQuiet(property))
         self.length = resolved.text.count
-        self.report = report
-        self.signature = signature
-        self.identity = identity
-        self.constraints = FailureSignature.brokenClaim(report).flatMap { ShrinkConstraints($0, in: resolved) }
-        self.originalVoters = VoterSet(report)
-        self.excuses = excuses
+        self.identity = trial.identity
+        self.constraints = FailureSignature.brokenClaim(trial.report).flatMap { ShrinkConstraints($0, in: resolved) }
+        self.originalVoters = VoterSet(trial.report)
+        self.excuses = trial.excuses
         self.budget = budget
         self.observer = observer
         runs = 1
-        eventCount = events
+        eventCount = outcome.events
+        verdicts[Self.key(resolved.text)] = .broken
     }
 
+    /// The smallest failing scenario so far, resolved for a single seed.
+    var best: Scenario { trial.scenario }
+    var report: Report { trial.report }
+
     var result: ShrinkResult {
-        ShrinkResult(scenario: best, signature: signature, report: report, runs: runs, isMinimal: !isCutShort)
+        ShrinkResult(
+            scenario: completed.scenario, signature: completed.signature, report: completed.report, runs: runs,
+            isMinimal: !isCutShort, hasMinimalFaults: hasMinimalFaults)
     }
 
     var isOver: Bool { isCutShort }
 
     /// Simplifies the scenario as it is, then its exact form, and keeps the better one.
     mutating func run() {
+        dropFaults()
+        hasMinimalFaults = !isOver
+        dropCleanup()
         narrowExpectations()
-        truncateAtFailure()
-        endEarlier()
-        dropSections()
         simplifyAll()
         var events = UInt64.max
         while report.events < events, !isOver {
@@ -96,13 +108,13 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
 
     /// Simplifies a form with fewer random decisions, and reverts if that has too many lines.
     private mutating func tryExactForm(_ change: (inout Shrinker) -> Bool) {
-        let inexact = (best: best, length: length, report: report)
+        let inexact = (trial: trial, completed: completed, length: length)
         guard !isOver, change(&self) else { return }
         simplifyAll()
         dropWithOtherSeeds()
         // A few reactions explain more than many exact lines.
-        if best.timeline.count > max(Self.exactLimit, inexact.best.timeline.count) {
-            (best, length, report) = inexact
+        if best.timeline.count > max(Self.exactLimit, inexact.trial.scenario.timeline.count) {
+            (trial, completed, length) = inexact
         }
     }
 
@@ -122,21 +134,24 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         }
     }
 
-    /// Repeats all simplifications until none succeeds.
+    /// Repeats all simplifications until none succeeds: those of faults, then of operations, then of time.
     private mutating func simplifyAll() {
         var before: [UInt8] = []
         // Every change makes the text shorter or rounder; the limit is for two passes that undo each other.
         for _ in 0..<8 where before != best.text && !isOver {
             before = best.text
-            truncateAtFailure()
-            endEarlier()
             dropStatements()
             dropNodes()
             simplifyActions()
-            simplifySettings()
+            // The settings of a state machine change its operations; those of processes are not worth an early run.
+            if !best.runsProcesses { simplifySettings() }
             simplifyWorkloads()
             dropOperations()
+            truncateAfterFailure()
+            endEarlier()
+            startEarlier()
             roundTimes()
+            if best.runsProcesses { simplifySettings() }
         }
     }
 
@@ -144,7 +159,9 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
     ///
     /// - Parameter mayGrow: Whether it counts as simpler even if its text is longer.
     mutating func keep(_ candidate: Scenario, mayGrow: Bool = false) -> Bool {
-        guard !isOver, candidate != best, constraints?.allows(candidate, derivedFrom: best) ?? true else {
+        guard !isOver, candidate != best, ending.allows(candidate, derivedFrom: best),
+            constraints?.allows(candidate, derivedFrom: best) ?? true
+        else {
             return false
         }
         if keep(candidate, mayGrow: mayGrow, events: eventLimit) { return true }
@@ -169,35 +186,79 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         guard pinned.allSatisfy({ candidate.cluster.settings[$0] != nil }) else { return false }
         let text = candidate.text
         guard mayGrow || text.count <= length else { return false }
-        var digest = Digest()
-        digest.mix(Bytes(text))
-        guard known[digest.value] == nil else { return false }
-        // A result must survive printing and parsing.
-        guard let read = try? Scenario.parse(text, knowing: vocabulary) else {
-            known[digest.value] = false
-            return false
+        guard tried[Self.key(text)] == nil else { return false }
+        tried[Self.key(text)] = true
+        let whole: Scenario = ending.completing(candidate)
+        let first: Scenario = candidate.runsProcesses ? whole : candidate
+        guard let found = failure(of: first, events: events),
+            let last = first == whole
+                ? found : failure(of: whole, events: max(events, completed.report.events) &* 3 &+ 20_000),
+            last.hasEvidence || !completed.hasEvidence, passesControl(last.scenario)
+        else { return false }
+        trial = found
+        completed = last
+        length = first.text.count
+        return true
+    }
+
+    /// Runs a scenario, and returns its failure if that is the original one.
+    private mutating func failure(of scenario: Scenario, events: UInt64) -> Trial? {
+        guard let found = perform(scenario, events: events)?.trial, found.identity == identity, isFair(found.report),
+            found.excuses.isSubset(of: excuses), !knownFailures.contains(where: { $0.matches(found.report) })
+        else { return nil }
+        return found
+    }
+
+    /// Returns whether a candidate does as well without its faults as the best scenario.
+    ///
+    /// If not, it lacks something that any system needs for a pass, such as a client, a command or time. A change of
+    /// faults alone costs no run here.
+    private mutating func passesControl(_ candidate: Scenario) -> Bool {
+        // An expectation may be about the faults themselves.
+        guard report.violation?.property != ScenarioProperties.expectation else { return true }
+        let control: Scenario = candidate.control
+        var earlier: Scenario = completed.scenario.control
+        earlier.seeds = control.seeds
+        guard control != earlier else { return true }
+        guard let verdict = verdict(of: control) else { return false }
+        if verdict == .held { return true }
+        // Nothing shows then whether the failed command of a process relies on one that ran before it.
+        if trial.signature.property == "process-commands" {
+            let ran: [Scenario.TimelineStatement] = trial.firstActions.map { best.timeline[$0.statement] }
+            if control.timeline.count < ran.count(where: { !$0.isFault && !$0.isCleanup }) { return false }
         }
+        return self.verdict(of: earlier) == verdict
+    }
+
+    private mutating func verdict(of scenario: Scenario) -> Verdict? {
+        // A run that no failure ends is longer by any factor.
+        verdicts[Self.key(scenario.text)] ?? perform(scenario, events: eventLimit &* 10)?.verdict
+    }
+
+    /// Prints, parses and runs a scenario; returns `nil` if the search is over.
+    private mutating func perform(_ scenario: Scenario, events: UInt64) -> Outcome? {
+        let text: [UInt8] = scenario.text
+        guard let read = try? Scenario.parse(text, knowing: vocabulary) else { return (0, .unknown, nil) }
         guard runs < budget, !observer.wantsStop else {
             isCutShort = true
-            return false
+            return nil
         }
         runs += 1
-        let (spent, failure) = Self.outcome(of: read, events: events, observer)
-        if failure == nil, observer.wantsStop { isCutShort = true }
-        eventCount += spent
-        let isKept =
-            failure.map { $0.identity == identity && isFair($0.report) && $0.excuses.isSubset(of: excuses) } ?? false
-        known[digest.value] = isKept
-        if isKept, let failure {
-            best = read
-            length = text.count
-            (report, signature) = (failure.report, failure.signature)
-        }
+        let outcome: Outcome = Self.outcome(of: read, events: events, observer)
+        if outcome.verdict == .unknown, observer.wantsStop { isCutShort = true }
+        eventCount += outcome.events
+        verdicts[Self.key(text)] = outcome.verdict
         observer.didTry(
             ShrinkProgress(
                 runs: runs, budget: budget, pass: pass, statements: best.timeline.count,
                 nodes: best.cluster.nodeCount, bytes: text.count))
-        return isKept
+        return isCutShort ? nil : outcome
+    }
+
+    private static func key(_ text: [UInt8]) -> UInt64 {
+        var digest: Digest = Digest()
+        digest.mix(Bytes(text))
+        return digest.value
     }
 
     /// Returns whether a failed expectation is not merely due to a lack of running voters.
@@ -205,19 +266,19 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         constraints == nil || VoterSet(report).isAsCapable(as: originalVoters)
     }
 
+    /// The number of a run's events, the verdict of `mesh replay`, and the failure, if any.
+    private typealias Outcome = (events: UInt64, verdict: Verdict, trial: Trial?)
+
     /// Runs a scenario for at most this many events, unless the observer stops it.
-    ///
-    /// - Returns: The number of its events, and its failure, if any.
-    private static func outcome(
-        of scenario: Scenario, events: UInt64, _ observer: Listener
-    ) -> (events: UInt64, failure: Failure?) {
+    private static func outcome(of scenario: Scenario, events: UInt64, _ observer: Listener) -> Outcome {
         var run = BasicRun<Tested>(scenario, seed: scenario.onlySeed)
-        guard run.advance(events: events, shouldStop: { observer.wantsStop }) else { return (run.eventCount, nil) }
-        let report = run.report
-        guard report.verdict == .broken, let signature = FailureSignature(report),
-            let identity = FailureIdentity(report, lacksInput: run.failsForLackOfInput)
-        else { return (run.eventCount, nil) }
-        return (run.eventCount, (report, signature, identity, Excuses(run)))
+        guard run.advance(events: events, shouldStop: { observer.wantsStop }) else {
+            return (run.eventCount, .unknown, nil)
+        }
+        let report: Report = run.report
+        var sweep: Sweep = Sweep(scenario)
+        sweep.add(report)
+        return (run.eventCount, sweep.verdict(isComplete: false), Trial(run, of: scenario, report))
     }
 
     /// Applies a change to the best scenario, and keeps the result if it still fails.
@@ -252,57 +313,24 @@ extension Shrinker {
         }
     }
 
-    /// Removes all expectations except the broken one.
+    /// Removes all expectations except the broken one, and those that check the clients of processes.
     private mutating func narrowExpectations() {
         pass = "expectations"
-        let property = signature.property
-        let isNarrow = attempt(mayGrow: true) {
-            $0.expectations = [Scenario.Expectation(.always(property))]
+        let broken: Scenario.Claim = FailureSignature.brokenClaim(report) ?? .always(trial.signature.property)
+        if best.runsProcesses {
+            let kept: [Scenario.Claim] = [broken, .always("process-history"), .always("linearizable")]
+            attempt(mayGrow: true) { scenario in
+                scenario.expectations.removeAll { !kept.contains($0.claim) && !$0.claim.concernsRecovery }
+                if scenario.expectations.isEmpty { scenario.expectations = [Scenario.Expectation(broken)] }
+            }
+            return
         }
-        if isNarrow { return }
+        var narrow: Scenario = best
+        narrow.expectations = [best.expectations.first { $0.claim == broken } ?? Scenario.Expectation(broken)]
+        narrow.measures = []
+        if keep(narrow, mayGrow: true) || keep(ending.completing(narrow), mayGrow: true) { return }
         for index in (0..<best.expectations.count).reversed() where best.expectations.count > 1 {
             attempt { $0.expectations.remove(at: index) }
-        }
-    }
-
-    /// Ends the run at its failure, and removes later lines.
-    mutating func truncateAtFailure() {
-        pass = "end"
-        let end = report.end - Instant.zero
-        for round in [Interval.seconds(1), .milliseconds(100), .milliseconds(1), .nanoseconds(1)] {
-            let length = end.roundedUp(to: round)
-            if let duration = best.duration?.value, duration <= length { continue }
-            let isCut = attempt(mayGrow: true) { scenario in
-                scenario.duration = .fixed(length)
-                scenario.dropLinesLater(than: length)
-            }
-            if isCut { break }
-        }
-    }
-
-    /// Looks for a shorter duration if the failure is detected at the end: first half as long, then in smaller steps.
-    ///
-    /// All later candidates cost as much as the best run.
-    mutating func endEarlier() {
-        pass = "end"
-        var step = Interval(nanoseconds: best.end.nanoseconds / 2)
-        while step >= .seconds(1), !isOver, report.end - Instant.zero >= best.end {
-            let length = (best.end - step).roundedUp(to: .seconds(1))
-            let isKept = attempt(mayGrow: true) { scenario in
-                scenario.duration = .fixed(length)
-                scenario.dropLinesLater(than: length)
-            }
-            if !isKept { step = Interval(nanoseconds: step.nanoseconds / 2) }
-        }
-        startEarlier()
-    }
-
-    /// Moves all lines to an earlier time, as far as the first one allows.
-    private mutating func startEarlier() {
-        var step = Interval(nanoseconds: (best.timeline.compactMap { $0.moment }.min() ?? .zero).nanoseconds / 2)
-        while step >= .seconds(1), !isOver, report.end - Instant.zero >= best.end {
-            let isKept = attempt(mayGrow: true) { $0.beginEarlier(by: step.roundedDown(to: .seconds(1))) }
-            if !isKept { step = Interval(nanoseconds: step.nanoseconds / 2) }
         }
     }
 

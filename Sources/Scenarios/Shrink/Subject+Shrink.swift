@@ -46,6 +46,9 @@ public struct ShrinkResult: Sendable {
 
     /// Whether all simplifications were tried; `false` if the budget or the observer ended the search.
     public var isMinimal: Bool
+
+    /// Whether the search got as far as to try the removal of each fault.
+    package var hasMinimalFaults: Bool
 }
 
 extension Subject {
@@ -54,7 +57,8 @@ extension Subject {
     /// The shrinker resolves the scenario's ranges, replaces nemeses and reactions with exact lines, and removes or
     /// simplifies everything that the failure does not need: timeline lines, nodes, settings, network, disk, workloads
     /// and times. Each candidate is printed, parsed and run, and is kept if the same check reports a violation of the
-    /// same property, whatever its text. The result is deterministic.
+    /// same property, whatever its text. The result is deterministic. It keeps what a fixed system needs for a pass:
+    /// the ends of its faults, the time after them, and the recovery phase.
     ///
     /// Source: Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input*, TSE 2002; as in Hypothesis,
     /// blocks of decreasing size are deleted from the end.
@@ -68,16 +72,18 @@ extension Subject {
     /// - Complexity: At most `budget` runs.
     public static func shrink<Listener: ShrinkObserver>(
         _ scenario: Scenario, seed: UInt64, budget: UInt64 = 2_000, observing observer: inout Listener
-    ) -> ShrinkResult? { shrink(scenario, seed: seed, budget: budget, pinned: [], observing: &observer) }
+    ) -> ShrinkResult? { shrink(scenario, seed: seed, budget: budget, pinned: [], known: [], observing: &observer) }
 
-    /// Shrinks a scenario without removing the settings at these indices.
+    /// Shrinks a scenario without removing the settings at these indices, or turning it into a known failure.
     package static func shrink<Listener: ShrinkObserver>(
-        _ scenario: Scenario, seed: UInt64, budget: UInt64, pinned: [Int], observing observer: inout Listener
+        _ scenario: Scenario, seed: UInt64, budget: UInt64, pinned: [Int], known: [Scenario.KnownFailure],
+        observing observer: inout Listener
     ) -> ShrinkResult? {
         guard var shrinker = Shrinker<Self, Listener>(scenario, seed: seed, budget: budget, observer) else {
             return nil
         }
         shrinker.pinned = pinned
+        shrinker.knownFailures = known
         shrinker.run()
         observer = shrinker.observer
         return shrinker.result

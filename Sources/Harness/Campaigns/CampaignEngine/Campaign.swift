@@ -82,6 +82,8 @@ package struct Campaign {
         let known = corpus.files(for: settings.profile) + (guide?.files ?? [])
         regressions = Phase(CampaignPlan(regressions: known), isRegression: true)
         main = Phase(CampaignPlan(settings), isRegression: false)
+        regressions.plan.known = settings.known
+        main.plan.known = settings.known
         plan = CampaignRecord.Plan(settings, base: known)
         neverDecided = plan.sources
         folder = try settings.out.map { try CampaignFolder(locking: $0) }
@@ -187,7 +189,9 @@ package struct Campaign {
             }
             let branches = result.allBranches
             guard let failure = self[keyPath: phase].tally.failures.first(where: { $0.signature == known.id }),
-                let index = branches.firstIndex(where: { FailureSignature($0.report) == known.id })
+                let index = branches.indices.first(where: {
+                    result.known[$0] == nil && FailureSignature(branches[$0].report) == known.id
+                })
             else { continue }
             var again = result.job
             again.scenario = branches[index].scenario
@@ -279,18 +283,26 @@ package struct Campaign {
         _ result: CampaignRunner.Result, at runIndex: UInt64, _ phase: WritableKeyPath<Campaign, Phase>
     ) -> Bool {
         let inCampaign = self[keyPath: phase].plan.campaignIndex(runIndex)
-        self[keyPath: phase].tally.add(result.report, runIndex: inCampaign, isVerified: result.isVerified)
         self[keyPath: phase].indices.insert(runIndex)
-        noteTestedLines(of: result, isRegression: self[keyPath: phase].isRegression)
+        if result.known[0] == nil { noteTestedLines(of: result, isRegression: self[keyPath: phase].isRegression) }
         noteVerdicts(of: result, at: inCampaign, phase)
         if let text = result.difference {
             nondeterministicRuns.append(
                 CampaignRecord.NondeterministicRun(seed: result.job.seed, file: result.job.path, text: text))
         }
         let hadWriteFailed = hasWriteFailed
-        if result.report.verdict == .broken { startBundle(result.report, result.job, inCampaign, phase) }
-        for (index, branch) in result.branches.enumerated() {
-            self[keyPath: phase].tally.add(branch.report, runIndex: inCampaign, branch: UInt64(index) + 1)
+        for (number, branch) in result.allBranches.enumerated() {
+            let isVerified: Bool = number == 0 && result.isVerified
+            guard result.known[number] == nil else {
+                self[keyPath: phase].tally.addWithoutVerdict(
+                    branch.report, runIndex: inCampaign, branch: UInt64(number), isVerified: isVerified)
+                continue
+            }
+            self[keyPath: phase].tally.add(
+                branch.report, runIndex: inCampaign, branch: UInt64(number), isVerified: isVerified)
+        }
+        // A new bundle saves the record, which must have all branches by then.
+        for (number, branch) in result.allBranches.enumerated() where result.known[number] == nil {
             var job = result.job
             job.scenario = branch.scenario
             if branch.report.verdict == .broken { startBundle(branch.report, job, inCampaign, phase) }
@@ -308,7 +320,7 @@ package struct Campaign {
     private mutating func noteVerdicts(
         of result: CampaignRunner.Result, at index: UInt64, _ phase: WritableKeyPath<Campaign, Phase>
     ) {
-        if !self[keyPath: phase].isRegression, result.report.checkedVerdict != .unknown {
+        if !self[keyPath: phase].isRegression, result.report.checkedVerdict != .unknown, result.known[0] == nil {
             neverDecided.removeAll { result.job.path == nil || result.job.path == $0 }
         }
         // A guide keeps a scenario for what it reaches, whether or not it is decided.
@@ -339,8 +351,10 @@ package struct Campaign {
         guard let signature = FailureSignature(report) else { return }
         let known = self[keyPath: phase].bundles.firstIndex { $0.failure.signature == signature }
         guard let failure = failures.first(where: { $0.runIndex == runIndex && $0.signature == signature }) else {
-            // The runs of a file differ in no setting and no kind of fault.
-            if let known, job.path == nil, self[keyPath: phase].bundles[known].laterRuns.count < OtherCauses.runLimit {
+            // The runs of a file differ in no setting, and in their kinds of fault only if those are generated.
+            if let known, job.path == nil || job.faultCommand != nil,
+                self[keyPath: phase].bundles[known].laterRuns.count < OtherCauses.runLimit
+            {
                 self[keyPath: phase].bundles[known].laterRuns.append(job)
             }
             return

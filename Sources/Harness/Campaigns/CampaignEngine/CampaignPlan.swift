@@ -33,6 +33,8 @@ package struct CampaignPlan: Sendable {
     }
 
     package var source: Source
+    /// The values of `--known`.
+    var known: [Scenario.KnownFailure] = []
     package var first: UInt64
     /// The number of runs; `nil` if unbounded.
     package var count: UInt64?

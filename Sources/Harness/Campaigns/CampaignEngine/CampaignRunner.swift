@@ -24,6 +24,8 @@ package enum CampaignRunner {
         var isTimedOut: Bool = false
         /// Why a fresh process could not repeat the run.
         var repetitionError: String?
+        /// The known failures, by their indices in ``allBranches``.
+        var known: [Int: Scenario.KnownFailure] = [:]
 
         /// The run itself, and then its branches.
         var allBranches: [(scenario: Scenario, report: Report)] {
@@ -68,6 +70,10 @@ package enum CampaignRunner {
             return try watchdog.watching(runIndex, file: file) { expiry -> Result? in
                 let shouldEnd: () -> Bool = { expiry.isRaised || shouldStop() }
                 var result = try runJob(plan, runIndex, stop, shouldEnd) { watchdog.restart(runIndex) }
+                let isDecided: Bool? = result?.setAside(plan.known, shouldStop: shouldEnd) {
+                    watchdog.restart(runIndex)
+                }
+                guard isDecided == true || expiry.isRaised else { return nil }
                 guard result?.isCutShort == true else { return result }
                 result?.isTimedOut = expiry.isRaised
                 // A run that the end of the campaign has cut short counts only if it has failed by then.

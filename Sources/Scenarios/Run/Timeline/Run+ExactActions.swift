@@ -7,6 +7,7 @@ extension BasicRun {
     /// Records an action before it is performed, as lines `at T ...` that name nodes.
     mutating func recordExactAction(_ action: Scenario.Action, _ statement: Int, lasting: Interval?) {
         guard exactActions != nil else { return }
+        if scenario.timeline.indices.contains(statement), scenario.timeline[statement].isAimed { return }
         for exact in exactForm(action, statement) {
             exactActions?.append(.event(Scenario.TimelineEvent(at: simulation.now, exact, lasting: lasting)))
         }
@@ -80,7 +81,8 @@ extension Scenario.TimelineEvent {
 extension Subject {
     /// Returns the scenario for one seed with its timeline replaced by the actions that the run performed.
     ///
-    /// Nemeses, repetitions and reactions become `at T ...` lines that name their nodes.
+    /// Nemeses, repetitions and reactions become `at T ...` lines that name their nodes. Lines that wait for a point
+    /// of the program stay as they are.
     ///
     /// The result produces the same run, except where two events fall on the same nanosecond.
     ///
@@ -90,7 +92,7 @@ extension Subject {
         _ = run.advance(events: events)
         var exact = run.scenario
         exact.duration = .fixed(run.end - Instant.zero)
-        exact.timeline = run.exactActions ?? []
+        exact.timeline = run.scenario.timeline.filter { $0.isAimed } + (run.exactActions ?? [])
         // A node that has not started yet must not start at the beginning.
         let absent = run.simulation.nodes.filter { run.simulation.status(of: $0) == .absent }
         if !absent.isEmpty {

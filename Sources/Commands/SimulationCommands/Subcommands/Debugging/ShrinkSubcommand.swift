@@ -20,10 +20,10 @@ enum ShrinkSubcommand {
                 summary: "stop after N runs, or after a time such as 30s (default: 2000 runs; 2min for processes)"),
         ],
         details: """
-            Removes timeline lines, nodes, settings, faults and clients, and rounds the remaining values, as long as
-            the same check still finds the same property broken. Random and reactive faults become explicit
-            timeline lines. The result is a scenario that fails under "mesh replay". If the budget is a number of
-            runs, the result is the same on every machine.
+            Removes faults, then nodes, settings and operations, then time, as long as the same check still finds
+            the same property broken. Random and reactive faults become explicit timeline lines, unless they aim at
+            a point of the program. The result fails under "mesh replay", and keeps what a fixed system needs to
+            pass. If the budget is a number of runs, the result is the same on every machine.
             FILE may also be a failure bundle, which is a folder written by "mesh fuzz --out".
             """,
         exitStatuses: [
@@ -64,6 +64,9 @@ enum ShrinkSubcommand {
                 else { continue }
                 monitor.line.clear()
                 try write(shrunk, of: cell.scenario, seed: seed, to: arguments.value("-o"), monitor)
+                if let check = DiskModelCheck(shrunk.scenario, shrunk.report, limit: time.map { $0 / 2 }, stop: stop) {
+                    Terminal.error("the failure \(check.text)")
+                }
                 return .success
             }
         }

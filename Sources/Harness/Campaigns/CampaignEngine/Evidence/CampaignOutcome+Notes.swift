@@ -21,6 +21,8 @@ extension CampaignOutcome {
         if verdict != .broken { notes += evidence.notes }
         notes += tally.caveats.stalledRuns.map { "the cluster did not recover in \($0.text)" }
         notes += (record.regressions.caveats.notes + tally.caveats.notes).map(\.text)
+        let matched: [String] = knownRuns.map(\.entry)
+        notes += record.plan.known.filter { !matched.contains($0) }.map { "known \($0) set aside no run" }
         notes += unlistedFaults.map {
             "the code queries \($0), which is never injected: add its name to Subject.faults"
         }

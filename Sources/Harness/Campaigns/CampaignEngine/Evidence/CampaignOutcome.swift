@@ -66,6 +66,13 @@ package struct CampaignOutcome {
         record.regressions.caveats.unknownReasons + record.campaign.caveats.unknownReasons
     }
 
+    package var knownRuns: [KnownRuns] {
+        KnownRuns.merged(record.regressions.caveats.knownRuns, record.campaign.caveats.knownRuns)
+    }
+
+    /// The number of the campaign's runs and branches that were set aside.
+    package var knownCount: UInt64 { record.campaign.caveats.knownRuns.reduce(0) { $0 &+ $1.runs &+ $1.branches } }
+
     package var timedOutRuns: [UnknownRuns] {
         record.regressions.caveats.timedOutRuns + record.campaign.caveats.timedOutRuns
     }
@@ -157,13 +164,15 @@ package struct CampaignOutcome {
         if verdict == .broken { return "failures found" }
         if !record.nondeterministicRuns.isEmpty { return "some runs are not deterministic" }
         if isEmptyShard, verdict == .held { return "this shard has no runs" }
-        if verdict == .held || (neverDecided.isEmpty && lacksRuns) { return "nothing failed" }
+        if verdict == .held || (neverDecided.isEmpty && lacksRuns) {
+            return knownRuns.isEmpty ? "nothing failed" : "only known failures"
+        }
         if neverDecided.isEmpty {
             if hasGap { return "some lines were never tested" }
             return excesses.isEmpty ? "some runs took too long" : "too many runs are unknown"
         }
         if record.campaign.runs == 0 { return "no run was made" }
-        if neverDecided == record.plan.sources { return "no run was decided" }
+        if neverDecided == record.plan.sources { return knownCount > 0 ? "no run held" : "no run was decided" }
         if !neverDecided.allSatisfy(record.plan.sources.contains) { return "a regression file was never decided" }
         return "no run was decided for \(neverDecided.count) of \(record.plan.files.count) files"
     }

@@ -13,6 +13,8 @@ package struct RunCaveats: Sendable {
     package var notes: [UnknownRuns] = []
     /// The numbers of unknown runs, without branches, which may drop expectations.
     package var counts: [RunCount] = []
+    /// The runs that were set aside, which are neither broken nor held.
+    package var knownRuns: [KnownRuns] = []
 
     /// What precedes the reason of a decided run with an unknown branch.
     static let branchPrefix: String = "in a branch: "
@@ -23,6 +25,7 @@ package struct RunCaveats: Sendable {
         stalledRuns = UnknownRuns.merged(stalledRuns, other.stalledRuns)
         timedOutRuns = UnknownRuns.merged(timedOutRuns, other.timedOutRuns)
         notes = UnknownRuns.merged(notes, other.notes)
+        knownRuns = KnownRuns.merged(knownRuns, other.knownRuns)
         RunCount.merge(other.counts, into: &counts)
     }
 }
@@ -49,6 +52,7 @@ extension RunCaveats {
         if result.job.path != nil {
             notes += groups(report.outcomes.map { outcome in outcome.note.map { "\(outcome.expectation): \($0)" } })
         }
-        if let source { counts = RunCount.all(in: report, source: source) }
+        knownRuns = result.knownRuns(at: index)
+        if let source, result.known[0] == nil { counts = RunCount.all(in: report, source: source) }
     }
 }

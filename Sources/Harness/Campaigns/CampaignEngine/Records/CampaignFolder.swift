@@ -100,6 +100,7 @@ extension CampaignRecord {
                 !tally.marks.contains(where: {
                     $0.count > most || $0.runs > $0.asked || $0.asked > tally.runs + tally.branches
                 }),
+                tally.caveats.knownRuns.allSatisfy({ $0.runs <= tally.runs && $0.branches <= tally.branches }),
                 tally.caveats.counts.allSatisfy({ $0.unknown <= $0.runs && $0.runs <= most }),
                 (tally.caveats.notes + tally.caveats.timedOutRuns).allSatisfy({ $0.runs <= most }),
                 !tally.caveats.unknownReasons.contains(where: { $0.runs > tally.unknown }),

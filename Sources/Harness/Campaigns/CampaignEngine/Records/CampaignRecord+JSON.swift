@@ -46,12 +46,13 @@ extension CampaignRecord.Plan: RecordValue {
         firstSeed = try json.field("first_seed")
         runs = try json.optionalField("runs")
         shards = try json.field("shards")
+        known = try json.optionalField("known") ?? []
     }
 
     package var json: JSON {
         .fields([
             "profile": profile, "files": files, "regressions": regressions, "exploration": exploration,
-            "first_seed": firstSeed, "runs": runs, "shards": shards,
+            "first_seed": firstSeed, "runs": runs, "shards": shards, "known": known.isEmpty ? nil : known,
         ])
     }
 }
@@ -121,6 +122,7 @@ extension TallyRecord: RecordValue {
         caveats.stalledRuns = try json.optionalField("not_recovered") ?? []
         caveats.timedOutRuns = try json.optionalField("timed_out") ?? []
         caveats.notes = try json.optionalField("notes") ?? []
+        caveats.knownRuns = try json.optionalField("known") ?? []
         caveats.counts = try json.optionalField("run_counts") ?? []
         operations = try json.optionalField("operations") ?? OperationTotals()
         evidenceCounts = try json.optionalField("tested") ?? EvidenceAccount().counts
@@ -135,6 +137,7 @@ extension TallyRecord: RecordValue {
             "not_recovered": caveats.stalledRuns.isEmpty ? nil : caveats.stalledRuns,
             "timed_out": caveats.timedOutRuns.isEmpty ? nil : caveats.timedOutRuns,
             "notes": caveats.notes.isEmpty ? nil : caveats.notes,
+            "known": caveats.knownRuns.isEmpty ? nil : caveats.knownRuns,
             "run_counts": caveats.counts.isEmpty ? nil : caveats.counts,
         ])
     }
@@ -263,9 +266,12 @@ extension TallyRecord.BundleRecord: RecordValue {
         folder = try json.optionalField("folder")
         isFinished = try json.field("is_finished")
         shrunk = try json.optionalField("shrunk")
+        diskModel = try json.optionalField("disk_model")
     }
 
-    package var json: JSON { .fields(["seed": seed, "folder": folder, "is_finished": isFinished, "shrunk": shrunk]) }
+    package var json: JSON {
+        .fields(["seed": seed, "folder": folder, "is_finished": isFinished, "shrunk": shrunk, "disk_model": diskModel])
+    }
 }
 
 extension TallyRecord.BundleRecord.Shrunk: RecordValue {

@@ -16,6 +16,9 @@ extension CampaignRecord.Plan {
         firstSeed = settings.first
         runs = settings.count.map { $0 &* UInt64(max(settings.files.count, 1)) }
         shards = settings.shard.of
+        let entries: [Scenario.KnownFailure] =
+            settings.known + settings.files.flatMap { $0.scenario.faults?.known ?? [] }
+        known = Set(entries.map(\.label)).sorted()
     }
 
     /// Describes the first difference between two plans; `nil` if they are equal.
@@ -23,6 +26,7 @@ extension CampaignRecord.Plan {
         if profile != other.profile { return "profile \(profile ?? "none") and \(other.profile ?? "none")" }
         if files != other.files { return "different files, or files with different content" }
         if regressions != other.regressions { return "different regression corpora (scenarios/regressions)" }
+        if known != other.known { return "different values of --known" }
         if exploration != other.exploration { return "--explore \(exploration) and \(other.exploration)" }
         if firstSeed != other.firstSeed { return "first seeds \(firstSeed) and \(other.firstSeed)" }
         func text(_ runs: UInt64?) -> String { runs.map { "\($0) runs" } ?? "runs up to a time limit" }

@@ -27,6 +27,8 @@ package struct CampaignRecord: Sendable {
         /// The total number of runs over all shards; `nil` for a campaign with a time limit.
         package var runs: UInt64?
         package var shards: UInt64
+        /// The known failures of the options and the files; optional in the stored format.
+        var known: [String] = []
 
         /// Where the scenarios come from: the path of each file, or else the profile.
         var sources: [String] {
@@ -175,6 +177,8 @@ package struct TallyRecord: Sendable {
         /// Whether all files are present, rather than only the scenario.
         var isFinished: Bool
         package var shrunk: Shrunk?
+        /// Whether the failure needs the strict disk model, in words.
+        package var diskModel: String?
     }
 
     package var runs: UInt64

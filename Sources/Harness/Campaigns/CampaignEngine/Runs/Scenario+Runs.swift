@@ -42,6 +42,9 @@ extension Scenario {
 
     /// The smallest scenario found that fails like this one does with a seed; `nil` if it does not fail.
     package func shrunk(
-        seed: UInt64, budget: UInt64, pinned: [Int] = [], watching monitor: inout ShrinkMonitor
-    ) -> ShrinkResult? { subject.shrink(self, seed: seed, budget: budget, pinned: pinned, observing: &monitor) }
+        seed: UInt64, budget: UInt64, pinned: [Int] = [], known: [KnownFailure] = [],
+        watching monitor: inout ShrinkMonitor
+    ) -> ShrinkResult? {
+        subject.shrink(self, seed: seed, budget: budget, pinned: pinned, known: known, observing: &monitor)
+    }
 }

@@ -34,6 +34,8 @@ package struct FailureBundle {
     private let profile: String
     /// The indices of the settings of `--set`.
     private let pinned: [Int]
+    private let known: [Scenario.KnownFailure]
+    package private(set) var diskModel: DiskModelCheck?
 
     /// - Parameter isRegression: Whether the scenario is from the regression corpus.
     package init(
@@ -46,6 +48,7 @@ package struct FailureBundle {
         profile = settings.profile.name
         let pins = settings.profile.pins.flatMap { $0.indices(in: job.scenario) }
         pinned = pins.filter { job.scenario.cluster.settings[$0] != nil }
+        known = settings.known + (job.scenario.faults?.known ?? [])
         self.isRegression = isRegression
         out = settings.out
         name = out == nil ? nil : (isRegression ? "bug-base-" : "") + failure.signature.name
@@ -93,23 +96,14 @@ package struct FailureBundle {
     /// - Throws: `UsageError` if a file cannot be written; the results stay available in memory.
     package mutating func finish(budget: UInt64, time: Duration, stop: StopFlag, needsReport: Bool) throws {
         wasShrinkAttempted = true
-        if budget > 0, !stop.isRaised {
-            var monitor = ShrinkMonitor(label: "shrinking \(failure.signature.property)", limit: time, stop: stop)
-            if time > .zero {
-                let name = ReproCommand(command)
-                shrunk = name.during {
-                    scenario.shrunk(seed: job.seed, budget: budget, pinned: pinned, watching: &monitor)
-                }
-            }
-            isOutOfTime = monitor.isOutOfTime && shrunk?.isMinimal != true && !stop.isRaised
-            if let shrunk, shrunk.isMinimal {
-                var search = OtherCauses(besides: shrunk, of: failure.signature, pinned: pinned)
-                search.search(laterRuns, budget: budget, watching: &monitor)
-                otherCauses = search.findings
-            }
-            monitor.line.clear()
-        }
+        let deadline: ContinuousClock.Instant = .now + time
+        // Processes seldom reach a minimum in time, so each later step gets a quarter of it.
+        let laterSteps: Int = [DiskModelCheck.applies(to: scenario), scenario.runsProcesses && !laterRuns.isEmpty].count
+        { $0 }
+        if budget > 0, !stop.isRaised { shrink(budget: budget, time: time - time / 4 * laterSteps, stop: stop) }
         let smallest = shrunk?.scenario ?? scenario
+        diskModel = DiskModelCheck(smallest, shrunk?.report ?? first, limit: deadline - .now, stop: stop)
+        searchOtherCauses(budget: budget, time: deadline - .now, stop: stop)
         if folder != nil || needsReport || !stop.isRaised {
             explanation = FailureExplanation(shrunk?.report ?? first, of: smallest)
         }
@@ -127,6 +121,39 @@ package struct FailureBundle {
         isFinished = true
     }
 
+    /// The kinds of fault with which this failure is known; it was reported because it also occurs without them.
+    private var knownKinds: [FaultKind] { known.filter { $0.matches(first) }.kinds }
+
+    /// The known failures that no smaller scenario may have.
+    private var excluded: [Scenario.KnownFailure] { known.filter { $0.needs == nil } }
+
+    private mutating func shrink(budget: UInt64, time: Duration, stop: StopFlag) {
+        var monitor = ShrinkMonitor(label: "shrinking \(failure.signature.property)", limit: time, stop: stop)
+        if time > .zero {
+            shrunk = ReproCommand(command).during {
+                scenario.keepingLength(without: knownKinds).shrunk(
+                    seed: job.seed, budget: budget, pinned: pinned, known: excluded, watching: &monitor)
+            }
+        }
+        isOutOfTime = monitor.isOutOfTime && shrunk?.isMinimal != true && !stop.isRaised
+        monitor.line.clear()
+    }
+
+    private mutating func searchOtherCauses(budget: UInt64, time: Duration, stop: StopFlag) {
+        let isOfFile: Bool = job.faultCommand != nil
+        guard let shrunk, isOfFile ? shrunk.hasMinimalFaults : shrunk.isMinimal else { return }
+        var monitor = ShrinkMonitor(label: "other causes of \(failure.signature.property)", limit: time, stop: stop)
+        var search = OtherCauses(
+            besides: shrunk, of: failure.signature, pinned: pinned, known: excluded, isOfFile: isOfFile)
+        let kinds: [FaultKind] = knownKinds
+        for index in laterRuns.indices {
+            laterRuns[index].scenario = laterRuns[index].scenario.keepingLength(without: kinds)
+        }
+        search.search(laterRuns, budget: budget, watching: &monitor)
+        otherCauses = search.findings
+        monitor.line.clear()
+    }
+
     private func write(_ explanation: FailureExplanation) throws {
         try write("faults.txt", explanation.allFaults.map { "\($0)\n" }.joined())
         for (name, bytes) in explanation.record.files { try Files.replace(path(name), with: bytes) }
@@ -140,7 +167,7 @@ package struct FailureBundle {
                     lines: UInt64(shrunk.scenario.timeline.count), nodes: UInt64(shrunk.scenario.cluster.nodeCount),
                     runs: shrunk.runs, isMinimal: shrunk.isMinimal,
                     text: shrunk.text(from: job.scenario, seed: job.seed))
-            })
+            }, diskModel: diskModel?.text)
     }
 
     private var replaySeed: UInt64 { shrunk?.scenario.seeds[0] ?? job.seed }
@@ -183,8 +210,10 @@ package struct FailureBundle {
             text += "The scenario was \(shrunk.summary(from: job.scenario, seed: job.seed, isOutOfTime: isOutOfTime)). "
             text += "The result has \(shrunk.report.events) events and the digest \(shrunk.report.digest).\n"
         }
+        if let diskModel { text += "It \(diskModel.text).\n" }
         text += otherCauseLines.map { $0.hasPrefix(" ") ? "\($0)\n" : "It \($0)\n" }.joined()
         text += "Reproduce: \(ToolName.current.applied(to: command))\n"
+        text += "Set aside with: --known \(failure.signature.name)\n"
         if folder != nil, let history = explanation?.record.history {
             let words = ["mesh history check", history.name] + history.options
             text += "In this folder: \(words.joined(separator: " "))\n"

@@ -36,11 +36,13 @@ package struct ContractViolation: Error, Sendable {
         }
     }
 
+    static let quotePrefix: String = "its standard error: "
+
     /// The input and the lines of standard error that say why the program ended.
     package var evidence: [String] {
         let all = errors.split(separator: "\n").map(String.init)
         let lines = LogText.lastWords(in: all).map { all[$0] }
-        return (input.isEmpty ? [] : ["the input: \(Self.short(input))"]) + lines.map { "its standard error: \($0)" }
+        return (input.isEmpty ? [] : ["the input: \(Self.short(input))"]) + lines.map { Self.quotePrefix + $0 }
     }
 
     static func forged(_ source: String) -> ContractViolation {

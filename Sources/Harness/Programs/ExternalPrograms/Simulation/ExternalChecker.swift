@@ -1,3 +1,4 @@
+import CampaignEngine
 import Foundation
 import MeshCore
 import Scenarios
@@ -133,8 +134,12 @@ struct ExternalChecker: Checker {
 
     static func violation(_ fault: ContractViolation, by culprit: String, _ context: EventContext) -> Violation {
         ContractViolation.record()
-        return Violation(contract, "\(culprit) \(fault.text)", evidence: fault.evidence.map { context.evidence($0) })
-            .labeled(Bytes(fault.kind.rawValue))
+        let violation: Violation = Violation(
+            contract, "\(culprit) \(fault.text)", evidence: fault.evidence.map { context.evidence($0) }
+        )
+        .labeled(Bytes(fault.kind.rawValue))
+        guard fault.kind == .exited else { return violation }
+        return CrashCause.added(to: violation, quotedAfter: ContractViolation.quotePrefix)
     }
 
     private static let hasWarned: Atomic<Bool> = Atomic(false)

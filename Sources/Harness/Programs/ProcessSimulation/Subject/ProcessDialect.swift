@@ -92,6 +92,7 @@ struct ProcessDialect: OpaqueDialect {
 
     mutating func judgeEnd(_ simulation: borrowing View) {
         cluster.quoteLastWords()
+        cluster.nameCauses()
         coverage = ClientEvidence(cluster, at: simulation.now)?.coverage ?? coverage
         for property in historyProperties {
             switch cluster.checkHistory(property) {

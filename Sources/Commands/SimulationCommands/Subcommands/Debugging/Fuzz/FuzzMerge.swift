@@ -41,7 +41,9 @@ enum FuzzMerge {
             if let shrunk = failure.bundle?.shrunk {
                 Terminal.print("  smallest scenario: \(shrunk.lines) timeline lines, \(shrunk.nodes) nodes")
             }
+            if let diskModel = failure.bundle?.diskModel { Terminal.print("  \(diskModel)") }
             Terminal.print("  reproduce with: \(Terminal.bold(outcome.command(of: failure)))")
+            Terminal.print("  set aside with: --known \(failure.signature)")
         }
         let record = outcome.record
         Terminal.print("merged: \(record.parts.count) of \(record.plan.shards) shards")

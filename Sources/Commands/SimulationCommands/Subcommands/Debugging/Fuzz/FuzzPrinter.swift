@@ -30,7 +30,9 @@ enum FuzzPrinter {
             }
         }
         if bundle.shrunk == nil, bundle.isOutOfTime { Terminal.print("  not shrunk: out of time") }
+        if let diskModel = bundle.diskModel { Terminal.print("  \(diskModel.text)") }
         Terminal.print("  reproduce with: \(Terminal.bold(bundle.command))")
+        Terminal.print("  set aside with: --known \(failure.signature.name)")
         for line in bundle.otherCauseLines { Terminal.print("  \(line)") }
     }
 
@@ -86,6 +88,7 @@ enum FuzzPrinter {
         if record.regressions.runs > 0 {
             Terminal.print("regressions: \(record.regressions.runs) runs, \(record.regressions.broken) broken")
         }
+        for group in outcome.knownRuns { Terminal.print("\(Terminal.yellow("known")): \(group.text)") }
         printUnknownRuns(outcome)
         let failed =
             switch outcome.verdict {
@@ -94,12 +97,13 @@ enum FuzzPrinter {
             case .unknown: Terminal.yellow(outcome.headline)
             }
         let unknownBranches = tally.unknown - tally.unknownRuns
+        let known: String = outcome.knownCount > 0 ? "\(outcome.knownCount) set aside, " : ""
         let early = outcome.isMerged ? "runs are missing: " : "stopped early: "
         Terminal.print(
             "\(outcome.isComplete ? failed : Terminal.yellow(early) + failed): "
                 + "\(Units.grouped(tally.runs)) runs from seed \(record.plan.firstSeed) on, \(tally.broken) broken in "
                 + "\(tally.failures.count)\(tally.unlisted > 0 ? " and more" : "") ways, \(tally.unknownRuns) unknown, "
-                + "\(tally.verified) run twice, \(tally.branches) more branches"
+                + "\(known)\(tally.verified) run twice, \(tally.branches) more branches"
                 + (unknownBranches > 0 ? " (\(unknownBranches) unknown)" : ""))
         let simulated = Interval(nanoseconds: tally.simulatedNanoseconds)
         let wall = outcome.isMerged ? .milliseconds(Int64(record.milliseconds)) : outcome.wall
@@ -248,7 +252,7 @@ enum FuzzPrinter {
         json += [
             "unknown_runs": .number(tally.unknownRuns), "run_counts": .list(tally.caveats.counts.map(\.json)),
             "too_many_unknown": .texts(outcome.excesses), "timed_out": .list(outcome.timedOutRuns.map(\.json)),
-            "notes": .texts(outcome.notes),
+            "notes": .texts(outcome.notes), "known": .list(outcome.knownRuns.map(\.json)),
         ]
         json += [
             "operations": tally.operations.json, "tested": tally.evidenceCounts.json,
@@ -272,6 +276,7 @@ enum FuzzPrinter {
                 "shrunk": .text(shrunk.text),
             ]
         }
+        json.add("disk_model", failure.bundle?.diskModel.map { .text($0) })
         json.add("folder", outcome.folder(of: failure).map { .text($0) })
         json.add("command", .text(outcome.command(of: failure)))
         return json

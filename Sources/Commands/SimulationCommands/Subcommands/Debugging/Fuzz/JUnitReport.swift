@@ -111,7 +111,7 @@ enum JUnitReport {
         return [error("mesh fuzz", "every line is tested", outcome.headline, lines + outcome.excesses)]
     }
 
-    /// A skipped test for each reason for unknown runs, for each note, and for a shard without runs.
+    /// A skipped test for each reason for unknown runs, for each known failure and note, and for a shard without runs.
     private static func unknownRuns(_ outcome: CampaignOutcome) -> [String] {
         func skipped(_ name: String, _ message: String) -> String {
             test("mesh fuzz", name, "<skipped message=\"\(escaped(message))\"/>")
@@ -120,6 +120,7 @@ enum JUnitReport {
         if outcome.unlistedUnknown > 0 { tests.append(skipped("unknown: other", "\(outcome.unlistedUnknown) runs")) }
         tests += outcome.record.unfinished.map { skipped("unknown: ended by the time limit", $0) }
         tests += outcome.timedOutRuns.map { skipped("unknown: timed out", $0.text) }
+        tests += outcome.knownRuns.map { skipped("known: \($0.entry)", $0.text) }
         tests += outcome.notes.map { skipped("note", $0) }
         if outcome.isEmptyShard { tests.append(skipped(mainTest, outcome.headline)) }
         return tests
