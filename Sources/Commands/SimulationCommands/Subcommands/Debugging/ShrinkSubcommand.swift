@@ -64,7 +64,7 @@ enum ShrinkSubcommand {
                 else { continue }
                 monitor.line.clear()
                 try write(shrunk, of: cell.scenario, seed: seed, to: arguments.value("-o"), monitor)
-                if let check = DiskModelCheck(shrunk.scenario, shrunk.report, limit: time.map { $0 / 2 }, stop: stop) {
+                if let check = DiskModelCheck(shrunk.scenario, shrunk.report, limit: time.map({ $0 / 2 }), stop: stop) {
                     Terminal.error("the failure \(check.text)")
                 }
                 return .success

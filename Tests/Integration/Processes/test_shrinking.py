@@ -1,0 +1,107 @@
+"""Shrinks the failures of flawed systems; the result must fail with the flaw, and hold without it.
+
+MESH_FIXED_STORES sets the number of rounds over all pairs of a front end and a flaw.
+"""
+
+import os
+import random
+import re
+import shutil
+
+from support import HERE, IS_LONG, MeshTest
+
+ROUNDS = int(os.environ.get("MESH_FIXED_STORES", 3 if IS_LONG else 0))
+SERVER = 'run process "exec python3 -S $MESH_FILES/fixable_store.py server FLAW"\n  setup "touch log"'
+CLIENT = "exec python3 -S $MESH_FILES/broken_store.py"
+FRONT_ENDS = {
+    "stepped": ('run program "python3 -S fixable_store.py stepped FLAW"', "kv clients 20 keys 3 rate 10/s"),
+    "client": (SERVER, f'process "{CLIENT} client" clients 1 from 500ms'),
+    "adapter": (SERVER, f'register adapter "{CLIENT} adapter" clients 2 keys 3 rate 10/s from 500ms'),
+}
+TRIGGERS = {
+    "forgets": ("crash n1 losing unsynced", "restart n1"),
+    "panics": ("crash n1", "restart n1"),
+    "guesses": ("cut n2 -> n1", "heal"),
+}
+NOISE = ["pause n1", "clock n1 skew +3s", "clock n1 skew -1s", "pause n1", "clock n1 drift +500ppm"]
+
+
+class ShrinkingTests(MeshTest):
+    def shrink(self, budget):
+        report = self.mesh("shrink", "test.mesh", "--budget", budget, "-o", "small.mesh")
+        return (self.folder / "small.mesh").read_text(), report
+
+    def replay(self, text, status):
+        self.write("other.mesh", text)
+        return self.mesh("replay", "other.mesh", status=status)
+
+    def shell(self, script, timeline):
+        self.write("node.sh", script + "\nexec sleep 99\n")
+        head = 'scenario "Test"\nformat 2\nduration 20s\ncluster nodes 1 run process ". $MESH_FILES/node.sh"\n'
+        self.write("test.mesh", head + "timeline\n  " + "\n  ".join(timeline) + "\nexpect always process-safety\n")
+
+    def check_pair(self, front_end, flaw, chance, budget):
+        cluster, workload = FRONT_ENDS[front_end]
+        fault, end = TRIGGERS[flaw]
+        start = chance.randrange(2000, 4000)
+        lines = chance.choice(
+            [[f"at {start}ms {fault} for 2s"], [f"at {start}ms {fault}", f"at {start + 2000}ms {end}"]]
+        )
+        lines += [f"at {time}ms {chance.choice(NOISE)} for 50ms" for time in (1234, 6543)] + ["at 7s heal everything"]
+        text = f'scenario "A store"\nformat 2\nseed {chance.randrange(1, 1000)}\nduration 12s\n'
+        text += f"cluster\n  nodes 2\n  {cluster}\nworkload {workload}\ntimeline\n  " + "\n  ".join(lines)
+        text += "\nexpect\n  always linearizable\n" + chance.choice(["", "  always cluster-recovers\n"])
+        self.write("test.mesh", re.sub(r"seed (\d+)", r"seeds \1..2000", text.replace("FLAW", flaw)))
+        small, _ = self.shrink(budget)
+        with self.subTest(small):
+            self.assertNotRegex(small, "pause|clock")
+            self.replay(small, status=1)
+            self.replay(small.replace(flaw, "fixed"), status=0)
+
+    def test_a_shrunk_scenario_holds_on_the_fixed_system_wherever_the_search_stops(self):
+        for name in ("broken_store.py", "fixable_store.py"):
+            shutil.copy(HERE / "programs" / name, self.folder)
+        pairs = [(end, flaw) for end in FRONT_ENDS for flaw in TRIGGERS if (end, flaw) != ("stepped", "guesses")]
+        for number, pair in enumerate(pairs * ROUNDS or [("stepped", "forgets"), ("client", "panics")]):
+            chance = random.Random(number)
+            self.check_pair(*pair, chance, chance.choice([25, 60, 100]) if ROUNDS else 15)
+
+    def test_one_fault_among_six_is_isolated_in_ten_runs_at_any_position(self):
+        for position in range(6):
+            with self.subTest(position):
+                faults = [*NOISE[:position], "crash n1", *NOISE[position:]]
+                lines = [f"at {number + 1}s {fault} for 200ms" for number, fault in enumerate(faults)]
+                # The failure comes after all faults, so that none of them is easy to rule out.
+                self.shell("[ -e lock ] && sleep 9 && exit 1; : > lock", [*lines, "at 7s heal everything"])
+                small, _ = self.shrink(10)
+                self.assertEqual(re.findall(r"^  at \S+ +(.*)", small, re.M), ["crash n1 for 200ms"])
+
+    def test_a_command_stays_if_the_failed_one_relies_on_it(self):
+        self.shell("rm -f data", ['at 1s run "touch data" on n1', "at 2s crash n1 for 1s", 'at 5s run "cat data" on n1'])
+        small, _ = self.shrink(40)
+        self.write("node.sh", "exec sleep 99")
+        self.replay(small, status=0)
+
+    def test_aimed_lines_still_aim_after_the_program_has_changed(self):
+        script = "[ -e a.tmp ] && exit 1\nwhile sleep 2; do : > a.tmp; echo saving; sleep 0.01; mv a.tmp a; done"
+        for line, kept in [
+            ('at 3217ms crash n1 before rename of "*.tmp" for 1s', r'^  (at 0s +)?crash n1 before rename of "\*.tmp"'),
+            ('when n1 prints "saving" crash n1 for 1s', 'when n1 prints "saving"'),
+        ]:
+            with self.subTest(line):
+                self.shell(script, ["every 3s until 9s pause random 1 for 10ms", line])
+                small, _ = self.shrink(40)
+                self.assertRegex(small, "(?m)" + kept)
+                self.write("node.sh", script.replace("sleep 2", "sleep 2.7"))
+                self.replay(small, status=1)
+                self.write("node.sh", script.replace("exit 1", "rm a.tmp"))
+                self.replay(small, status=0)
+
+    def test_it_says_whether_a_failure_needs_the_strict_disk_model(self):
+        for sync, answer in [("sync data", "needs the strict"), ("true", "does not need the strict")]:
+            with self.subTest(sync):
+                write = f'at 1s run "echo 1 > data; {sync}" on n1'
+                self.shell("", [write, "at 2s crash n1 losing unsynced for 1s", 'at 4s run "grep 1 data" on n1'])
+                self.assertIn(answer, self.mesh("shrink", "test.mesh", "--seed", "1..20", "--budget", 3))
+                text = self.mesh("fuzz", "test.mesh", "--until-failure", "--shrink-budget", 0, "--json", status=1)
+                self.assertIn(f'"disk_model":"{answer}', text)
