@@ -41,9 +41,11 @@ package struct FailureCause: Sendable {
 
     /// Creates the cause for a file with generated faults, whose runs differ only in their kinds of fault.
     package init(faultsOf shrunk: Scenario) {
-        ingredients = FaultKind.allCases.filter { shrunk.without([$0]).timeline != shrunk.timeline }.map {
-            .generated($0)
+        let kinds: [FaultKind] = FaultKind.allCases.filter {
+            $0 != .crashes && shrunk.without([$0]).timeline != shrunk.timeline
         }
+        // What a kill reveals, any other crash would reveal again.
+        ingredients = kinds.map { .generated($0 == .kills ? .crashes : $0) }
     }
 
     /// - Parameter pinned: The indices of the settings that every run has.

@@ -28,7 +28,7 @@ struct ScenarioEnding {
         guard candidate.unendedFaultCount <= scenario.unendedFaultCount else { return false }
         // Half of the margin is left to the rounding of times.
         let needed: Interval = min(min(margin, original.timeAfterLines) / 2, scenario.timeAfterLines)
-        return concernsEnd || candidate.timeAfterLines >= needed
+        return candidate.timeAfterLines >= needed
     }
 
     /// Adds the recovery phase, if the original has one or if its operations must make up for removed ones.

@@ -128,7 +128,10 @@ extension Scenario.Workload {
             // An audit would fail for another reason at a node that serves nothing.
             { if $0.command == nil { $0.target = nil } },
             // A changed server may take longer to start.
-            { if $0.command == nil { $0.from = nil } }, { $0.clients = nil }, { $0.rate = nil }, { $0.keys = nil },
+            { if $0.command == nil { $0.from = nil } },
+            // The defaults can be higher, and each client is a process.
+            { if $0.command == nil { $0.clients = nil } }, { if $0.command == nil { $0.rate = nil } },
+            { $0.keys = nil },
             { $0.keys = Scenario.Keys(count: .fixed(1)) }, { $0.mix = [] },
             { $0.mix = $0.kind == .kv ? [Scenario.MixShare(.put, .percent(100))] : $0.mix },
         ]

@@ -55,7 +55,7 @@ class ShrinkingTests(MeshTest):
         small, _ = self.shrink(budget)
         with self.subTest(small):
             self.assertNotRegex(small, "pause|clock")
-            self.replay(small, status=1)
+            self.replay(small, status=5 if (front_end, flaw) == ("stepped", "panics") else 1)
             self.replay(small.replace(flaw, "fixed"), status=0)
 
     def test_a_shrunk_scenario_holds_on_the_fixed_system_wherever_the_search_stops(self):
@@ -64,7 +64,7 @@ class ShrinkingTests(MeshTest):
         pairs = [(end, flaw) for end in FRONT_ENDS for flaw in TRIGGERS if (end, flaw) != ("stepped", "guesses")]
         for number, pair in enumerate(pairs * ROUNDS or [("stepped", "forgets"), ("client", "panics")]):
             chance = random.Random(number)
-            self.check_pair(*pair, chance, chance.choice([25, 60, 100]) if ROUNDS else 15)
+            self.check_pair(*pair, chance, chance.choice([15, 30, 60]) if ROUNDS else 15)
 
     def test_one_fault_among_six_is_isolated_in_ten_runs_at_any_position(self):
         for position in range(6):

@@ -2,8 +2,8 @@ import MeshCore
 
 /// The voters of a Raft group at the moment an expectation failed.
 ///
-/// A group without a running majority fails every expectation that needs a leader. A shrunk scenario may fail for this
-/// reason only if the original does, and must then keep a running voter and a group large enough to tolerate a crash.
+/// A group without a running majority fails every expectation that needs a leader. A shrunk scenario fails for this
+/// reason exactly if the original does, and must then keep a running voter and a group that tolerates a crash.
 struct VoterSet {
     private let hasMajority: Bool
     private let voterCount: Int
@@ -26,7 +26,7 @@ struct VoterSet {
 
     /// Returns whether these voters have as fair a chance to meet the expectation as those of the original scenario.
     func isAsCapable(as original: VoterSet) -> Bool {
-        if hasMajority || original.hasMajority { return hasMajority }
+        if hasMajority || original.hasMajority { return hasMajority == original.hasMajority }
         return voterCount >= min(original.voterCount, 3) && runningCount >= min(original.runningCount, 1)
     }
 }

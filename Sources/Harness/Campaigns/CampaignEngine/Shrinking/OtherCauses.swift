@@ -47,7 +47,11 @@ struct OtherCauses {
     private func ordered(_ jobs: [CampaignPlan.Job]) -> [CampaignPlan.Job] {
         guard isOfFile else { return jobs }
         func hasAll(_ job: CampaignPlan.Job) -> Bool {
-            causes[0].ingredients.allSatisfy(FailureCause(faultsOf: job.scenario).ingredients.contains)
+            causes[0].ingredients.allSatisfy { ingredient in
+                var rest: Scenario = job.scenario
+                ingredient.remove(from: &rest)
+                return rest.timeline != job.scenario.timeline
+            }
         }
         return jobs.filter { !hasAll($0) } + jobs.filter(hasAll)
     }
