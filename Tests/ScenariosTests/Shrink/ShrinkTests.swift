@@ -180,7 +180,7 @@ struct ShrinkTests {
         }
     }
 
-    @Test("A failure from random network faults shrinks to the one message that has to be lost")
+    @Test("A failure from random network faults shrinks to the messages that have to be lost")
     func singleLoss() throws {
         var counter = Counter()
         let scenario = try Self.parse(
@@ -199,7 +199,8 @@ struct ShrinkTests {
         let shrunk = try #require(scenario.shrunk(seed: 1, observing: &counter))
         #expect(shrunk.isMinimal)
         #expect(shrunk.scenario.network == Scenario.Network())
-        #expect(shrunk.scenario.timeline.count == 1)
+        #expect(shrunk.scenario.timeline.count == 2)
+        #expect(!shrunk.scenario.description.contains("for 1s"), "no cluster elects a leader if a loss never ends")
         #expect(shrunk.scenario.description.contains("loss 100% on n"))
     }
 
