@@ -65,5 +65,7 @@ class ExampleTests(MeshTest):
     def test_sqlite_survives_power_failures_only_if_it_syncs(self):
         self.copy("sqlite", "sqlite.mesh")
         self.mesh("replay", "sqlite.mesh", "--seed", "1..200" if IS_LONG else "1..3")
+        self.copy("sqlite", "sqlite.mesh", ("torn-writes on", "torn-writes on  file-system ext4"))
+        self.mesh("replay", "sqlite.mesh", "--seed", "1..200" if IS_LONG else "1..3")
         self.copy("sqlite", "sqlite.mesh", ("py FULL", "py OFF"), ("torn-writes on", "torn-writes off"))
         self.assertIn("lost: ", self.mesh("replay", "sqlite.mesh", "--seed", "1", status=1))

@@ -27,7 +27,7 @@ final class UnsyncedFile {
     private static let historyLimit: Int = 1 << 20
     private static let entrySize: Int = 32
     /// How many ranges and bytes may wait for a commit; guesses that only a loop without syncs reaches.
-    private static let orderedLimit: (count: Int, bytes: Int) = (256, 64 << 20)
+    private static let orderedLimit: (count: Int, bytes: Int) = (64, 64 << 20)
 
     /// Open for reading only, so that the file can still be executed.
     let file: Descriptor
