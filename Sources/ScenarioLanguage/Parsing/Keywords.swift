@@ -85,9 +85,12 @@ enum Keywords {
     /// The words that cannot name a group, because they have another meaning in that position.
     static let reserved: [Bytes] =
         targets + Scenario.Condition.forms.map { $0.word } + Parser.eventPhrases.map { $0.first }
-        + verbs.map { $0.word }
+        + reservedVerbs
         + protocols.map { $0.word } + statistics.map { $0.word } + connectives
         + ["halves", "ring", "bridge", "disk", "everything", "time", "node", "nodes"]
+
+    /// Released versions allow a group called `audit`, which then hides that event.
+    private static let reservedVerbs: [Bytes] = verbs.filter { $0.value != .audit }.map { $0.word }
 
     /// Connecting words, which are never names.
     static let connectives: [Bytes] = [

@@ -35,6 +35,7 @@ public struct WorkloadThroughput: Sendable {
     private var clients: Int64
     /// Whether a refused client retries at another node.
     private let retries: Bool
+    private let statesTimeout: Bool
     /// Whether the run starts the operations at a rate, which it does not for processes.
     private var isPaced: Bool = true
 
@@ -50,6 +51,7 @@ public struct WorkloadThroughput: Sendable {
         }
         rateSum = state.workload.effectiveRate.millihertz
         retries = state.workload.retry != nil
+        statesTimeout = state.workload.timeout != nil
         clients = Int64(clamping: state.clientCount)
     }
 
@@ -101,6 +103,9 @@ public struct WorkloadThroughput: Sendable {
         if counts.due - counts.begun - counts.skipped > max(counts.skipped, unanswered) {
             return ("no node was up for the others", "let the clients begin later, or name other nodes")
         }
+        if statesTimeout, unanswered > counts.skipped, tally.silentNode != nil, tally.refusals * 2 < unanswered {
+            return ("requests timed out", "write a longer \"timeout\", or look for the cause with \"mesh trace\"")
+        }
         let advice =
             retries
             ? "let the clients ask nodes that can serve them, or look for the cause with \"mesh trace\""
@@ -129,7 +134,7 @@ extension BasicRun {
         return workloads.prefix(scenario.workloads.count).map { state in
             var throughput = WorkloadThroughput(state, clients.tally(of: state.clientRange, at: simulation.now))
             guard scenario.runsProcesses else { return throughput }
-            let count = Int(clamping: state.workload.clients?.value ?? 1)
+            let count = scenario.clientCount(of: state.workload)
             throughput.count(hosts.prefix(count))
             hosts = hosts.dropFirst(count)
             return throughput
