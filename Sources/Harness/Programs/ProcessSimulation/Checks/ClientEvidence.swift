@@ -22,6 +22,8 @@ struct ClientEvidence {
     private let activity: History.Activity
     private let ledger: ServiceLedger
     private let model: History.Model?
+    /// The nodes that do not serve from a damaged disk, which is correct, and the clients that are left with them.
+    private let excusedHosts: [Int]
 
     /// Fails if the history cannot be read, which its check reports.
     init?(_ cluster: ProcessCluster, at now: Instant) {
@@ -39,8 +41,32 @@ struct ClientEvidence {
             }
             activity.calls[index] = call
         }
+        excusedHosts = Self.excuseDamagedNodes(in: &activity, cluster)
         (self.cluster, self.now, self.activity) = (cluster, now, activity)
         (ledger, model) = (activity.ledger(hasTimes: true), cluster.history.model ?? history.inferredModel)
+    }
+
+    /// Keeps the failures at such nodes out of the ledger, provided that another node is left.
+    private static func excuseDamagedNodes(in activity: inout History.Activity, _ cluster: ProcessCluster) -> [Int] {
+        let calls: [History.Activity.Call] = activity.calls
+        let nodes: [Int] = (0..<cluster.nodeCount).filter { node in
+            let host: Host = cluster.hosts[node]
+            return host.isDamaged && (host.refusesToRun || calls.last { $0.node == node }?.ending != .succeeded)
+        }
+        guard !nodes.isEmpty, nodes.count < cluster.nodeCount else { return [] }
+        for (index, call) in calls.enumerated() where call.ending != .succeeded && nodes.contains(call.node ?? -1) {
+            activity.calls[index].ending = .declined
+        }
+        return nodes
+            + cluster.history.writers.filter { client in nodes.contains(calls.last { $0.client == client }?.node ?? -1)
+            }
+    }
+
+    private func isExcused(_ part: ServiceLedger.Part) -> Bool {
+        if part.scope == .node || part.scope == .client { return excusedHosts.contains(part.number) }
+        // No other client has asked for this kind or key since.
+        guard part.scope != .all, let track = ledger[part], let success = track.lastSuccess else { return false }
+        return excusedHosts.contains(success.client) && track.lastAsked <= track.lastServed
     }
 
     private var names: ServiceLedger.Names {
@@ -57,7 +83,7 @@ struct ClientEvidence {
 
     /// The rows that a history without anomalies needs.
     var coverage: EvidenceAccount {
-        var account: EvidenceAccount = ledger.coverage(names, waited: waitingPeriod)
+        var account: EvidenceAccount = ledger.coverage(names, of: { !isExcused($0) }, waited: waitingPeriod)
         for (index, host) in cluster.hosts.enumerated() where host.node == nil && host.hasRunCommand {
             guard !cluster.history.writers.contains(index) else { continue }
             let advice = "let it print each invocation and completion to its standard output, as a line of JSON"
@@ -118,13 +144,18 @@ struct ClientEvidence {
     ///
     /// - Parameter canWait: Whether the run continues while something is missing.
     func progress(since start: Instant, canWait: Bool) -> Progress {
+        let isEarly: Bool = canWait && now < start + Self.returnTime
         guard ledger.tracks.first?.lastServed ?? ServiceLedger.never >= start else {
+            if cluster.hosts.count(where: \.refusesToRun) * 2 >= cluster.nodeCount, !isEarly {
+                return .undecided("no majority is left, because nodes refuse to run on their damaged disks")
+            }
             return .missing(["no operation has succeeded again"], .operation)
         }
         let calm: Instant = min(cluster.history.faults.lastChange, start)
-        let isEarly: Bool = canWait && now < start + Self.returnTime
         var (missing, undecided) = (EvidenceAccount(), EvidenceAccount())
         func open(_ part: ServiceLedger.Part, in account: inout EvidenceAccount, _ advice: String = "") {
+            // A damaged node gets some time to return, perhaps with wrong data.
+            guard isEarly || !isExcused(part) else { return }
             account.open(part.scope.topic, .init("no \(names.request(of: part)) has succeeded again", advice))
         }
         // A kind that each client makes only once need not recur.

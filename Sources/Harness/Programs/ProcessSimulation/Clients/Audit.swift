@@ -2,8 +2,10 @@ import MeshCore
 import Scenarios
 
 /// The end of a run with adapters: writers stop, the system settles, and every key is read at every node.
+///
+/// A line `audit` has one stage of its own, and demands nothing.
 struct Audit: Sendable {
-    enum Stage: Sendable {
+    enum Stage: Equatable, Sendable {
         /// The last operations of the workloads end.
         case stopping
         /// Rounds of reads, until the nodes agree and have every acknowledged write.
@@ -12,6 +14,8 @@ struct Audit: Sendable {
         /// Each kind of write is tried on each key; not earlier, because a write can hide a loss.
         case writes
         case over
+        /// One round of reads, after which the workloads continue.
+        case interim(start: Instant)
     }
 
     /// An operation that a client repeats until it succeeds.
@@ -25,7 +29,7 @@ struct Audit: Sendable {
         var acceptsRefusal: Bool = false
         /// Whether the client has acquired the lock, which it must then release.
         var hasAcquired: Bool = false
-        var lastError: String = "it was not tried"
+        var lastError: String?
     }
 
     var request: AuditRequest
@@ -43,6 +47,10 @@ struct Audit: Sendable {
     var discrepancy: ExpectedState.Discrepancy?
     /// Why the workloads left nothing to audit.
     var emptyReason: String?
+    /// The nodes with a damaged disk that have not served; each further goal gets one attempt there.
+    var excusedNodes: [NodeID] = []
+
+    var isInterim: Bool { if case .interim = stage { true } else { false } }
 
     /// How long a client waits before it acts again: a backoff from a millisecond to a second.
     static func pause(for client: DrivenClient) -> Interval {

@@ -9,6 +9,7 @@ extension ClientDriver {
     private var readName: Bytes { generator.kind.operations[0] }
 
     mutating func beginAudit(_ request: AuditRequest, at now: Instant) {
+        endInterimAudit(at: now)
         audit = Audit(request: request, lastProgress: now)
         generator.retireAllKeys()
         let idle = clients.indices.first { first in
@@ -28,17 +29,24 @@ extension ClientDriver {
         -> DrivenClient.Call?
     {
         if clients.allSatisfy({ $0.goals.isEmpty && $0.call == nil }) { endStage(at: now) }
+        if audit?.isInterim == true {
+            dropInterimGoals(of: index, at: now)
+        } else {
+            excuseDamagedNode(of: index, nodes, at: now)
+        }
         let client = clients[index]
         guard let audit, audit.stage != .over, now >= audit.lastProgress, let goal = client.goals.first else {
             return nil
         }
-        guard now < audit.lastProgress + audit.request.limit else {
-            giveUp(goal, of: index)
+        guard audit.isInterim || now < audit.lastProgress + audit.request.limit else {
+            giveUp(goal, of: index, nodes)
             return nil
         }
-        let (target, candidates) = goal.node.map { (nil, [$0]) } ?? (client.workload.target, client.nodes)
-        guard let node = nodes.node(for: target, among: candidates, position: client.position + client.failures) else {
-            clients[index].goals[0].lastError = nodes.reasonToWait(for: target, among: candidates)
+        let (target, candidates) = goal.node.map { (nil, [$0]) } ?? (client.workload.target, servers(for: client))
+        guard let node = nodes.node(for: target, among: candidates, position: client.position + client.failures),
+            !nodes[node].isShuttingDown, !audit.isInterim || !(nodes[node].isDown || nodes[node].isPaused)
+        else {
+            noteFailure(nodes.reasonToWait(for: target, among: candidates), of: index)
             clients[index].failures += 1
             return nil
         }
@@ -54,7 +62,7 @@ extension ClientDriver {
                 clients[index].goals.removeFirst()
                 return clients[index].failures = 0
             }
-            return clients[index].goals[0].lastError = reply.error ?? "the \(call.operation.function) was declined"
+            return noteFailure(reply.error ?? "the \(call.operation.function) was declined", of: index)
         }
         let goal = clients[index].goals[0]
         var seen: [(key: Int, value: JSON?)] = []
@@ -80,10 +88,50 @@ extension ClientDriver {
         if isReached { clients[index].goals.removeFirst() }
     }
 
+    private mutating func noteFailure(_ text: String, of index: Int) {
+        clients[index].goals[0].lastError = text
+        guard audit?.isInterim == true else { return }
+        // A node that does not serve must not keep the client from the others.
+        let goals: [Audit.Goal] = clients[index].goals
+        clients[index].goals = goals.filter { $0.node != goals[0].node } + goals.filter { $0.node == goals[0].node }
+    }
+
+    // MARK: Nodes
+
+    /// The nodes of all workloads with the client's adapter, its own first; those may all be standbys.
+    private func reachableNodes(of client: DrivenClient) -> [NodeID] {
+        var nodes: [NodeID] = client.nodes
+        for other in clients where other.position == 0 && other.workload.command == client.workload.command {
+            nodes += other.nodes.filter { !nodes.contains($0) }
+        }
+        return nodes
+    }
+
+    /// The nodes at which a client tries a goal that names none.
+    private func servers(for client: DrivenClient) -> [NodeID] {
+        let nodes: [NodeID] = client.failures == 0 ? client.nodes : reachableNodes(of: client)
+        let serving: [NodeID] = nodes.filter { audit?.excusedNodes.contains($0) != true }
+        return serving.isEmpty ? nodes : serving
+    }
+
+    /// Leaves a goal to the other nodes if its own does not serve from a damaged disk, which is correct.
+    private mutating func excuseDamagedNode(of index: Int, _ nodes: NodeDirectory, at now: Instant) {
+        guard let audit, let goal = clients[index].goals.first, let node = goal.node, goal.lastError != nil,
+            nodes[node].isDamaged
+        else { return }
+        // One that keeps running may be repairing itself, and gets half of the usual time.
+        let isLate: Bool = now >= audit.lastProgress + audit.request.limit / 2
+        guard isLate || nodes[node].refusesToRun || audit.excusedNodes.contains(node) else { return }
+        self.audit?.excusedNodes.insertInOrder(node)
+        self.audit?.lastProgress = now
+        clients[index].goals[0].node = nil
+        clients[index].failures = 0
+    }
+
     // MARK: Stages
 
     private mutating func endStage(at now: Instant) {
-        guard var audit, audit.stage != .over else { return }
+        guard var audit, audit.stage != .over, !audit.isInterim else { return }
         let firstReads: Audit.Stage = settlingLimit == nil ? .finalReads : .settling
         audit.lastProgress = now
         switch audit.stage {
@@ -110,7 +158,7 @@ extension ClientDriver {
             // An element that stayed in a queue would count as lost.
             audit.stage = generator.kind == .queue ? firstReads : .over
             audit.hasFinalReads = audit.stage == .over
-        case .over: break
+        case .over, .interim: break
         }
         audit.observations = []
         audit.request.isOver = audit.stage == .over
@@ -121,7 +169,7 @@ extension ClientDriver {
     }
 
     /// The clients of a workload share its nodes; one that is left over reads a single key.
-    private func reads(of client: DrivenClient) -> [Audit.Goal] {
+    func reads(of client: DrivenClient) -> [Audit.Goal] {
         let nodes: [NodeID?] = client.workload.target == .leader ? [nil] : client.nodes
         guard client.position < nodes.count else {
             return [Audit.Goal(name: readName, key: 0, node: nodes[client.position % nodes.count])]
@@ -152,7 +200,7 @@ extension ClientDriver {
             }
     }
 
-    private mutating func giveUp(_ goal: Audit.Goal, of index: Int) {
+    private mutating func giveUp(_ goal: Audit.Goal, of index: Int, _ nodes: NodeDirectory) {
         let client: DrivenClient = clients[index]
         let place = ClientOperation.name(ofKey: goal.key) + (goal.node.map { " at \($0)" } ?? "")
         var hint: String = " (client c\(index + 1))"
@@ -162,7 +210,15 @@ extension ClientDriver {
         {
             hint += "; if \(node) is a standby, leave it out with \"on\""
         }
-        audit?.request.failure = "the audit could not \(goal.name) \(place): \(goal.lastError.prefix(200))\(hint)"
+        let reachable: [NodeID] = reachableNodes(of: client)
+        let excused: [NodeID] = reachable.filter { nodes[$0].refusesToRun || audit?.excusedNodes.contains($0) == true }
+        if !excused.isEmpty {
+            hint += "; out of service with a damaged disk: " + excused.map { "\($0)" }.joined(separator: ", ")
+        }
+        // No system owes service without a majority.
+        audit?.request.isFailureExcused = excused.count * 2 >= reachable.count
+        let error: String = goal.lastError ?? "it was not tried"
+        audit?.request.failure = "the audit could not \(goal.name) \(place): \(error.prefix(200))\(hint)"
         audit?.request.isOver = true
         audit?.stage = .over
     }
@@ -171,9 +227,10 @@ extension ClientDriver {
 
     /// Why a run that ends now cannot hold.
     var openReason: String? {
-        guard let audit else { return nil }
+        guard let audit, !audit.isInterim else { return nil }
         guard audit.stage == .over else { return "the run ended during its audit" }
         guard let failure = audit.request.failure else { return audit.emptyReason }
+        if audit.request.isFailureExcused { return failure }
         // Without any reply, the mistake is more likely in the adapter or in the line "ready" than in the system.
         return audit.request.isExpectedToFinish && clients.contains(where: \.hasReplied) ? nil : failure
     }

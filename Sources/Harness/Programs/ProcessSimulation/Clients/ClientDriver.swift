@@ -8,7 +8,7 @@ struct ClientDriver: Sendable {
     var clients: [DrivenClient] = []
     var generator: OperationGenerator
     var expected: ExpectedState
-    /// `nil` during the scenario's duration.
+    /// `nil` while the workloads run.
     var audit: Audit?
     /// For how long the audit waits for the nodes to agree; `nil` if the model allows no stale read.
     let settlingLimit: Interval?
@@ -49,11 +49,16 @@ struct ClientDriver: Sendable {
         if audit != nil {
             call = auditCall(of: index, nodes, bits, at: now)
         } else if let node = nodes.node(for: client.workload.target, among: client.nodes, position: client.position) {
-            call = .init(operation: generator.next(of: client.workload, client: index, bits), node: node)
-            clients[index].hasInvoked = true
+            let operation: ClientOperation = generator.next(of: client.workload, client: index, bits)
+            if client.skipsTurn(at: now) {
+                generator.skip(operation)
+            } else {
+                call = .init(operation: operation, node: node)
+                clients[index].hasInvoked = true
+            }
         }
         clients[index].call = call
-        clients[index].due = call == nil ? nextTime(of: index, after: now) : now + client.timeout
+        clients[index].due = call == nil ? nextTime(of: index, after: now) : now + clients[index].timeout
         return call
     }
 
@@ -70,6 +75,19 @@ struct ClientDriver: Sendable {
         generator.note(reply, to: call.operation, client: index)
         expected.note(reply, to: call.operation)
         clients[index].due = nextTime(of: index, after: context.time)
+    }
+
+    /// Suspends a client with its timeout, which a frozen process could not notice.
+    mutating func freeze(_ index: Int) {
+        clients[index].isFrozen = true
+        clients[index].due = nil
+        clients[index].goals = []
+        clients[index].call?.isAudit = false
+    }
+
+    mutating func resume(_ index: Int, at now: Instant) {
+        clients[index].isFrozen = false
+        clients[index].due = clients[index].call == nil ? nextTime(of: index, after: now) : now + clients[index].timeout
     }
 
     private func nextTime(of index: Int, after now: Instant) -> Instant? {

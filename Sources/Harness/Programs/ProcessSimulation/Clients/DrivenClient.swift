@@ -28,6 +28,7 @@ struct DrivenClient: Sendable {
     var adapterNode: NodeID?
     var hasReplied: Bool = false
     var hasInvoked: Bool = false
+    var isFrozen: Bool = false
     /// Its process in the history; an operation with an unknown outcome occupies one permanently.
     var process: Int = 0
     /// What it has yet to do in this stage of the audit.
@@ -35,18 +36,34 @@ struct DrivenClient: Sendable {
     /// The number of attempts since it last made progress in the audit.
     var failures: Int = 0
 
-    var timeout: Interval { workload.timeout?.value ?? Self.defaultTimeout }
+    /// An impatient audit would take a slow system for a stuck one.
+    var timeout: Interval {
+        max(workload.timeout?.value ?? Self.defaultTimeout, call?.isAudit == true ? Self.defaultTimeout : .zero)
+    }
+
+    private var start: Instant { .zero + (workload.from?.value ?? .zero) }
+
+    /// The nanoseconds in which each client acts once; `nil` if they are too many to count.
+    private var period: Int64? {
+        let interval = workload.rate?.value.interval ?? .milliseconds(100)
+        let (period, overflows) = max(interval.nanoseconds, 1).multipliedReportingOverflow(by: Int64(groupSize))
+        return overflows || period >= .max / 2 ? nil : period
+    }
+
+    /// Whether `only` leaves out its turn at a time; the turns of a period are numbered in the order of the clients.
+    func skipsTurn(at now: Instant) -> Bool {
+        guard !workload.only.isEmpty, let period else { return false }
+        let number: UInt64 = UInt64(clamping: Int((now - start).nanoseconds / period) * groupSize + position + 1)
+        return !workload.only.contains { $0.first <= number && number <= $0.last }
+    }
 
     /// Returns when it makes its next operation; `nil` if it makes no more.
     ///
     /// Each client acts once in each period. In half of the periods, all act within a millisecond, because operations
     /// at independent times would hardly ever overlap.
     func nextTurn(after now: Instant?, index: Int, _ random: Random) -> Instant? {
-        let interval = workload.rate?.value.interval ?? .milliseconds(100)
-        let (period, overflows) = max(interval.nanoseconds, 1).multipliedReportingOverflow(by: Int64(groupSize))
-        guard !overflows, period < .max / 2 else { return nil }
-        let start = Instant.zero + (workload.from?.value ?? .zero)
-        let turn = now.map { ($0 - start).nanoseconds / period + 1 } ?? 0
+        guard let period else { return nil }
+        let turn = now.map { $0 < start ? 0 : ($0 - start).nanoseconds / period + 1 } ?? 0
         let bits = random.bits(.clientTurn, UInt64(turn))
         let spread = bits & 1 == 0 ? period : min(period, Interval.milliseconds(1).nanoseconds)
         let offset = Random.number(below: UInt64(spread), from: Random.further(bits, UInt64(index + 1)))

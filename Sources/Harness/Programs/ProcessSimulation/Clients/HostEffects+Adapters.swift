@@ -9,19 +9,20 @@ extension HostEffects {
     /// Begins the next call of the host's client, or ends its present one by a timeout.
     mutating func driveClient(_ observers: inout ProcessObservers) {
         let (index, now) = (host - observers.cluster.nodeCount, context.time)
+        observers.cluster.endInterimAuditIfOver(at: now)
         guard let client = observers.cluster.driver?.clients[index], client.due == now else { return }
         guard client.call == nil else {
             // A late reply would be taken for that of the next call.
             observers.cluster.stopAdapter(on: host, now)
             return complete(AdapterReply(outcome: .info, error: "no reply within \(client.timeout)"), &observers)
         }
-        let nodes = observers.cluster.directory
+        let nodes = observers.cluster.currentDirectory
         if let call = observers.cluster.driver?.beginCall(of: index, nodes, at: now) {
             observers.cluster.send(call, to: host, now)
             record(client.line(for: call, nil), &observers)
         }
         observers.cluster.scheduleClient(index)
-        if let audit = observers.cluster.driver?.audit { observers.hostReport.audit = audit.request }
+        if let audit = observers.cluster.driver?.audit, !audit.isInterim { observers.hostReport.audit = audit.request }
     }
 
     mutating func takeReply(_ line: [UInt8], _ observers: inout ProcessObservers) {
@@ -64,9 +65,20 @@ extension ProcessCluster {
     }
 
     mutating func beginAudit(_ request: AuditRequest, at now: Instant) {
-        guard let clients = driver?.clients.indices, driver?.audit == nil else { return }
+        guard let clients = driver?.clients.indices, driver?.audit?.isInterim != false else { return }
         driver?.beginAudit(request, at: now)
         for index in clients { scheduleClient(index) }
+    }
+
+    mutating func beginInterimAudit(at now: Instant) {
+        driver?.beginInterimAudit(at: now)
+        for index in driver?.clients.indices ?? (0..<0) { scheduleClient(index) }
+    }
+
+    fileprivate mutating func endInterimAuditIfOver(at now: Instant) {
+        guard driver?.isInterimAuditOver(history.faults) == true else { return }
+        driver?.endInterimAudit(at: now)
+        for index in driver?.clients.indices ?? (0..<0) { scheduleClient(index) }
     }
 
     /// Checks the history, with the audit if there is one.
@@ -75,7 +87,7 @@ extension ProcessCluster {
         return driver?.review(result, of: property) ?? result
     }
 
-    fileprivate mutating func scheduleClient(_ index: Int) {
+    mutating func scheduleClient(_ index: Int) {
         if let due = driver?.clients[index].due { schedule(.driveClient(host: nodeCount + index), at: due) }
     }
 

@@ -9,12 +9,19 @@ struct NodeDirectory: Sendable {
         var isPaused: Bool = false
         /// The number of its claim to lead, among those of all nodes; `nil` if it makes none.
         var term: UInt64?
+        /// What an audit must know of the host; ``ProcessCluster/currentDirectory`` fills these in.
+        var isDown: Bool = false
+        var isShuttingDown: Bool = false
+        var isDamaged: Bool = false
+        var refusesToRun: Bool = false
     }
 
     var entries: [Entry]
     private var lastTerm: UInt64 = 0
 
     init(nodeCount: Int, areReady: Bool) { entries = [Entry](repeating: Entry(isReady: areReady), count: nodeCount) }
+
+    subscript(node: NodeID) -> Entry { entries[Int(node.rawValue) - 1] }
 
     /// The running node with the newest claim; a deposed leader may not have noticed yet.
     var leader: NodeID? {
@@ -50,5 +57,18 @@ struct NodeDirectory: Sendable {
         return leader == nil ? "the line \"leader\" is true of no node" : "there is no follower"
     }
 
-    private func isReady(_ node: NodeID) -> Bool { entries[Int(node.rawValue) - 1].isReady }
+    private func isReady(_ node: NodeID) -> Bool { self[node].isReady }
+}
+
+extension ProcessCluster {
+    var currentDirectory: NodeDirectory {
+        var current: NodeDirectory = directory
+        for index in 0..<nodeCount {
+            current.entries[index].isDown = hosts[index].service == nil
+            current.entries[index].isShuttingDown = hosts[index].service?.shutdownStart != nil
+            current.entries[index].isDamaged = hosts[index].isDamaged
+            current.entries[index].refusesToRun = hosts[index].refusesToRun
+        }
+        return current
+    }
 }

@@ -88,6 +88,15 @@ struct OperationGenerator: Sendable {
         }
     }
 
+    /// Counts the writes of an operation that `only` leaves out, so that keys retire at about the same times.
+    mutating func skip(_ operation: ClientOperation) {
+        switch operation {
+        case .write(let key, _), .cas(let key, _, _): countWrite(to: key)
+        case .transaction(let steps): for step in steps where step.element != nil { countWrite(to: step.key) }
+        case .read, .acquire, .release, .add, .enqueue, .dequeue, .readBalances, .transfer: break
+        }
+    }
+
     /// Stops replacing keys, so that the audit knows them all.
     mutating func retireAllKeys() { activeKeys = [] }
 

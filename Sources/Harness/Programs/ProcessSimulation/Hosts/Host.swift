@@ -38,6 +38,20 @@ struct Host: Sendable {
         var until: Instant?
     }
 
+    /// What a supervisor knows about one start of a node.
+    struct Service: Sendable {
+        var start: Instant
+        /// When it was sent `SIGTERM`.
+        var shutdownStart: Instant?
+        /// How many processes it had before the timeline killed one.
+        var countBeforeKill: Int?
+        var isHealDue: Bool = false
+        /// Whether it has ended by itself on a damaged disk.
+        var hasRefused: Bool = false
+    }
+
+    /// How long a program may take to stop; "docker stop" waits as long.
+    static let shutdownTime: Interval = .seconds(10)
     /// The only command that gets input.
     static let adapterNumber: Int = 0
     /// Beyond the numbers of all other commands.
@@ -83,7 +97,19 @@ struct Host: Sendable {
     /// Whether its command has ended well, and so may have left a daemon in its place.
     var mayRunDaemon: Bool = false
     var hasRunCommand: Bool = false
+    var hasFailedSetup: Bool = false
+    /// `nil` for a client, and while the node is down.
+    var service: Service?
+    var processCount: Int = 0
+    /// How often it has ended by itself on a damaged disk.
+    var refusalCount: Int = 0
+    /// The lines of the timeline whose kill or corruption it has yet to report, in order.
+    var unreportedLines: [Int] = []
+    /// For a frozen client, the node whose clients are paused.
+    var frozenFor: NodeID?
 
+    /// Whether it refuses to run on its disk; after one exit, the next start may still repair the damage.
+    var refusesToRun: Bool { refusalCount > 1 }
     var name: String { HostAddress.name(of: settings.address) }
     var isSettingUp: Bool { launches.values.contains { if case .setup = $0.purpose { true } else { false } } }
 

@@ -9,8 +9,8 @@ struct HostEffects {
     private(set) var outputs: [ProcessNode.Output] = []
     private(set) var syncs: [Int] = []
     private(set) var faults: [StorageFault] = []
-    /// Whether the node's command has failed after a fault of its disk, which is a correct reaction.
-    private(set) var hasFailedWithDisk: Bool = false
+    /// Whether the node's command has failed after a fault, which is a correct reaction.
+    private(set) var needsRestart: Bool = false
 
     let host: Int
     let context: EventContext
@@ -21,8 +21,6 @@ struct HostEffects {
     private static let notStartedStatuses: [Int] = [126, 127]
     /// A longer line is cut, so that output without line ends cannot fill the memory.
     private static let lineLimit: Int = 1 << 24
-    /// How long a program may take to stop after an error of its disk; "docker stop" waits as long.
-    private static let shutdownTime: Interval = .seconds(10)
 
     init(_ host: Int, _ context: EventContext) { (self.host, self.context) = (host, context) }
 
@@ -47,7 +45,7 @@ struct HostEffects {
         case .fault(let fault):
             faults.append(fault)
             let end =
-                [.flippedRead, .misdirectedRead].contains(fault) ? .distantFuture : context.time + Self.shutdownTime
+                [.flippedRead, .misdirectedRead].contains(fault) ? .distantFuture : context.time + Host.shutdownTime
             observers.cluster.hosts[host].excusedUntil = max(observers.cluster.hosts[host].excusedUntil, end)
             if [.flippedWrite, .misdirectedWrite, .lyingSync].contains(fault) {
                 observers.cluster.hosts[host].isDamaged = true
@@ -56,6 +54,8 @@ struct HostEffects {
         case .crashed(let text) where context.node == NodeID(0) && observers.cluster.driver != nil:
             abort("in the adapter, \(text)", &observers)
         case .crashed(let text):
+            // A program may abort on purpose when it loses one of its processes.
+            if observers.cluster.hosts[host].service?.countBeforeKill != nil, text.hasSuffix("SIGABRT") { return }
             if !isExcused(observers) { fail(ProcessProperties.crashes, "on \(name), \(text)", label: text, &observers) }
         case .leak(let text):
             observers.trace("\(name): \(text), which is not simulated", context)
@@ -168,6 +168,10 @@ struct HostEffects {
             observers.cluster.hosts[host].isPrepared = true
             observers.cluster.boot(host, context.time)
             observers.cluster.wake(host, after: context.time)
+        case .setup where isSetupExcused(observers):
+            observers.cluster.hosts[host].actions.append(.wipeDisk)
+            observers.cluster.hosts[host].hasFailedSetup = true
+            restartLater(&observers)
         case .setup: fail(ProcessProperties.crashes, text, label: "setup", &observers)
         case .main:
             observers.cluster.hosts[host].mayRunDaemon = status == 0
@@ -189,9 +193,27 @@ struct HostEffects {
     }
 
     private mutating func didEndService(_ text: String, _ status: Int, _ observers: inout ProcessObservers) {
-        guard status != 0, !Self.stoppedStatuses.contains(status) else { return }
-        guard !isExcused(observers) else { return hasFailedWithDisk = true }
+        let service: Host.Service? = observers.cluster.hosts[host].service
+        guard status != 0, service?.shutdownStart == nil else { return }
+        guard service?.countBeforeKill == nil else { return needsRestart = true }
+        guard !Self.stoppedStatuses.contains(status) else { return }
+        guard !isExcused(observers) else { return restartLater(&observers) }
         fail(ProcessProperties.crashes, text, label: context.node == NodeID(0) ? "client" : "node", &observers)
+    }
+
+    /// Whether a fault may have hit a setup that needs other nodes, as one does that copies or joins them.
+    private func isSetupExcused(_ observers: borrowing ProcessObservers) -> Bool {
+        let host: Host = observers.cluster.hosts[host]
+        let fault: Instant? = observers.cluster.history.faults.disturbance(
+            from: host.service?.start ?? .zero, to: context.time)
+        return host.isDamaged || host.hasFailedSetup || fault != nil
+    }
+
+    private mutating func restartLater(_ observers: inout ProcessObservers) {
+        needsRestart = true
+        guard observers.cluster.hosts[host].isDamaged else { return }
+        observers.cluster.hosts[host].service?.hasRefused = true
+        observers.cluster.hosts[host].refusalCount += 1
     }
 
     /// Ends the run without a verdict, because of a mistake in the scenario or in an adapter.

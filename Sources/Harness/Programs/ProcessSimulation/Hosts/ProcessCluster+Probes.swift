@@ -14,6 +14,7 @@ extension ProcessCluster {
 
     /// Starts the setup or the command of a node, and its probes with the latter.
     mutating func boot(_ host: Int, _ now: Instant) {
+        hosts[host].service = Host.Service(start: now)
         hosts[host].boot()
         directory.entries[host] = NodeDirectory.Entry(isReady: hosts[host].readyProbe == nil)
         guard !hosts[host].isSettingUp, hosts[host].readyProbe ?? hosts[host].leaderProbe != nil else { return }

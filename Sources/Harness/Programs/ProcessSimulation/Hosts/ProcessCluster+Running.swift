@@ -10,6 +10,12 @@ extension ProcessObservers {
         _read { yield dialect.cluster }
         _modify { yield &dialect.cluster }
     }
+
+    /// Tells the history whether a fault is active.
+    mutating func noteFaults(at now: Instant) {
+        let start: Instant? = faultStart ?? cluster.shutdownStart
+        cluster.history.faults.note(latestStart: start, at: now)
+    }
 }
 
 /// Runs the hosts in turn with the simulation.
@@ -23,12 +29,16 @@ extension ProcessCluster {
     static func run(
         _ simulation: inout Simulation<ProcessNode>, until end: Instant, observing observers: inout ProcessObservers
     ) -> Bool {
-        observers.cluster.history.faults.note(latestStart: observers.faultStart, at: simulation.now)
+        observers.noteFaults(at: simulation.now)
+        observers.cluster.setClientPauses(observers.hostReport.clientPauses, at: simulation.now)
+        if observers.hostReport.isHealDue { observers.cluster.heal(at: simulation.now) }
+        observers.hostReport.isHealDue = false
         defer {
             for index in 0..<observers.cluster.nodeCount {
                 let node = NodeID(UInt64(index + 1))
                 observers.cluster.hosts[index].dueBitRot += simulation.takeBitRot(of: node)
             }
+            observers.hostReport.effectiveLines = observers.cluster.effectiveLines
             observers.hostReport.openReason = observers.cluster.openReason
             observers.hostReport.operations = observers.cluster.history.totals
         }
@@ -78,6 +88,10 @@ extension ProcessCluster {
             guard observers.cluster.incarnations[host] == incarnation else { return }
             observers.cluster.add(.completeSync(number), to: host, after: now)
             simulation.passSync(at: node, isBefore: false, observing: &observers)
+        case .endShutdown(let host):
+            guard observers.cluster.hosts[host].service?.shutdownStart == now - Host.shutdownTime else { return }
+            simulation.restart(NodeID(UInt64(host + 1)), observing: &observers)
+            observers.noteFaults(at: now)
         case .startClient(let host): observers.cluster.startClient(host, now)
         case .probe(let host): observers.cluster.probe(host, now)
         case .driveClient(let host):
@@ -93,11 +107,13 @@ extension ProcessCluster {
         observers.cluster.hosts[index].nextStep = nil
         let node = observers.cluster.hosts[index].node
         if let node, [.paused, .absent].contains(simulation.status(of: node)) { return }
+        guard observers.cluster.hosts[index].frozenFor == nil else { return }
         let clock = node.map { simulation.clock(of: $0) } ?? NodeClock()
         var request = request(for: observers.cluster.hosts[index], clock, &simulation)
         request.conditions.reportsCalls = observers.tracesDetails
         let response = observers.cluster.exchange(request, with: index)
         simulation.mixIntoDigest(response.digest)
+        observers.cluster.noteHits(in: response, of: index, simulation.now)
         let alarm = response.wakeTime.map { time in
             let length = clock.virtualLength(of: .nanoseconds(Int64(time) - clock.elapsed(at: simulation.now)))
             return (time: simulation.now + max(length, .nanoseconds(1)), local: time)
@@ -184,7 +200,8 @@ extension ProcessCluster {
             observers.hostReport.noteHit(of: diskFaults[Int(fault.rawValue)], at: node)
             simulation.noteHit(of: diskFaults[Int(fault.rawValue)], at: node, observing: &observers)
         }
-        if effects.hasFailedWithDisk { observers.supervise(node, in: &simulation) }
+        if effects.needsRestart { observers.supervise(node, in: &simulation) }
+        supervise(index, &simulation, &observers)
     }
 }
 

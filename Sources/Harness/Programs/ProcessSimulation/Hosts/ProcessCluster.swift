@@ -16,6 +16,7 @@ struct ProcessCluster: Sendable {
         case stopClient(host: Int)
         case driveClient(host: Int)
         case probe(host: Int)
+        case endShutdown(host: Int)
     }
 
     private struct Entry: Comparable, Sendable {
@@ -46,6 +47,10 @@ struct ProcessCluster: Sendable {
     var hasEvaluatedAssertion: Bool = false
     var hasCheckedCommand: Bool = false
     var lastClientExit: Instant?
+    /// The lines `pause clients` that are in force.
+    var clientPauses: [HostReport.ClientPause] = []
+    /// The lines of the timeline that have hit a process, a file or a client.
+    var effectiveLines: [Int] = []
     /// When each host last sent data to another one.
     var lastHeard: SortedMap<Int, Instant> = SortedMap()
     /// How often each node has stopped.
@@ -138,6 +143,7 @@ struct ProcessCluster: Sendable {
         let ends = [packet.source, packet.destination].compactMap { index(of: $0.address) }
         guard ends.count == 2 else { return }
         if packet.kind == .syn || !packet.payload.isEmpty { history.noteContact(from: ends[0], to: ends[1]) }
+        if !packet.payload.isEmpty { freezeIfPaused(client: max(ends[0], ends[1]), of: min(ends[0], ends[1])) }
         let conditions =
             ends.first { $0 < nodeCount }.map { simulation.network.conditions(from: $0, to: $0) }
             ?? simulation.network.base
@@ -150,7 +156,7 @@ struct ProcessCluster: Sendable {
         schedule(.deliver(packet), at: arrival)
     }
 
-    // MARK: Faults and operations
+    // MARK: Faults
 
     mutating func didChange(_ change: HostChange, at node: NodeID, _ now: Instant) {
         let host = index(of: node)
@@ -158,8 +164,11 @@ struct ProcessCluster: Sendable {
         switch change {
         case .started: boot(host, now)
         case .crashed(let mode):
+            // Such a node may stop again and again, and no read could follow the last time.
+            if hosts[host].service?.hasRefused != true {
+                history.faults.noteInterruption("\(node) stopped at \(now)", isCrash: true, at: now)
+            }
             stop(host, mode, now)
-            history.faults.noteInterruption("\(node) stopped at \(now)", isCrash: true, at: now)
         case .paused: history.faults.noteInterruption("\(node) was paused at \(now)", isCrash: false, at: now)
         case .resumed, .storageFailed, .refused, .salvaged: break
         }
@@ -172,6 +181,7 @@ struct ProcessCluster: Sendable {
         directory.note(leads: false, at: index)
         var host = hosts[index]
         host.probeTime = nil
+        host.service = nil
         host.actions.append(mode == .clean ? .kill : .powerFailure(tears: tearsWrites))
         if mode == .wiped || host.isSettingUp {
             host.actions.append(.wipeDisk)
@@ -182,23 +192,6 @@ struct ProcessCluster: Sendable {
         hosts[index] = host
     }
 
-    /// Performs an operator's action, and returns whether the node must restart for it.
-    mutating func perform(_ operation: Scenario.HostOperation, at node: NodeID, _ now: Instant) -> Bool {
-        let host = index(of: node)
-        wake(host, after: now)
-        switch operation {
-        case .run(let command, let status, let output):
-            hosts[host].launch(command.text, for: .operation(status: status, output: output))
-        case .saveDisk: hosts[host].actions.append(.saveDisk)
-        case .restart(let command):
-            hosts[host].command = command.text
-            hosts[host].startCount = 0
-        case .rollBackDisk: hosts[host].rollsBack = true
-        case .restartGracefully, .killProcess, .corruptFile: noteUnchecked("the hosts cannot perform this action")
-        }
-        return operation.restartsNode
-    }
-
     mutating func noteUnchecked(_ reason: String) { unchecked = unchecked ?? reason }
 
     /// Why the verdict is unknown if the run ends now.
@@ -207,8 +200,9 @@ struct ProcessCluster: Sendable {
         for host in hosts {
             if let command = host.awaitedCommand { return "the run ended during \(command) on \(host.name)" }
             if host.dueBitRot > 0 { return "no program ran on \(host.name) after its bit rot" }
+            if host.hasFailedSetup, !host.hasRunCommand { return "the setup of \(host.name) never succeeded" }
             if host.isSettingUp, !host.hasRunCommand { return "the setup of \(host.name) never ended" }
-            if let wait = host.wait {
+            if let wait = host.wait, !hosts[index(of: wait.nodes[wait.position % wait.nodes.count])].refusesToRun {
                 return "\(host.name) never started: " + directory.reasonToWait(for: wait.target, among: wait.nodes)
             }
         }
@@ -220,7 +214,7 @@ struct ProcessCluster: Sendable {
 
 extension Host {
     /// A running command whose end must be seen, in quotes.
-    fileprivate var awaitedCommand: String? {
+    var awaitedCommand: String? {
         for launch in launches.values {
             if case .operation(let status, let output) = launch.purpose, status != nil || output != nil {
                 return "\"\(launch.text)\""

@@ -65,12 +65,19 @@ struct ProcessDialect: OpaqueDialect {
     mutating func clockWasSet(of node: NodeID, at time: Instant) { cluster.wake(cluster.index(of: node), after: time) }
 
     static func perform(_ action: Scenario.Action, statement: Int, in run: inout BasicRun<ProcessSubject>) {
+        if case .audit = action {
+            let now: Instant = run.now
+            run.dialect.cluster.beginInterimAudit(at: now)
+            return run.didChange(NodeID(0), restarts: false)
+        }
         guard case .operate(let operation, let target) = action else { return }
         for node in run.nodes(target, ofStatement: statement) {
-            let (isUp, now) = ([.running, .paused].contains(run.simulation.status(of: node)), run.now)
-            if case .run = operation, !isUp { continue }
-            let restarts = run.dialect.cluster.perform(operation, at: node, now)
-            run.didChange(node, restarts: restarts)
+            let now: Instant = run.now
+            guard run.dialect.cluster.perform(operation, at: node, statement: statement, now) else { continue }
+            if action.info.role == .fault { run.didInject(operation, at: node, statement: statement) }
+            if action.kind != .killProcess, action.kind != .corruptFile {
+                run.didChange(node, restarts: operation.restartsNode)
+            }
         }
     }
 

@@ -7,6 +7,8 @@ package struct HostResponse: Sendable {
     package var wakeTime: Int?
     /// The fingerprint of all calls so far, with their times and what they wrote.
     package var digest: UInt64 = 0
+    /// How many processes are left after the step.
+    package var processCount: Int = 0
     var damage: [DiskDamage] = []
 
     package init(events: [HostEvent] = [], wakeTime: Int? = nil, digest: UInt64 = 0) {
@@ -58,6 +60,7 @@ extension HostResponse: WireCodable {
         writer.items(events) { $1.encode(into: &$0) }
         writer.integer(wakeTime ?? -1)
         writer.fixed64(digest)
+        writer.integer(processCount)
         writer.items(damage) { $1.encode(into: &$0) }
     }
 
@@ -66,6 +69,7 @@ extension HostResponse: WireCodable {
         let time = try reader.integer()
         wakeTime = time < 0 ? nil : time
         digest = try reader.fixed64()
+        processCount = try reader.integer()
         for _ in 0..<(try reader.integer()) { damage.append(try DiskDamage(from: &reader)) }
     }
 }

@@ -96,6 +96,7 @@ final class Tracer {
         if !stops.isEmpty { events.append(stops.removeFirst()) }
         var response = HostResponse(events: events, wakeTime: hasFailed ? nil : wakeTime, digest: digest.value)
         swap(&response.damage, &damage)
+        response.processCount = processes.count
         return response
     }
 
