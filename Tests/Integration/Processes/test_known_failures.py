@@ -58,7 +58,7 @@ class KnownFailureTests(MeshTest):
         timeline = "timeline\n  at 1s pause n1 for 100ms\n  at 2s crash n1 for 1s"
         for kind, status in [("crashes", 3), ("pauses", 1)]:
             with self.subTest(kind):
-                rest = f'faults\n  known "stale lock" with {kind}\n{timeline}'
+                rest = f'fault-model\n  known "stale lock" with {kind}\n{timeline}'
                 self.shell("[ -e lock ] && echo stale lock && exit 1; : > lock; sync", rest)
                 self.fuzz(seeds="1+1", status=status)
 

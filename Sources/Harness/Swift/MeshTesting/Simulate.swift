@@ -104,7 +104,7 @@ func recordBroken<Tested: Subject>(
         return
     }
     var observer = UnlimitedShrinkObserver()
-    let shrunk = Tested.shrink(scenario, seed: seed, budget: 500, pinned: pinned, observing: &observer)
+    let shrunk = Tested.shrink(scenario, seed: seed, budget: 500, pinned: pinned, known: [], observing: &observer)
     let smallest = shrunk?.scenario ?? scenario
     let seedOfSmallest = smallest == scenario ? seed : smallest.seeds[0]
     var run = BasicRun<Tested>(smallest, seed: seedOfSmallest, trace: .jsonLines)

@@ -81,6 +81,12 @@ final class GuidedFuzzingTests {
         for (mistake, other) in [("ignores-values", "counts-duplicates"), ("counts-duplicates", "ignores-values")] {
             #expect(shrunk.contains { $0.contains("\(mistake) on") && !$0.contains("\(other) on") }, "\(shrunk)")
         }
+        for scenario in shrunk {
+            let fixed = Self.mistakes.reduce(scenario) { $0.replacing("\($1) on", with: "\($1) off") }
+            try fixed.write(to: folder.appendingPathComponent("fixed.mesh"), atomically: true, encoding: .utf8)
+            let replay = try run("replay fixed.mesh")
+            #expect(replay.status == 0, "\(fixed)\(replay.output)")
+        }
     }
 
     @Test("A pinned setting of a built-in protocol selects the scenarios that have it")

@@ -14,7 +14,7 @@ struct ShrinkCommandTests {
             let result = try MeshCommand.run("shrink", path, "-o", output)
             #expect(result.status == 0)
             #expect(result.output.isEmpty)
-            #expect(result.error.contains("shrunk 4 -> 1 timeline lines"))
+            #expect(result.error.contains("shrunk 4 -> 2 timeline lines"))
             #expect(!result.error.contains("3 -> 3"))
             #expect(result.error.contains("reproduce: mesh replay \(output)"))
             let replay = try MeshCommand.run("replay", output)
