@@ -151,10 +151,10 @@ class ClientTests(StoreTest):
         self.assertEqual(len(added), len(set(added)))
         self.assertLessEqual(set(added), set([e["value"] for e in events if e["node"] == "n1"][-1]))
 
-    def test_only_keeps_the_time_client_kind_and_key_of_the_other_operations(self):
+    def test_only_keeps_the_other_operations(self):
         calls = []
-        for only in ["", "only 3, 97..100"]:
+        for only in ["", "only 3, 95..100"]:
             self.store("set", settings="keys 3  from 1s  " + only)
-            calls.append([{**e, "value": 0} for e in self.events() if e["type"] == "invoke" and e["time"] < 6])
-        self.assertEqual(len(calls[1]), 5)
+            calls.append([e for e in self.events() if e["type"] == "invoke" and e["time"] < 6])
+        self.assertEqual(len(calls[1]), 7)
         self.assertEqual([call for call in calls[0] if call in calls[1]], calls[1])
