@@ -39,11 +39,14 @@ extension Scenario.Workload {
         }
     }
 
-    mutating func dropOperations(during periods: [ClosedRange<Interval>], until end: Interval) {
+    mutating func dropOperations(during periods: [ClosedRange<Interval>], until end: Interval, nodeCount: Int64) {
         guard let numbers = operationNumbers(until: end) else { return }
+        // Each client acts at any time of a round in which all take a turn.
+        let round: Interval = Interval(nanoseconds: effectiveRate.interval.nanoseconds &* (clients?.value ?? nodeCount))
         let rest: [UInt64] = numbers.filter { number in
             let offset: Interval = Interval(nanoseconds: effectiveRate.interval.nanoseconds * Int64(number - 1))
-            return !periods.contains { $0.contains((from?.value ?? .zero) + offset) }
+            let time: Interval = (from?.value ?? .zero) + offset
+            return !periods.contains { $0.lowerBound - round <= time && time <= $0.upperBound + round }
         }
         // An empty list stands for all operations.
         keep(rest.isEmpty ? [UInt64(Int32.max)] : rest)

@@ -136,7 +136,7 @@ extension Shrinker {
         simplifyConditions(index)
     }
 
-    /// Makes an aimed line depend less on the pace of the program: the first occurrence, from the start or a round time.
+    /// Makes an aimed line depend less on the program's pace: the first occurrence, from 0 s or a round time.
     private mutating func simplifyAim(_ index: Int) {
         guard case .event(let event) = best.timeline[index], event.aim != nil else { return }
         if let armed = best.timeline[index].moment {

@@ -28,8 +28,8 @@ NOISE = ["pause n1", "clock n1 skew +3s", "clock n1 skew -1s", "pause n1", "cloc
 
 class ShrinkingTests(MeshTest):
     def shrink(self, budget):
-        report = self.mesh("shrink", "test.mesh", "--budget", budget, "-o", "small.mesh")
-        return (self.folder / "small.mesh").read_text(), report
+        self.mesh("shrink", "test.mesh", "--budget", budget, "-o", "small.mesh")
+        return (self.folder / "small.mesh").read_text()
 
     def replay(self, text, status):
         self.write("other.mesh", text)
@@ -52,7 +52,7 @@ class ShrinkingTests(MeshTest):
         text += f"cluster\n  nodes 2\n  {cluster}\nworkload {workload}\ntimeline\n  " + "\n  ".join(lines)
         text += "\nexpect\n  always linearizable\n" + chance.choice(["", "  always cluster-recovers\n"])
         self.write("test.mesh", re.sub(r"seed (\d+)", r"seeds \1..2000", text.replace("FLAW", flaw)))
-        small, _ = self.shrink(budget)
+        small = self.shrink(budget)
         with self.subTest(small):
             self.assertNotRegex(small, "pause|clock")
             self.replay(small, status=5 if (front_end, flaw) == ("stepped", "panics") else 1)
@@ -73,12 +73,12 @@ class ShrinkingTests(MeshTest):
                 lines = [f"at {number + 1}s {fault} for 200ms" for number, fault in enumerate(faults)]
                 # The failure comes after all faults, so that none of them is easy to rule out.
                 self.shell("[ -e lock ] && sleep 9 && exit 1; : > lock", [*lines, "at 7s heal everything"])
-                small, _ = self.shrink(10)
+                small = self.shrink(10)
                 self.assertEqual(re.findall(r"^  at \S+ +(\w+)", small, re.M), ["crash"])
 
     def test_a_command_stays_if_the_failed_one_relies_on_it(self):
-        self.shell("rm -f data", ['at 1s run "touch data" on n1', "at 2s crash n1 for 1s", 'at 5s run "cat data" on n1'])
-        small, _ = self.shrink(40)
+        self.shell("rm -f a", ['at 1s run "touch a" on n1', "at 2s crash n1 for 1s", 'at 5s run "cat a" on n1'])
+        small = self.shrink(40)
         self.write("node.sh", "exec sleep 99")
         self.replay(small, status=0)
 
@@ -90,7 +90,7 @@ class ShrinkingTests(MeshTest):
         ]:
             with self.subTest(line):
                 self.shell(script, ["every 3s until 9s pause random 1 for 10ms", line])
-                small, _ = self.shrink(40)
+                small = self.shrink(40)
                 self.assertRegex(small, "(?m)" + kept)
                 self.write("node.sh", script.replace("sleep 2", "sleep 2.7"))
                 self.replay(small, status=1)
