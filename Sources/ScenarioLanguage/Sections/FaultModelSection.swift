@@ -13,7 +13,13 @@ enum FaultModelSection {
         if parser.accept("survives") {
             model.tolerances.append(try tolerance(&parser))
         } else if parser.accept("offer") {
+            model.location = parser.location(of: parser.tokens[0])
             model.offers.append(try parser.action())
+            if case .operate(.run(_, let status, let output), _)? = model.offers.last, status ?? 0 != 0 || output != nil
+            {
+                try parser.reject(
+                    "an offered command may fail during a fault, so its status and output are not checked")
+            }
             if parser.lineAim != nil { throw parser.error("the generator aims an offer itself", at: parser.tokens[0]) }
         } else if parser.accept("known") {
             let text: Bytes = try parser.pattern()
@@ -61,6 +67,7 @@ enum FaultModelSection {
 
     private static func tolerance(_ parser: inout Parser) throws(Scenario.ParseError) -> Scenario.FaultModel.Tolerance {
         var tolerance: Scenario.FaultModel.Tolerance = Scenario.FaultModel.Tolerance([])
+        tolerance.location = parser.location(of: parser.tokens[0])
         repeat { tolerance.kinds.append(try kind(&parser)) } while parser.accept(",")
         if parser.accept("of") {
             if !parser.knowsProcesses || tolerance.kinds != [.corruption] && tolerance.kinds != [.processKills] {

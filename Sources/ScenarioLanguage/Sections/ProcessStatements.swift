@@ -104,7 +104,10 @@ extension Parser {
 
     /// Reports what only processes can do, and what they cannot.
     mutating func checkProcesses() {
-        for case .event(let event) in scenario.timeline {
+        let offers: [Scenario.TimelineStatement] = (scenario.faults?.offers ?? []).map {
+            .event(Scenario.TimelineEvent(.at(.fixed(.zero)), $0, location: scenario.faults?.location ?? .none))
+        }
+        for case .event(let event) in scenario.timeline + offers {
             switch event.action {
             case .operate where !knowsProcesses: report(at: event.location, "this action needs \"run process\"")
             case .pauseClients where !knowsProcesses || scenario.workloads.isEmpty:

@@ -45,6 +45,8 @@ extension Scenario {
             /// The files that are corrupted, or the processes that are killed.
             package var pattern: Bytes?
             package var target: Target?
+            /// `nil` for the default kinds, which a scenario need not all be able to have.
+            package var location: Location?
 
             package init(_ kinds: [FaultKind]) { self.kinds = kinds }
         }
@@ -59,6 +61,8 @@ extension Scenario {
         /// When generated faults may begin, and when they have ended.
         package var from: Setting<Interval>?
         package var until: Setting<Interval>?
+        /// The line of the latest offer.
+        var location: Location = .none
 
         package init() {}
 

@@ -1,5 +1,4 @@
-package import MeshCore
-package import ScenarioLanguage
+import MeshCore
 
 extension BasicRun {
     /// Returns the scenario of a finished run, made longer by as much as its last disturbance came after `planned`.
@@ -8,7 +7,7 @@ extension BasicRun {
     /// little fault-free time to be decided.
     ///
     /// - Returns: `nil` if a longer run would not help.
-    package func scenario(lengthenedForDisturbanceAfter planned: Instant) -> Scenario? {
+    func scenario(lengthenedForDisturbanceAfter planned: Instant) -> Scenario? {
         guard unknownReason == nil, lastDisturbance > planned else { return nil }
         var longer = scenario
         // The second covers a fault that was still active at the end.

@@ -58,6 +58,10 @@ extension Scenario.Action {
         case .crash(_, let mode), .crashAtSync(_, _, let mode): mode.faultKinds
         case .restart, .upgrade, .downgrade: [.kills]
         case .operate(.rollBackDisk, _): [.rollbacks]
+        case .operate(.restartGracefully, _): [.restarts]
+        case .operate(.killProcess, _): [.processKills]
+        case .operate(.corruptFile, _): [.corruption]
+        case .pauseClients: [.clientPauses]
         case .trip("connections break", _): [.brokenConnections]
         case .pause, .slow: [.pauses]
         case .clock: [.clocks]

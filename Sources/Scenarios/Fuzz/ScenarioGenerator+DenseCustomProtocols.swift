@@ -1,4 +1,4 @@
-import MeshCore
+package import MeshCore
 
 /// Generates short scenarios with dense faults for custom protocols.
 extension ScenarioGenerator {
@@ -68,7 +68,7 @@ extension ScenarioGenerator {
 
 extension Bytes {
     /// Whether a scenario can spell this name, which a custom protocol may choose freely.
-    var isScenarioWord: Bool {
+    package var isScenarioWord: Bool {
         let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
         let parts = storage.split(omittingEmptySubsequences: false) { ".-".utf8.contains($0) }
         return parts.allSatisfy { part in

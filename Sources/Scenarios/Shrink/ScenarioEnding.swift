@@ -74,7 +74,8 @@ extension Scenario {
         // A fixed system may refuse the operations during a fault, and an audit needs a write that has succeeded.
         let periods: [ClosedRange<Interval>] = timeline.filter { $0.isFault }.compactMap { $0.period }
         for index in workloads.indices where workloads[index].generated != nil && !workloads[index].only.isEmpty {
-            control.workloads[index].dropOperations(during: periods, until: end, nodeCount: cluster.nodeCount)
+            control.workloads[index].dropOperations(
+                during: periods, upTo: operationCount(of: workloads[index], until: end), nodeCount: cluster.nodeCount)
         }
         return control
     }

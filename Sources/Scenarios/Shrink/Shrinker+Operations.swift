@@ -7,7 +7,8 @@ extension Shrinker {
     mutating func dropOperations() {
         pass = "operations"
         for index in best.workloads.indices where Tested.openKinds != nil || best.workloads[index].generated != nil {
-            guard var kept = best.workloads[index].operationNumbers(until: best.end) else { continue }
+            let total: Int64 = best.operationCount(of: best.workloads[index], until: best.end)
+            guard var kept = best.workloads[index].operationNumbers(upTo: total) else { continue }
             var size = (kept.count + 1) / 2
             while size > 0, !isOver {
                 let count = kept.count
@@ -28,19 +29,16 @@ extension Shrinker {
 }
 
 extension Scenario.Workload {
-    /// Returns the numbers of the operations that take place up to a time; `nil` if they are too many to list.
-    fileprivate func operationNumbers(until end: Interval) -> [UInt64]? {
-        let last = until.map { min($0.value - .nanoseconds(1), end) } ?? end
-        let length = (last - (from?.value ?? .zero)).nanoseconds
-        let count = length / max(effectiveRate.interval.nanoseconds, 1) + 1
-        guard length >= 0, count <= 10_000 else { return nil }
+    /// Returns the numbers of the operations that take place; `nil` if they are too many to list.
+    fileprivate func operationNumbers(upTo count: Int64) -> [UInt64]? {
+        guard count > 0, count <= 10_000 else { return nil }
         return (1...UInt64(count)).filter { number in
             only.isEmpty || only.contains { $0.first <= number && number <= $0.last }
         }
     }
 
-    mutating func dropOperations(during periods: [ClosedRange<Interval>], until end: Interval, nodeCount: Int64) {
-        guard let numbers = operationNumbers(until: end) else { return }
+    mutating func dropOperations(during periods: [ClosedRange<Interval>], upTo count: Int64, nodeCount: Int64) {
+        guard let numbers = operationNumbers(upTo: count) else { return }
         // Each client acts at any time of a round in which all take a turn.
         let round: Interval = Interval(nanoseconds: effectiveRate.interval.nanoseconds &* (clients?.value ?? nodeCount))
         let rest: [UInt64] = numbers.filter { number in

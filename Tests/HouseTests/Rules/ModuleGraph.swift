@@ -72,7 +72,8 @@ enum ModuleGraph {
         "CommandArguments": ["MeshCore", "UsageErrors"],
         // The engine knows no kind of subject but state machines; the others depend on it.
         "CampaignEngine": [
-            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "GuidedFuzzing", "SourceAudit", "MeshPages",
+            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "FaultSearch", "GuidedFuzzing", "SourceAudit",
+            "MeshPages",
             "CommandSupport",
             "UsageErrors", "CPages", "CPresentRun",
         ],
@@ -117,6 +118,7 @@ enum ModuleGraph {
             "RoomSimulation",
         ],
         "mesh-sim": ["SimulationCommands", "ProtocolCommands"],
+        "FaultSearch": ["MeshCore", "Scenarios"],
         "GuidedFuzzing": ["MeshCore", "Simulator", "Scenarios", "CCoverage"],
         "CCoverage": [],
         "SourceAudit": ["Scenarios"],
@@ -128,7 +130,8 @@ enum ModuleGraph {
         "ProtocolKit": ["MeshCore", "MeshCodable", "Simulator", "Scenarios"],
         // Tests that use this module already depend on Swift Testing.
         "MeshTesting": [
-            "MeshCore", "Simulator", "Scenarios", "MeshPages", "CPresentRun", "ModelChecking", "SourceAudit", "Testing",
+            "MeshCore", "Simulator", "Scenarios", "MeshPages", "CPresentRun", "ModelChecking", "SourceAudit",
+            "FaultSearch", "Testing",
         ],
         // The package that `mesh new` generates, by target name and by folder name.
         "starter": ["MeshCore", "Scenarios", "MeshHarness"],

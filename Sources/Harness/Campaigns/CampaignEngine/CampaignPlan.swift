@@ -1,4 +1,5 @@
 import CommandSupport
+import FaultSearch
 import MeshCore
 package import Scenarios
 import UsageErrors
@@ -18,6 +19,10 @@ package struct CampaignPlan: Sendable {
         var reproducer: String?
         /// The command that generates the faults again which were added to the file, if any were.
         var faultCommand: String?
+        /// How its branches are aimed at points, in place of ``kind``.
+        var search: AimedSearch?
+        /// What has added the faults to its file.
+        var generator: FaultGenerator?
     }
 
     /// Where the scenario for a run index comes from.
@@ -43,18 +48,25 @@ package struct CampaignPlan: Sendable {
     var guide: CorpusGuide?
     private var exploration = ExplorationPlan.all(.once)
     private var isDeterministic: Bool = true
-    private var omittedFaults: [FaultKind] = []
+    /// The options that decide on generated faults, as a command repeats them.
+    private var faultOptions: String = ""
+    private var aiming: CampaignSettings.Aiming = .never
+    private var isCustom: Bool = false
+    private var calmRuns: [[CalmRunCache]] = []
     /// The cells of each file's parameter sweep, which the seeds use in turn.
     private var cells: [[Scenario]] = []
 
     package init(_ settings: CampaignSettings) {
         exploration = settings.exploration.plan
         isDeterministic = settings.isDeterministic
-        omittedFaults = settings.omittedFaults
+        faultOptions = settings.faultOptions + (settings.requestedExploration.map { " --explore \($0.name)" } ?? "")
+        aiming = settings.aiming
+        isCustom = ScenarioProfile.isCustom(settings.profile.name)
         source =
             settings.boundaries.map { .boundaries($0) }
             ?? (settings.files.isEmpty ? .generated(settings.profile) : .files(settings.files))
         cells = settings.files.map { $0.scenario.cells.map(\.scenario) }
+        calmRuns = cells.map { $0.map { _ in CalmRunCache() } }
         first = settings.first
         shard = settings.shard
         // Runs are assigned to shards round-robin.
@@ -73,31 +85,55 @@ package struct CampaignPlan: Sendable {
     }
 
     /// The run at an index of this shard.
-    package func job(_ index: UInt64) throws -> Job {
+    ///
+    /// - Parameter shouldStop: Ends the calm run that the first job of a file with generated faults needs.
+    package func job(_ index: UInt64, shouldStop: () -> Bool = { false }) throws -> Job {
+        var job: Job = try jobWithoutFaults(index)
+        guard case .files(let files) = source, let command = job.faultCommand else { return job }
+        let caches: [CalmRunCache] = calmRuns[Int(campaignIndex(index) % UInt64(files.count))]
+        let cache: CalmRunCache? = aiming == .never ? nil : caches[Int(job.seed % UInt64(caches.count))]
+        let calm: CalmRun? = ReproCommand(command).during { cache?.run(of: job.scenario, shouldStop: shouldStop) }
+        var generator: FaultGenerator = FaultGenerator(job.scenario, calm: calm, seed: job.seed)
+        job.scenario = generator.generateRounds()
+        job.generator = generator
+        let isFirst: Bool = campaignIndex(index) < files.count
+        if let calm { job.search = .file(generator, lastBranch: isFirst ? calm.brokenScenario : nil) }
+        return job
+    }
+
+    /// The run at an index of this shard, before any faults are added to its file.
+    func jobWithoutFaults(_ index: UInt64) throws -> Job {
         let index = campaignIndex(index)
         switch source {
         case .generated(let profile):
             let seed = first &+ index
             var kind = exploration.kind(ofGenerated: seed)
-            if kind == .boundaries, profile.omittedFaults.contains(.crashes) { kind = .once }
-            return Job(scenario: try profile.generate(seed), seed: seed, kind: kind)
+            let omitted: [FaultKind] = profile.omittedFaults.flatMap(\.members)
+            if kind == .boundaries, omitted.contains(.powerFailures) { kind = .once }
+            var job: Job = Job(scenario: try profile.generate(seed), seed: seed, kind: kind)
+            guard kind == .once, aiming != .never else { return job }
+            job.search = AimedSearch(
+                generated: job.scenario, seed: seed, isCustom: isCustom, omitted: omitted, isForced: aiming == .always)
+            if aiming == .always { job.faultCommand = command(of: job) }
+            return job
         case .files(let files):
             let number = Int(index % UInt64(files.count))
             let seed = first &+ index / UInt64(files.count)
             let cell = cells[number][Int(seed % UInt64(cells[number].count))]
             var job = Job(scenario: cell, seed: seed, path: files[number].path, kind: exploration.kind(ofSeed: seed))
             guard cell.takesGeneratedFaults else { return job }
-            job.scenario = cell.addingFaults(seed: seed, without: omittedFaults)
-            let without =
-                omittedFaults.isEmpty ? "" : " --without " + omittedFaults.map(\.rawValue).joined(separator: ",")
-            job.faultCommand = "mesh fuzz \(files[number].path.shellWord) --seeds \(seed)+1\(without)"
+            if aiming != .never { job.kind = .once }
+            job.faultCommand = "mesh fuzz \(files[number].path.shellWord) --seeds \(seed)+1\(faultOptions)"
             return job
         case .regressions(let files):
             guard let (file, seed) = Self.regression(index, files) else {
                 throw UsageError("the regression corpus has no run \(index)")
             }
             return Job(scenario: file.scenario, seed: seed, path: file.path)
-        case .boundaries(let plan): return try plan.job(index)
+        case .boundaries(let plan):
+            var job: Job = try plan.job(index)
+            if !faultOptions.isEmpty { job.faultCommand = command(of: job) }
+            return job
         }
     }
 
@@ -110,13 +146,14 @@ package struct CampaignPlan: Sendable {
     /// The command that repeats a run with all its branches.
     package func command(of job: Job) -> String {
         if let file = job.reproducer { return "mesh replay \(file.shellWord)" }
-        let kind = "--explore \(job.kind.name)"
+        let kind = "--explore \(job.search == nil ? job.kind.name : CampaignSettings.aimed)"
         switch source {
         case .generated(let profile):
             return "mesh fuzz \(ScenarioProfile.option(profile.name)) --seeds \(job.seed)+1 \(kind)"
-        case .files where job.faultCommand != nil: return "\(job.faultCommand ?? "") \(kind)"
+        case .files where job.faultCommand != nil: return job.faultCommand ?? ""
         case .files: return "mesh fuzz \(job.path?.shellWord ?? "") --seeds \(job.seed)+1 \(kind)"
-        case .boundaries: return "mesh fuzz \(job.path?.shellWord ?? "") --seeds \(job.seed)+1 --boundaries"
+        case .boundaries:
+            return "mesh fuzz \(job.path?.shellWord ?? "") --seeds \(job.seed)+1 --boundaries\(faultOptions)"
         case .regressions: return "mesh replay \(job.path?.shellWord ?? "") --seed \(job.seed)"
         }
     }

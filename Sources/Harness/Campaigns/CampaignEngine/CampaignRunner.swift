@@ -1,5 +1,6 @@
 import CPresentRun
 import CommandSupport
+import FaultSearch
 import Foundation
 import GuidedFuzzing
 import MeshCore
@@ -19,6 +20,7 @@ package enum CampaignRunner {
         package var difference: String?
         /// The edges and states that a guided run reached.
         var features: [UInt64] = []
+        var points: PointCoverage = PointCoverage()
         /// Whether the run or its last branch was ended early, and whether its own time limit did that.
         var isCutShort: Bool = false
         var isTimedOut: Bool = false
@@ -75,6 +77,12 @@ package enum CampaignRunner {
                 }
                 guard isDecided == true || expiry.isRaised else { return nil }
                 guard result?.isCutShort == true else { return result }
+                // The runs of an aimed seed take long together, so those that have ended by the time limit count.
+                if result?.job.search != nil, timeout.isRaised, !expiry.isRaised, result?.isBroken == false,
+                    result?.branches.popLast() != nil
+                {
+                    return result
+                }
                 result?.isTimedOut = expiry.isRaised
                 // A run that the end of the campaign has cut short counts only if it has failed by then.
                 return expiry.isRaised || result?.isBroken == true ? result : nil
@@ -83,7 +91,7 @@ package enum CampaignRunner {
             body(runIndex, result)
         }
         guard !stop.isRaised, !enough.isRaised else { return [] }
-        return try unfinished.map { (try plan.job($0), watchdog.hasExpired($0)) }
+        return try unfinished.map { (try plan.jobWithoutFaults($0), watchdog.hasExpired($0)) }
     }
 
     /// Runs one index of a plan again; `nil` if it was stopped.
@@ -121,7 +129,8 @@ package enum CampaignRunner {
         // What a thread has cached depends on its earlier runs, and must not change the edges that this one counts.
         set_coding_cached(plan.guide == nil || EdgeCoverage.count == 0)
         defer { set_coding_cached(false) }
-        let job = try plan.mutation(runIndex, shouldStop: shouldStop) ?? plan.job(runIndex)
+        let job = try plan.mutation(runIndex, shouldStop: shouldStop) ?? plan.job(runIndex, shouldStop: shouldStop)
+        if case .file = job.search { didFinish() }
         let name = ReproCommand(plan.command(of: job))
         guard var result = explore(job, name, plan.guide, shouldStop, didFinish) else { return nil }
         ExternalCallLog.check(stop)
@@ -138,7 +147,8 @@ package enum CampaignRunner {
     private static func verify(
         _ result: inout Result, _ name: ReproCommand, _ shouldStop: () -> Bool, _ didFinish: () -> Void
     ) {
-        for branch in result.allBranches {
+        // An aimed branch is no copy of a run, and so needs no comparison of its own.
+        for branch in result.allBranches.prefix(result.job.search == nil ? .max : 1) {
             var again = result.job
             again.scenario = branch.scenario
             guard let report = finish(again, name, shouldStop) else { return result.isCutShort = true }
@@ -172,7 +182,9 @@ package enum CampaignRunner {
         _ didFinish: () -> Void
     ) -> Result? {
         func run() -> Result {
-            var exploration = job.scenario.exploration(seed: job.seed, kind: job.kind)
+            var exploration =
+                job.search.map { job.scenario.exploration(seed: job.seed, search: $0) }
+                ?? job.scenario.exploration(seed: job.seed, kind: job.kind)
             var isOver = false
             repeat {
                 let count = exploration.branches.count
@@ -186,6 +198,8 @@ package enum CampaignRunner {
             let all = exploration.branches
             var result = Result(job: job, report: all[0].report, branches: Array(all.dropFirst()), isVerified: false)
             result.isCutShort = !isOver
+            result.points = exploration.coverage
+            if let lines = job.generator?.ineffectiveLines(in: result.report) { result.report.ineffectiveLines = lines }
             if !isOver, all.count == 1 { result.job.scenario = all[0].scenario }
             return result
         }

@@ -1,4 +1,5 @@
 import CPresentRun
+import FaultSearch
 public import MeshCore
 public import Scenarios
 import SourceAudit
@@ -42,17 +43,16 @@ public func fuzz<Tested: Subject>(
             electionTime = .some(measured)
             return measured
         }
-        var exploration = BasicExploration<Tested>(
-            SourceAudit.applied(to: pinned?.applied(to: generated, seed: seed) ?? generated, of: subject), seed: seed,
-            kind: ExplorationPlan.mix.kind(ofGenerated: seed), branches: ExplorationPlan.branches)
-        while !exploration.advance(events: 100_000) {}
+        let scenario: Scenario = SourceAudit.applied(
+            to: pinned?.applied(to: generated, seed: seed) ?? generated, of: subject)
+        let branches: [ExploredBranch] = branches(of: scenario, subject, seed: seed)
         guard !recordExternalCalls(Tested.self, atEnd: seed == seeds.upperBound, sourceLocation) else { return }
-        if let report = exploration.branches.first?.report {
+        if let report = branches.first?.report {
             properties = PropertyTests.merged(properties, PropertyTests.all(in: report))
             RunCount.merge(RunCount.all(in: report), into: &counts)
             if shortfall == nil, let text = report.recoveryShortfall { shortfall = "seed \(seed): \(text)" }
         }
-        for branch in exploration.branches {
+        for branch in branches {
             tally.add(branch.report, runIndex: seed)
             switch branch.report.checkedVerdict {
             case .held: hasHeld = true
@@ -87,4 +87,21 @@ public func fuzz<Tested: Subject>(
     }
     guard !lines.isEmpty else { return }
     Issue.record("\((lines + Tested.generatorWarnings).joined(separator: "\n"))", sourceLocation: sourceLocation)
+}
+
+/// Runs a generated scenario and its branches, as `mesh fuzz` does by default.
+private func branches<Tested: Subject>(of scenario: Scenario, _: Tested.Type, seed: UInt64) -> [ExploredBranch] {
+    let kind: ExplorationKind = ExplorationPlan.mix.kind(ofGenerated: seed)
+    let isCustom: Bool = scenario.cluster.custom != nil
+    if kind == .once,
+        let search = AimedSearch(generated: scenario, seed: seed, isCustom: isCustom, omitted: [], isForced: false)
+    {
+        var exploration: AimedExploration<Tested> = AimedExploration(scenario, seed: seed, search: search)
+        while !exploration.advance(events: 100_000) {}
+        return exploration.branches
+    }
+    var exploration: BasicExploration<Tested> = BasicExploration(
+        scenario, seed: seed, kind: kind, branches: ExplorationPlan.branches)
+    while !exploration.advance(events: 100_000) {}
+    return exploration.branches
 }

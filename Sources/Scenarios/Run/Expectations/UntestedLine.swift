@@ -11,7 +11,15 @@ public struct UntestedLine: Sendable {
     public var reason: String
     public var advice: String
     /// The index of the line in its section.
-    var index: Int
+    package var index: Int
+
+    package init(location: Scenario.Location, text: String, reason: String, advice: String, index: Int) {
+        self.location = location
+        self.text = text
+        self.reason = reason
+        self.advice = advice
+        self.index = index
+    }
 }
 
 /// Tracks which timeline lines have had an effect.
@@ -332,7 +340,7 @@ extension Scenario.TimelineStatement {
             if let aim = event.aim {
                 return UntestedReason(
                     "no node reached \(aim.point) \(aim.count > 1 ? "\(aim.count) times " : "")while the line waited",
-                    "\"mesh fuzz FILE --points\" lists the points")
+                    "check the pattern; \"mesh trace\" shows what the nodes do")
             }
             if case .every(let repetition) = event.trigger, repetition.from == nil, let until = repetition.until,
                 repetition.period.longest > until.value

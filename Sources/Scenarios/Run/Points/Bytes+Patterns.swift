@@ -61,10 +61,14 @@ extension Bytes {
     }
 
     /// The name of a timer or a record: the first word of its description, or `*` if that begins otherwise.
+    ///
+    /// After the name of a built-in protocol, the second word belongs to it.
     init(naming description: String) {
-        let word: [UInt8] = Array(
-            description.utf8.prefix { ($0.isLetterOrDigit && !$0.isDigit) || "-_.".utf8.contains($0) })
-        self.init(word.isEmpty ? [Self.star] : word)
+        let isOfWord: (UInt8) -> Bool = { ($0.isLetterOrDigit && !$0.isDigit) || "-_.".utf8.contains($0) }
+        var name: [UInt8] = Array(description.utf8.prefix(while: isOfWord))
+        let second: [UInt8] = Array(description.utf8.dropFirst(name.count + 1).prefix(while: isOfWord))
+        if MeshNode.protocols.contains(Bytes(name)), !second.isEmpty { name += [UInt8(ascii: " ")] + second }
+        self.init(name.isEmpty ? [Self.star] : name)
     }
 }
 

@@ -16,7 +16,8 @@ extension BasicRun {
     mutating func preparePoints() {
         for (index, statement) in scenario.timeline.enumerated() {
             guard case .event(let event) = statement, event.isArmedAtStart, let aim = event.aim else { continue }
-            recorder.points.armed.append(PointTracker.ArmedLine(statement: index, aim: aim, remaining: aim.count))
+            observers.recorder.points.armed.append(
+                PointTracker.ArmedLine(statement: index, aim: aim, remaining: aim.count))
         }
         updateWatchedPoints()
     }
@@ -24,18 +25,19 @@ extension BasicRun {
     /// Performs a line whose trigger has fired, or lets it wait for its point; it waits once at a time.
     mutating func performOrArm(_ event: Scenario.TimelineEvent, _ index: Int) {
         if let aim = event.aim {
-            guard !recorder.points.armed.contains(where: { $0.statement == index }) else { return }
-            recorder.points.armed.append(PointTracker.ArmedLine(statement: index, aim: aim, remaining: aim.count))
+            guard !observers.recorder.points.armed.contains(where: { $0.statement == index }) else { return }
+            observers.recorder.points.armed.append(
+                PointTracker.ArmedLine(statement: index, aim: aim, remaining: aim.count))
         } else {
-            if event.action == .healEverything { recorder.points.armed = [] }
+            if event.action == .healEverything { observers.recorder.points.armed = [] }
             perform(event, index)
-            guard !recorder.points.watched.isEmpty else { return }
+            guard !observers.recorder.points.watched.isEmpty else { return }
         }
         updateWatchedPoints()
     }
 
     mutating func updateWatchedPoints() {
-        var watched: [Scenario.Aim] = recorder.points.armed.map { $0.aim }
+        var watched: [Scenario.Aim] = observers.recorder.points.armed.map { $0.aim }
         for (index, statement) in scenario.timeline.enumerated() where recovery == nil {
             guard case .event(let event) = statement, case .when(let trigger) = event.trigger,
                 trigger.isEachTime || !reactions.contains(where: { $0.statement == index && $0.occurrences > 0 })
@@ -44,9 +46,11 @@ extension BasicRun {
             // A machine can reach the point in the very step that triggers the line.
             if let aim = event.aim, !scenario.runsProcesses { watched.append(aim) }
         }
-        recorder.points.watched = watched
-        recorder.observesPoints = !scenario.runsProcesses && (!watched.isEmpty || observers.surveysPoints)
-        if !observers.recorder.points.watches(.store, isBefore: false) { recorder.points.unsyncedRecords = [] }
+        observers.recorder.points.watched = watched
+        observers.recorder.observesPoints = !scenario.runsProcesses && (!watched.isEmpty || observers.surveysPoints)
+        if !observers.recorder.points.watches(.store, isBefore: false) {
+            observers.recorder.points.unsyncedRecords = []
+        }
         var breakpoints: InputBreakpoints = simulation.breakpoints
         breakpoints.stopsAtMessages = observers.recorder.points.watches(.receive, isBefore: true)
         breakpoints.stopsAtTimers = observers.recorder.points.watches(.timer, isBefore: true)
@@ -62,11 +66,11 @@ extension BasicRun {
         switch input {
         case .receive(let message, _):
             let point: Scenario.Point = Scenario.Point(.receive, observers.name(of: message.kind))
-            guard !recorder.announce(point, isBefore: true, at: node, now) else { return }
+            guard !observers.recorder.announce(point, isBefore: true, at: node, now) else { return }
             _ = simulation.breakpoints.passingKinds.insert(Int(message.kind.rawValue))
         case .timer(let timer):
-            let point: Scenario.Point = Scenario.Point(.timer, recorder.points.name(of: timer))
-            recorder.announce(point, isBefore: true, at: node, now)
+            let point: Scenario.Point = Scenario.Point(.timer, observers.recorder.points.name(of: timer))
+            observers.recorder.announce(point, isBefore: true, at: node, now)
         case .command, .persisted, .restarted: break
         }
     }
@@ -74,9 +78,11 @@ extension BasicRun {
     /// Treats changes of leader as points.
     mutating func notePoint(of event: ScenarioEvent) {
         switch event.kind {
-        case .elected: recorder.reach(.election, at: event.node, event.time)
+        case .elected: observers.recorder.reach(.election, at: event.node, event.time)
         case .leaderLost, .leaderDeposed:
-            if simulation.status(of: event.node) == .running { recorder.reach(.stepDown, at: event.node, event.time) }
+            if simulation.status(of: event.node) == .running {
+                observers.recorder.reach(.stepDown, at: event.node, event.time)
+            }
         case .snapshotTaken, .snapshotInstalled, .node, .ran, .allClear, .point: break
         }
     }
@@ -85,7 +91,7 @@ extension BasicRun {
     mutating func performLines(aimedAt occurrence: Scenario.Point, isBefore: Bool, _ event: ScenarioEvent) {
         var due: [(line: Scenario.TimelineEvent, statement: Int)] = []
         var waiting: [PointTracker.ArmedLine] = []
-        for var armed in recorder.points.armed {
+        for var armed in observers.recorder.points.armed {
             guard case .event(let line) = scenario.timeline[armed.statement] else { continue }
             if let until = armed.aim.until, event.time > .zero + until.value { continue }
             if armed.aim.matches(occurrence, isBefore: isBefore),
@@ -95,11 +101,15 @@ extension BasicRun {
             }
             if armed.remaining == 0 { due.append((line, armed.statement)) } else { waiting.append(armed) }
         }
-        guard recorder.points.armed.count != waiting.count else { return recorder.points.armed = waiting }
-        recorder.points.armed = waiting
+        guard observers.recorder.points.armed.count != waiting.count else {
+            return observers.recorder.points.armed = waiting
+        }
+        observers.recorder.points.armed = waiting
         if !due.isEmpty { record("is just \(isBefore ? "before" : "after") \(occurrence)", at: event.node) }
         for (var line, statement) in due {
-            if let point = line.aim?.point, !recorder.points.hit.contains(point) { recorder.points.hit.append(point) }
+            if let point = line.aim?.point, !observers.recorder.points.hit.contains(point) {
+                observers.recorder.points.hit.append(point)
+            }
             line.action = line.action.hitting(event.node)
             perform(line, statement)
         }

@@ -5,7 +5,8 @@ import Simulator
 /// The part of the recovery phase that asks for each node, key and client whose row is still open.
 struct RowAudit: Sendable {
     struct Row: Sendable {
-        /// The index of a `workload own` or of an ``InterimAudit``; `nil` for the store, whose workloads share a ledger.
+        /// The index of a `workload own` or of an ``InterimAudit``; `nil` for the store, whose workloads share a
+        /// ledger.
         let workload: Int?
         let part: ServiceLedger.Part
         /// The nodes that could be asked at the start of the round.

@@ -1,3 +1,4 @@
+import FaultSearch
 import MeshCore
 package import Scenarios
 
@@ -15,6 +16,11 @@ package struct RunCaveats: Sendable {
     package var counts: [RunCount] = []
     /// The runs that were set aside, which are neither broken nor held.
     package var knownRuns: [KnownRuns] = []
+    var points: PointCoverage = PointCoverage()
+
+    /// The points that runs have reached, with and without a fault that was aimed there.
+    package var hitPoints: [String] { points.points(hit: true) }
+    package var missedPoints: [String] { points.points(hit: false) }
 
     /// What precedes the reason of a decided run with an unknown branch.
     static let branchPrefix: String = "in a branch: "
@@ -26,6 +32,7 @@ package struct RunCaveats: Sendable {
         timedOutRuns = UnknownRuns.merged(timedOutRuns, other.timedOutRuns)
         notes = UnknownRuns.merged(notes, other.notes)
         knownRuns = KnownRuns.merged(knownRuns, other.knownRuns)
+        points.merge(other.points)
         RunCount.merge(other.counts, into: &counts)
     }
 }
@@ -40,6 +47,7 @@ extension RunCaveats {
                 UnknownRuns(reason: $0, index: index, seed: result.job.seed, file: result.job.path, runs: 1)
             }
         }
+        points = result.points
         let report = result.report
         let branchReason = result.branches.lazy.compactMap(\.report.unknownReasons.first).first
         unknownReasons = groups([report.unknownReasons.first ?? branchReason.map { Self.branchPrefix + $0 }])

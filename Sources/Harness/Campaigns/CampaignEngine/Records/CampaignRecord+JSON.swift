@@ -1,3 +1,4 @@
+import FaultSearch
 package import HistoryCheckers
 package import MeshCore
 package import Scenarios
@@ -123,6 +124,10 @@ extension TallyRecord: RecordValue {
         caveats.timedOutRuns = try json.optionalField("timed_out") ?? []
         caveats.notes = try json.optionalField("notes") ?? []
         caveats.knownRuns = try json.optionalField("known") ?? []
+        for (name, isHit) in [("hit_points", true), ("missed_points", false)] {
+            let points: [String] = try json.optionalField(name) ?? []
+            for point in points { caveats.points.add(Bytes(point), isHit: isHit) }
+        }
         caveats.counts = try json.optionalField("run_counts") ?? []
         operations = try json.optionalField("operations") ?? OperationTotals()
         evidenceCounts = try json.optionalField("tested") ?? EvidenceAccount().counts
@@ -138,6 +143,8 @@ extension TallyRecord: RecordValue {
             "timed_out": caveats.timedOutRuns.isEmpty ? nil : caveats.timedOutRuns,
             "notes": caveats.notes.isEmpty ? nil : caveats.notes,
             "known": caveats.knownRuns.isEmpty ? nil : caveats.knownRuns,
+            "hit_points": caveats.hitPoints.isEmpty ? nil : caveats.hitPoints,
+            "missed_points": caveats.missedPoints.isEmpty ? nil : caveats.missedPoints,
             "run_counts": caveats.counts.isEmpty ? nil : caveats.counts,
         ])
     }

@@ -1,3 +1,4 @@
+package import FaultSearch
 package import MeshCore
 package import MeshPages
 package import Scenarios
@@ -18,6 +19,7 @@ package protocol ErasedRun: Sendable {
     var shortNames: ShortNames { get }
     var jepsenHistory: [UInt8]? { get }
     var faultLog: [FaultLog.Entry] { get }
+    var survey: PointSurvey? { get }
     func syncCount(of node: NodeID) -> UInt64
     func disk(of node: NodeID) -> ByteDisk
     /// Renders the run as a page, optionally from a virtual time on; the run must not have started.
@@ -52,9 +54,14 @@ extension BasicRun: ErasedRun {
 /// An exploration of a run's branches, with its state machine type erased.
 package protocol ErasedExploration: Sendable {
     var branches: [ExploredBranch] { get }
+    var coverage: PointCoverage { get }
     mutating func advance(events: UInt64, shouldStop: () -> Bool) -> Bool
     mutating func cutShort(because reason: String, shouldStop: () -> Bool)
     mutating func advance(events: UInt64) -> Bool
 }
 
-extension BasicExploration: ErasedExploration {}
+extension BasicExploration: ErasedExploration {
+    package var coverage: PointCoverage { PointCoverage() }
+}
+
+extension AimedExploration: ErasedExploration {}

@@ -1,3 +1,4 @@
+import FaultSearch
 package import MeshCore
 package import Scenarios
 package import Simulator
@@ -38,6 +39,21 @@ extension Scenario {
             BasicExploration<Tested>(audited, seed: seed, kind: kind, branches: ExplorationPlan.branches)
         }
         return exploration(of: subject)
+    }
+
+    func exploration(seed: UInt64, search: AimedSearch) -> any ErasedExploration {
+        func exploration<Tested: Subject>(of _: Tested.Type) -> any ErasedExploration {
+            AimedExploration<Tested>(audited, seed: seed, search: search)
+        }
+        return exploration(of: subject)
+    }
+
+    /// Prepares a run that surveys its points.
+    func surveyingRun(seed: UInt64) -> any ErasedRun {
+        func run<Tested: Subject>(of _: Tested.Type) -> any ErasedRun {
+            BasicRun<Tested>(surveying: audited, seed: seed)
+        }
+        return run(of: subject)
     }
 
     /// The smallest scenario found that fails like this one does with a seed; `nil` if it does not fail.

@@ -1,10 +1,5 @@
-package import Scenarios
-
-/// How a campaign treats a subject: which faults it can take, whether it can branch, and what a run costs.
+/// How a campaign treats a subject: whether it can branch, and what a run costs.
 package struct CampaignPolicy: Sendable {
-    /// A kind of fault, and the percentage of seeds that use it.
-    package typealias FaultWeight = (kind: FaultKind, percent: UInt64)
-
     /// Whether a run can go on in several ways from one of its moments; the later cases are more restrictive.
     package enum Branching: Comparable, Sendable {
         /// A copy of the run is a branch, so campaigns branch by default.
@@ -39,15 +34,12 @@ package struct CampaignPolicy: Sendable {
         }
     }
 
-    /// The faults that a campaign adds to a file whose timeline has none; empty if it runs files as they are.
-    package var faults: [FaultWeight]
     package var branching: Branching
     package var cost: Cost
 
-    package static let stateMachines: CampaignPolicy = CampaignPolicy(faults: [], branching: .byCopying, cost: .steps)
+    package static let stateMachines: CampaignPolicy = CampaignPolicy(branching: .byCopying, cost: .steps)
 
-    package init(faults: [FaultWeight], branching: Branching, cost: Cost) {
-        self.faults = faults
+    package init(branching: Branching, cost: Cost) {
         self.branching = branching
         self.cost = cost
     }

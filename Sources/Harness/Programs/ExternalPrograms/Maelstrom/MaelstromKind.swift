@@ -12,8 +12,8 @@ package struct MaelstromKind: SubjectKind {
     /// The policy for any program that was written for Maelstrom.
     static var policy: CampaignPolicy {
         VirtualProcess.isAvailable
-            ? CampaignPolicy(faults: [], branching: .byRepeating, cost: .processes)
-            : CampaignPolicy(faults: [], branching: .impossible, cost: .realTime)
+            ? CampaignPolicy(branching: .byRepeating, cost: .processes)
+            : CampaignPolicy(branching: .impossible, cost: .realTime)
     }
 
     /// The tests that these options ask for.

@@ -7,7 +7,9 @@ import VirtualHosts
 /// Checks the events of one step of a host, and collects what the simulation must learn of them.
 struct HostEffects {
     private(set) var outputs: [ProcessNode.Output] = []
-    private(set) var syncs: [Int] = []
+    private(set) var syncs: [(number: Int, path: String?)] = []
+    /// The path of a sync call whose number follows.
+    private var syncedPath: String?
     private(set) var faults: [StorageFault] = []
     /// Whether the node's command has failed after a fault, which is a correct reaction.
     private(set) var needsRestart: Bool = false
@@ -41,7 +43,12 @@ struct HostEffects {
         case .lastProcessExited(let program, let status):
             guard observers.cluster.hosts[host].mayRunDaemon else { return }
             didEndService("on \(name), the daemon \(program) ended with status \(status)", status, &observers)
-        case .sync(let number): syncs.append(number)
+        case .diskCall(let call, let path):
+            observers.survey(Scenario.Point(call.pointKind, Bytes(path)), context)
+            syncedPath = call == .sync ? path : nil
+        case .stopped(let call, let path, let isBefore):
+            observers.didStop(at: Scenario.Point(call.pointKind, Bytes(path)), isBefore: isBefore, context)
+        case .sync(let number): syncs.append((number, syncedPath.take()))
         case .fault(let fault):
             faults.append(fault)
             let end =
@@ -62,7 +69,7 @@ struct HostEffects {
             HostWarnings.warnOnce("on \(name), \(text)")
         case .call(let text): observers.trace("\(name): \(text)", context)
         case .failed(let reason): observers.hostReport.abortReason = "on \(name) at \(context.time), \(reason)"
-        case .needsInput, .diskCall, .stopped, .killed, .corrupted: break
+        case .needsInput, .killed, .corrupted: break
         }
     }
 
@@ -177,6 +184,8 @@ struct HostEffects {
             observers.cluster.hosts[host].mayRunDaemon = status == 0
             if context.node == NodeID(0) { observers.cluster.lastClientExit = context.time }
             didEndService(text, status, &observers)
+        case .operation(nil, nil) where cannotStart:
+            observers.cluster.noteUnchecked("on \(name), a program is missing or not executable: \(ending)")
         case .operation(let expectedStatus, let expectedOutput):
             observers.cluster.hasCheckedCommand = true
             if let expectedStatus, UInt64(status) != expectedStatus {

@@ -77,6 +77,10 @@ extension ProcessCluster {
                 return
             }
             if observers.cluster.hosts[host].hasPower { observers.cluster.add(.packet(packet), to: host, after: now) }
+        case .announceSync(let host, let path, let incarnation):
+            guard observers.cluster.incarnations[host] == incarnation else { return }
+            let context: EventContext = simulation.eventContext(at: NodeID(UInt64(host + 1)))
+            observers.didStop(at: Scenario.Point(.sync, Bytes(path)), isBefore: true, context)
         case .completeSync(let host, let number, let incarnation):
             let node = NodeID(UInt64(host + 1))
             guard observers.cluster.incarnations[host] == incarnation else { return }
@@ -111,6 +115,9 @@ extension ProcessCluster {
         let clock = node.map { simulation.clock(of: $0) } ?? NodeClock()
         var request = request(for: observers.cluster.hosts[index], clock, &simulation)
         request.conditions.reportsCalls = observers.tracesDetails
+        if node != nil, !observers.cluster.hosts[index].isSettingUp {
+            request.conditions.watchDiskCalls(for: observers)
+        }
         let response = observers.cluster.exchange(request, with: index)
         simulation.mixIntoDigest(response.digest)
         observers.cluster.noteHits(in: response, of: index, simulation.now)
@@ -172,11 +179,16 @@ extension ProcessCluster {
         _ observers: inout ProcessObservers
     ) {
         let (node, now) = (observers.cluster.hosts[index].node, simulation.now)
-        for number in effects.syncs {
+        for (number, path) in effects.syncs {
             if let node, !observers.cluster.hosts[index].isSettingUp {
-                let task = Task.completeSync(
-                    host: index, number: number, incarnation: observers.cluster.incarnations[index])
-                observers.cluster.schedule(task, at: simulation.beginSync(at: node))
+                let incarnation: Int = observers.cluster.incarnations[index]
+                let end: Instant = simulation.beginSync(at: node)
+                if let path, observers.watches(.sync, isBefore: true) {
+                    observers.cluster.schedule(
+                        .announceSync(host: index, path: path, incarnation: incarnation), at: end)
+                }
+                observers.cluster.schedule(
+                    .completeSync(host: index, number: number, incarnation: incarnation), at: end)
             } else {
                 observers.cluster.add(.completeSync(number), to: index, after: now)
             }

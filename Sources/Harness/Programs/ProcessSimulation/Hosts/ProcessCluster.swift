@@ -11,6 +11,8 @@ struct ProcessCluster: Sendable {
         case step(host: Int)
         /// A packet to or from a client arrives.
         case deliver(Packet)
+        /// A sync is about to take effect, and a line may wait for that.
+        case announceSync(host: Int, path: String, incarnation: Int)
         case completeSync(host: Int, number: Int, incarnation: Int)
         case startClient(host: Int)
         case stopClient(host: Int)

@@ -17,11 +17,7 @@ package struct ProcessKind: ProcessInspector {
     package var markPrefix: String? { Self.markPrefix }
 
     package func policy(for scenario: Scenario) -> CampaignPolicy {
-        // Partitions and crashes find the most, so they are the likeliest.
-        let faults: [CampaignPolicy.FaultWeight] = [
-            (.partitions, 70), (.crashes, 60), (.pauses, 30), (.clocks, 20), (.disks, 20), (.delays, 20), (.loss, 20),
-        ]
-        return CampaignPolicy(faults: faults, branching: .byRepeating, cost: .processes)
+        CampaignPolicy(branching: .byRepeating, cost: .processes)
     }
 
     /// Makes the folder of `$MESH_FILES` absolute, so that copies of the scenario run from any place.

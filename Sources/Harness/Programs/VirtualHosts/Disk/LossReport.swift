@@ -1,9 +1,14 @@
 /// Says what a power failure has undone, by comparing files before and after it, and which sync was missing.
 struct LossReport {
+    struct RevertedBytes {
+        var count: Int = 0
+        var areZeros: Bool = true
+    }
+
     private let log: DiskLog
     private let files: [(path: Path, before: FileStatus?)]
     /// By inode, how many bytes of the remaining part of a file have their earlier content again.
-    var revertedBytes: [Int: Int] = [:]
+    var revertedBytes: [Int: RevertedBytes] = [:]
 
     /// Notes the present state of the paths that may change.
     init(_ log: DiskLog) {
@@ -42,8 +47,8 @@ struct LossReport {
             let verb = after.size < before.size ? "cut" : "rolled back"
             parts.append("is \(verb) from \(before.size) to \(after.size) bytes")
         }
-        if after.size <= before.size, let count = revertedBytes[after.id.inode], count > 0 {
-            parts.append("has \(count) bytes rolled back")
+        if after.size <= before.size, let bytes = revertedBytes[after.id.inode], bytes.count > 0 {
+            parts.append("has \(bytes.count) bytes " + (bytes.areZeros ? "replaced by zeros" : "rolled back"))
         }
         if after.permissions != before.permissions {
             parts.append("has the permissions \(String(after.permissions, radix: 8)) again")

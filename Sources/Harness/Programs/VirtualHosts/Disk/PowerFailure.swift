@@ -60,8 +60,8 @@ struct PowerFailure {
     // MARK: Content
 
     /// Returns the size of the sectors that remain in the file, but with an earlier content.
-    private mutating func revert(_ file: UnsyncedFile, committed: Int) -> Int {
-        guard let writable = Descriptor(opening: file.file.path, OpenFlag.readWrite) else { return 0 }
+    private mutating func revert(_ file: UnsyncedFile, committed: Int) -> LossReport.RevertedBytes {
+        guard let writable = Descriptor(opening: file.file.path, OpenFlag.readWrite) else { return .init() }
         let survivors = tears ? Survivors.allCases[random.number(below: Survivors.allCases.count)] : .nothing
         // No write after this position has reached the disk.
         let earlier = file.positions.dropLast()
@@ -79,7 +79,7 @@ struct PowerFailure {
             }
         // Cutting first frees the space that the earlier content may need.
         system(.ftruncate, writable, finalSize)
-        var reverted = 0
+        var reverted: LossReport.RevertedBytes = LossReport.RevertedBytes()
         for (index, sector) in sectors.enumerated() where sector.offset < finalSize {
             let newest = sector.versions.count - 1
             let version =
@@ -94,7 +94,10 @@ struct PowerFailure {
             let content = sector.versions[isCut ? 0 : version].prefix(finalSize - sector.offset)
             guard content != sector.latest.prefix(content.count) else { continue }
             writable.write(Array(content), at: sector.offset)
-            reverted += content.count
+            for (byte, latest) in zip(content, sector.latest) where byte != latest {
+                reverted.count += 1
+                reverted.areZeros = reverted.areZeros && byte == 0
+            }
         }
         return reverted
     }

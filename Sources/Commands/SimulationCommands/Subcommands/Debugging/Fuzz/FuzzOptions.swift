@@ -61,8 +61,8 @@ struct FuzzOptions: Sendable {
                 command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
         }
         if arguments.has("--byzantine") { profile = profile.withByzantineNodes }
-        campaign.omittedFaults = try arguments.value("--without").map { try Self.faultKinds($0, arguments) } ?? []
-        if !campaign.omittedFaults.isEmpty { profile = profile.omitting(campaign.omittedFaults) }
+        let omitted: [FaultKind] = try Self.omittedKinds(arguments)
+        if !omitted.isEmpty { profile = profile.omitting(omitted) }
         if arguments.operands.isEmpty, let text = arguments.value("--set") {
             profile = try profile.pinning(PinnedSetting.list(text))
         }
@@ -91,26 +91,41 @@ struct FuzzOptions: Sendable {
             throw UsageError("--set does not apply to scenario files", hint: "write the setting in their clusters")
         }
         campaign.files = try Files.find(arguments.operands).map { try Files.read($0) }
-        guard campaign.omittedFaults.isEmpty || campaign.files.allSatisfy(\.scenario.takesGeneratedFaults) else {
-            throw UsageError(
-                "--without does not apply to scenario files", hint: "remove the faults from their timelines")
-        }
+        try campaign.selectFaults(
+            Self.faultKinds("--faults", arguments), without: Self.faultKinds("--without", arguments))
         for file in campaign.files { try file.checkRunnable() }
     }
 
-    /// Parses the value of `--without`.
-    private static func faultKinds(_ text: String, _ arguments: Arguments) throws -> [FaultKind] {
+    /// Parses the value of `--faults` or of `--without`.
+    private static func faultKinds(_ option: String, _ arguments: Arguments) throws -> [FaultKind] {
+        guard let text = arguments.value(option) else { return [] }
         guard !arguments.has("--corpus") else {
             throw UsageError(
-                "--without does not work with --corpus, whose mutations add faults", hint: "omit one of them")
+                "\(option) does not work with --corpus, whose mutations add faults", hint: "omit one of them")
         }
         let kinds = try text.split(separator: ",", omittingEmptySubsequences: false).map { word in
             try Suggestion.choice(String(word), "kind of fault", among: FaultKind.allCases) { $0.rawValue }
         }
-        guard !kinds.contains(.crashes) || arguments.value("--explore") != ExplorationKind.boundaries.name else {
+        return FaultKind.allCases.filter(kinds.contains)
+    }
+
+    /// The kinds of fault that `--without` names or `--faults` does not.
+    private static func omittedKinds(_ arguments: Arguments) throws -> [FaultKind] {
+        let chosen: [FaultKind] = try faultKinds("--faults", arguments).flatMap(\.members)
+        let named: [FaultKind] = try faultKinds("--without", arguments)
+        if arguments.operands.isEmpty, let kind = chosen.first(where: { $0.needsProcesses || $0.isDamage }) {
+            throw UsageError(
+                "--faults \(kind.rawValue) needs a scenario file", hint: "write \"mesh fuzz FILE --faults ...\"")
+        }
+        let kinds: [FaultKind] = FaultKind.allCases.filter {
+            named.contains($0) || (!chosen.isEmpty && !chosen.contains($0) && $0 != .crashes && !$0.needsProcesses)
+        }
+        if kinds.flatMap(\.members).contains(.powerFailures),
+            arguments.value("--explore") == ExplorationKind.boundaries.name
+        {
             throw UsageError("--explore boundaries adds crashes", hint: "omit it, or allow crashes")
         }
-        return FaultKind.allCases.filter(kinds.contains)
+        return kinds
     }
 
     /// The command of `--program`, unless there are files, which name their own.
@@ -185,7 +200,10 @@ struct FuzzOptions: Sendable {
     }
 
     private static func exploration(_ name: String) throws -> (name: String, plan: ExplorationPlan) {
-        let plans = ExplorationKind.allCases.map { ($0.name, ExplorationPlan.all($0)) } + [("mix", .mix)]
+        let plans =
+            ExplorationKind.allCases.map { ($0.name, ExplorationPlan.all($0)) } + [
+                (CampaignSettings.aimed, .all(.once)), ("mix", .mix),
+            ]
         return try Suggestion.choice(name, "kind of exploration", among: plans) { $0.0 }
     }
 

@@ -118,6 +118,7 @@ enum FuzzPrinter {
                     + "a crash before and after each sync of each node")
         }
         printOperations(outcome)
+        printPoints(tally.caveats)
         Terminal.print(states(outcome))
         if outcome.shrinkTimeouts > 0 {
             Terminal.print(
@@ -204,6 +205,19 @@ enum FuzzPrinter {
                 + " had failures beyond the first \(FuzzTally.signatureLimit) distinct ones, and are only counted")
     }
 
+    private static func printPoints(_ caveats: RunCaveats) {
+        let all: [String] = caveats.missedPoints
+        guard !all.isEmpty || !caveats.hitPoints.isEmpty else { return }
+        let head: String =
+            "faults were aimed at \(caveats.hitPoints.count) of \(caveats.hitPoints.count + all.count) points"
+        Terminal.print(head + (all.isEmpty ? "" : "; none has hit:"))
+        // A server has hundreds of log lines, which matter least.
+        let shown: ArraySlice<String> = (all.filter { !$0.hasPrefix("print") } + all.filter { $0.hasPrefix("print") })
+            .prefix(8)
+        for point in shown { Terminal.print("  \(point)") }
+        if all.count > shown.count { Terminal.print("  and \(all.count - shown.count) more, which --json lists") }
+    }
+
     private static func json(_ outcome: CampaignOutcome) -> String {
         let record = outcome.record
         let tally = record.campaign
@@ -223,6 +237,7 @@ enum FuzzPrinter {
         if let isStable = outcome.isStable {
             json += ["stable": isStable ? "yes" : "no", "is_stable": .flag(isStable)]
         }
+        json += ["hit_points": .texts(tally.caveats.hitPoints), "missed_points": .texts(tally.caveats.missedPoints)]
         json.add("not_shrunk_wholly", outcome.shrinkTimeouts > 0 ? .number(UInt64(outcome.shrinkTimeouts)) : nil)
         let untested = outcome.untested.flatMap { file in
             file.lines.map { line -> JSON in

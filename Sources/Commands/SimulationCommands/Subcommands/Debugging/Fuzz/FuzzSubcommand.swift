@@ -20,10 +20,10 @@ enum FuzzSubcommand {
             .maxUnknown,
             Option(
                 name: "--explore", value: "KIND",
-                summary: "how to explore branches of each run: once, branching, boundaries or mix (default: mix)"),
+                summary: "how to explore each seed: once, aimed, branching, boundaries or mix (default: mix)"),
             Option(
                 name: "--boundaries", value: nil,
-                summary: "crash each node of one FILE before and after each of its syncs, one crash per run"),
+                summary: "crash each node of one FILE around each sync and each kind of disk call, one crash per run"),
             Option(
                 name: "--until-stable", value: nil,
                 summary: "stop once the latest half of the runs found no new coverage mark or failure, and few states"),
@@ -36,8 +36,10 @@ enum FuzzSubcommand {
                 name: "--byzantine", value: nil,
                 summary: "make fewer than a third of the nodes Byzantine in each generated scenario"),
             Option(
-                name: "--without", value: "KIND,...",
-                summary: "leave out faults: \(FaultKind.allCases.map(\.rawValue).joined(separator: ", "))",
+                name: "--without", value: "KIND,...", summary: "leave out these kinds of fault", isRepeatable: true),
+            Option(
+                name: "--faults", value: "KIND,...",
+                summary: "generate only these: \(FaultKind.allCases.map(\.rawValue).joined(separator: ", "))",
                 isRepeatable: true),
             Option(
                 name: "--known", value: "TEXT", summary: "set aside the failures whose report has this text",
@@ -81,7 +83,8 @@ enum FuzzSubcommand {
         ],
         details: """
             Without files, each seed generates a scenario: nodes, settings, network, disks, clients and faults. With
-            files, each seed runs every file, and adds faults to one of processes that has none. A campaign first
+            files, each seed runs every file, and adds the faults of its section "fault-model"; a file of processes
+            without any fault gets the default model. Faults are aimed at the points of a calm run. A campaign first
             replays the regression corpus in scenarios/regressions.
             One run in twenty is repeated to check determinism, and some in a fresh process. The same seeds give the
             same failures and digest for any --jobs.
